@@ -26,6 +26,50 @@ public sealed class JdbcPostgresTests(PostgresTestDatabase database) : JdbcSourc
         Assert.Equal("1 2", await ids);
     }
 
+    [Theory]
+    [InlineData("BEGIN READ ONLY; SELECT * FROM @t")]
+    [InlineData("BEGIN; INSERT INTO @t_other DEFAULT VALUES")]
+    public async Task A_transaction_that_holds_no_id_of_the_table_delays_no_row(string transaction)
+    {
+        await SqlAsync("CREATE TABLE @t (id SERIAL); CREATE TABLE @t_other (id SERIAL); INSERT INTO @t DEFAULT VALUES");
+        await using var open = await Database.OpenAsync(transaction.Replace("@t", Table));
+        await using var source = Source("mode=incrementing");
+        Assert.Equal("1", await ReadIdsAsync(source, 1));
+        await SqlAsync("INSERT INTO @t DEFAULT VALUES");
+        Assert.Equal("2", await ReadIdsAsync(source, 1));
+    }
+
+    [Theory]
+    [InlineData("@t_id_seq")]
+    [InlineData("@t_shared")]
+    public async Task A_transaction_that_has_only_taken_an_id_is_not_skipped(string sequence)
+    {
+        await SqlAsync("CREATE TABLE @t (id SERIAL); CREATE SEQUENCE @t_shared");
+        await using var late = await Database.OpenAsync($"BEGIN; SELECT nextval('{sequence.Replace("@t", Table)}')");
+        await SqlAsync($"INSERT INTO @t VALUES (nextval('{sequence}'))");
+        var time = new DelayCountingTime();
+        Context = new() { Time = time };
+        await using var source = Source("mode=incrementing");
+        var ids = ReadIdsAsync(source, 2);
+        await Eventually.Holds(() => time.Delays >= 3);
+        await TestDatabase.RunAsync(late, $"INSERT INTO {Table} VALUES (1); COMMIT");
+        Assert.Equal("1 2", await ids);
+    }
+
+    [Fact]
+    public async Task A_row_whose_error_closes_the_connection_is_found_and_skipped()
+    {
+        await SqlAsync("""
+            CREATE FUNCTION @t_check(name text) RETURNS bool LANGUAGE plpgsql AS
+            $$ BEGIN IF name = 'bad' THEN RAISE 'cannot parse' USING ERRCODE = 'XX000'; END IF; RETURN true; END $$;
+            CREATE TABLE @t (id int, name text CHECK (@t_check(name)))
+            """);
+        await using var sink = Sink(tolerant: true);
+        await sink.WriteAsync(Row(1, "a"), Row(2, "bad"), Row(3, "c"));
+        Assert.Equal("1|a;3|c", await RowsAsync());
+        Assert.Matches($"{Table}.*cannot parse", Assert.Single(sink.DeadLetters).Cause.Message);
+    }
+
     [Fact]
     public async Task Each_batch_is_a_statement_so_that_statement_timeout_does_not_limit_the_table()
     {
