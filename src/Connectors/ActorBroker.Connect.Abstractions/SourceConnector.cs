@@ -72,6 +72,9 @@ public abstract class SourceTaskContext : ConnectorTaskContext
     /// <summary>Gets the reader of signal topics, or null outside a worker.</summary>
     internal IControlTopics? ControlTopics { get; init; }
 
+    /// <summary>Gets the function that opens a journal in a topic, as the connector's principal.</summary>
+    internal Func<string, SourceJournal>? OpenJournal { get; init; }
+
     /// <summary>Returns a partition's stored offset, or null. Integers are <see cref="long"/>, fractions <see cref="double"/>.</summary>
     public abstract ValueTask<IReadOnlyDictionary<string, object?>?> GetOffsetAsync(
         IReadOnlyDictionary<string, object?> partition, CancellationToken cancellationToken);

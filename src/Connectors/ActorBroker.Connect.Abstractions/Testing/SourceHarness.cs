@@ -8,6 +8,7 @@ namespace ActorBroker.Connect.Testing;
 public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<string, IReadOnlyDictionary<string, object?>?> offsets = new();
+    private readonly ConcurrentDictionary<string, MemoryJournal> journals = new();
     private readonly List<SourceBatch> uncommitted = [];
     private readonly List<SourceBatch> transaction = [];
     private CancellationTokenSource stopping = new();
@@ -115,6 +116,9 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
         return pending.IsCompleted;
     }
 
+    /// <summary>Returns a journal of the task, which outlives a stop.</summary>
+    internal MemoryJournal Journal(string topic) => journals.GetOrAdd(topic, static _ => new());
+
     private static string KeyOf(IReadOnlyDictionary<string, object?> partition) =>
         JsonSerializer.Serialize(partition.OrderBy(static member => member.Key, StringComparer.Ordinal));
 
@@ -133,7 +137,7 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
         {
             var assignment = await PluginHarness.PlanOneTaskAsync(create, stopping.Token);
             connector = create();
-            var task = new StoredOffsetContext(this) { Assignment = assignment, IsExactlyOnce = IsExactlyOnce };
+            var task = new StoredOffsetContext(this) { Assignment = assignment, IsExactlyOnce = IsExactlyOnce, OpenJournal = Journal };
             batches = connector.ReadAsync(task, stopping.Token).GetAsyncEnumerator(stopping.Token);
         }
 

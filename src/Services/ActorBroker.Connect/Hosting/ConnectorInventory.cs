@@ -36,6 +36,7 @@ internal static class ConnectorInventory
         return
         [
             .. InventoryResource.Topics(Writes, [.. used, .. Values("offsets.storage.topic"), options.OffsetTopic]),
+            .. InventoryResource.Topics(Owns, Values(TopicJournal.Settings).Distinct()),
             .. tasks.Select(task => new InventoryResource(Owns, TransactionalId, worker.Runtime.TransactionalIdOf(connector.Name, task))),
         ];
 

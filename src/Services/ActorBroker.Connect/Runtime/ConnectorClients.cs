@@ -79,6 +79,14 @@ internal sealed class ConnectorClients : IDisposable
         return new(setup.Access.CreateConsumerOptions(settings));
     }
 
+    /// <summary>Creates a producer without the connector's tuning, which could lose or reorder a journal's entries.</summary>
+    public KafkaProducer CreateJournalProducer() => new(setup.Access.CreateProducerOptions(
+        new(Spec.Clients.Producer($"connector-journal-{Spec.Name}").Where(static one => !ClientPropertyNames.Records.Contains(one.Key)))
+        {
+            ["compression.type"] = "gzip",
+            ["max.request.size"] = $"{TopicJournal.MaxEntryBytes}",
+        }));
+
     public KafkaProducer CreateDeadLetterProducer(int task) =>
         new(setup.Access.CreateProducerOptions(Spec.Clients.Producer($"connector-dlq-producer-{Spec.Name}-{task}")));
 

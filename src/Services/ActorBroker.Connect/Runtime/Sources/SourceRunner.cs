@@ -64,6 +64,7 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
             TaskId = run.Setup.Id,
             Assignment = run.Setup.Assignment,
             IsExactlyOnce = clients.Spec.IsExactlyOnce,
+            OpenJournal = topic => new TopicJournal(run, clients, topic),
             OffsetTopicId = offsets.TopicId,
             ControlTopics = new WorkerControlTopics(clients),
         };

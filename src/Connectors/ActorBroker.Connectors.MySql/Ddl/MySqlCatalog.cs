@@ -1,0 +1,142 @@
+using static ActorBroker.Connectors.MySql.Ddl.DdlStatement;
+
+namespace ActorBroker.Connectors.MySql.Ddl;
+
+/// <summary>The part of a statement that concerns one table or database, as the schema change topic shows it.</summary>
+/// <param name="Table">Null for a database, and empty for an index.</param>
+internal sealed record SchemaChange(string Database, string? Table, string Ddl, MySqlTableChange? Change = null);
+
+/// <summary>The databases and tables at one position of the binlog.</summary>
+/// <param name="lowerCaseNames">The server's <c>lower_case_table_names</c>.</param>
+internal sealed class MySqlCatalog(int lowerCaseNames, string serverCharset)
+{
+    private readonly Dictionary<MySqlTableName, MySqlTable> tables = [];
+    private readonly Dictionary<string,
+        string> charsets = new(lowerCaseNames == 0 ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase);
+
+    public IEnumerable<MySqlTable> Tables => tables.Values;
+
+    public MySqlTable? Find(MySqlTableName name) => tables.GetValueOrDefault(KeyOf(name));
+
+    /// <summary>Returns a name as the server stores it.</summary>
+    public MySqlTableName Normalize(MySqlTableName name) => lowerCaseNames == 1 ? KeyOf(name) : name;
+
+    public string CharsetOf(string database) => charsets.GetValueOrDefault(database, serverCharset);
+
+    public void Apply(MySqlTableChange change)
+    {
+        tables.Remove(KeyOf(change.Previous ?? change.Name));
+        tables.Remove(KeyOf(change.Name));
+        if (change.Table is { } table)
+        {
+            tables[KeyOf(change.Name)] = table;
+        }
+    }
+
+    /// <summary>
+    /// Applies a statement. A table becomes unknown if the statement does not fit it, or derives it from an unknown table.
+    /// </summary>
+    public List<SchemaChange> ApplyOrForget(DdlStatement statement, DdlSession session, out Unreadable? failure)
+    {
+        try
+        {
+            failure = statement as Unreadable;
+            return Apply(statement, session);
+        }
+        catch (InvalidDataException error)
+        {
+            failure = new((statement as AlterTable)?.Name ?? (statement as CreateTable)?.Name, error.Message) { Text = statement.Text };
+            return Apply(failure, session);
+        }
+    }
+
+    private List<SchemaChange> Apply(DdlStatement statement, DdlSession session)
+    {
+        switch (statement)
+        {
+            case CreateTable create when create.IfNotExists && Find(create.Name) is { } existing:
+                return [new(existing.Name.Database, existing.Name.Table, create.Text, new("CREATE", existing.Name, existing))];
+            case CreateTable create:
+                var empty = new MySqlTable(create.Name, CharsetOf(create.Name.Database), []);
+                return [Store("CREATE", create.Name, create.Like is { } like
+                    ? Find(like)
+                    : Edit(empty, create.Edits, session), create.Text)];
+            case AlterTable alter:
+                var target = alter.Edits.OfType<TableEdit.Rename>().LastOrDefault()?.To;
+                return [Store("ALTER", target ?? alter.Name, Edit(Find(alter.Name), alter.Edits, session), alter.Text, target is null
+                    ? null
+                    : alter.Name)];
+            case ChangeIndex index when index.Edit is not TableEdit.Ignored && Find(index.Name) is { } indexed:
+                return [Store("ALTER", index.Name, Edit(indexed, [index.Edit], session), index.Text)];
+            case ChangeIndex index:
+                return [new(index.Name.Database, "", index.Text)];
+            case RenameTables rename:
+                return [.. rename.Steps.Select(step =>
+                    Store("ALTER", step.To, Find(step.From), rename.Steps.Count == 1
+                        ? rename.Text
+                        : "RENAME TABLE " + step.Text, step.From))];
+            case DropTables drop:
+                return [.. drop.Names.Select(name =>
+                    Store("DROP", name, null, $"DROP TABLE {(drop.IfExists ? "IF EXISTS " : "")}{name.Quoted}"))];
+            case Unreadable { Name: { } name }:
+                return [Store("ALTER", name, null, statement.Text)];
+            default:
+                return ApplyToDatabase(statement, session) is { } database ? [new(database, null, statement.Text)] : [];
+        }
+    }
+
+    private string? ApplyToDatabase(DdlStatement statement, DdlSession session)
+    {
+        switch (statement)
+        {
+            case CreateDatabase create:
+                if (create.Replaces)
+                {
+                    Drop(create.Name);
+                }
+
+                if (!create.IfNotExists || !charsets.ContainsKey(create.Name))
+                {
+                    charsets[create.Name] = create.Charset ?? session.ServerCharset ?? serverCharset;
+                }
+
+                return create.Name;
+            case AlterDatabase alter:
+                charsets[alter.Name] = alter.Charset ?? CharsetOf(alter.Name);
+                return alter.Name;
+            case DropDatabase drop:
+                Drop(drop.Name);
+                return drop.Name;
+            case SetServerCharset set:
+                serverCharset = set.Charset;
+                return "";
+            default:
+                return null;
+        }
+    }
+
+    private void Drop(string database)
+    {
+        charsets.Remove(database);
+        foreach (var name in tables.Keys.Where(name => charsets.Comparer.Equals(name.Database, database)).ToArray())
+        {
+            tables.Remove(name);
+        }
+    }
+
+    private MySqlTable? Edit(MySqlTable? table, IReadOnlyList<TableEdit> edits, DdlSession session) =>
+        table is null ? null : new TableEditor(table, edits, CharsetOf(table.Name.Database), session).Apply();
+
+    private SchemaChange Store(string type, MySqlTableName name, MySqlTable? table, string ddl, MySqlTableName? previous = null)
+    {
+        name = Normalize(name);
+        var change = new MySqlTableChange(type, name, table is null ? null : table with { Name = name }, previous is { } old
+            ? Normalize(old)
+            : null);
+        Apply(change);
+        return new(name.Database, name.Table, ddl, change);
+    }
+
+    private MySqlTableName KeyOf(MySqlTableName name) =>
+        lowerCaseNames == 0 ? name : new(name.Database.ToLowerInvariant(), name.Table.ToLowerInvariant());
+}

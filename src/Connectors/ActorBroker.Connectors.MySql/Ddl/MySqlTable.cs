@@ -1,0 +1,65 @@
+using ActorBroker.Connectors.MySql.Wire;
+
+namespace ActorBroker.Connectors.MySql.Ddl;
+
+internal readonly record struct MySqlTableName(string Database, string Table)
+{
+    public string Quoted => $"{MySqlSession.Quote(Database)}.{MySqlSession.Quote(Table)}";
+
+    public override string ToString() => $"{Database}.{Table}";
+}
+
+/// <summary>A column, with the properties that Debezium's schema history has.</summary>
+/// <param name="TypeName">The type as it was written, in capitals and with UNSIGNED and ZEROFILL.</param>
+internal sealed record MySqlColumn(string Name, string TypeName)
+{
+    public MySqlTypeInfo Type => MySqlTypeInfo.Of(TypeName);
+
+    public bool IsUnsigned =>
+        TypeName.Contains("UNSIGNED", StringComparison.Ordinal) || TypeName.Contains("ZEROFILL", StringComparison.Ordinal);
+
+    public int? Length { get; init; }
+
+    public int? Scale { get; init; }
+
+    public string? Charset { get; init; }
+
+    public bool IsOptional { get; init; } = true;
+
+    public bool IsAutoIncrement { get; init; }
+
+    /// <summary>Gets the default as text, if it is a constant. That of a BIT column has binary digits.</summary>
+    public string? Default { get; init; }
+
+    public string? Comment { get; init; }
+
+    /// <summary>Gets the members of an ENUM or a SET.</summary>
+    public IReadOnlyList<string> Labels { get; init; } = [];
+
+    /// <summary>Gets whether the column ends a row's validity in a system-versioned table.</summary>
+    public bool IsRowEnd { get; init; }
+
+    public bool HasName(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
+}
+
+/// <summary>One version of a table's definition.</summary>
+internal sealed record MySqlTable(MySqlTableName Name, string Charset, IReadOnlyList<MySqlColumn> Columns)
+{
+    /// <summary>Gets the primary key; or as in Debezium, the first unique key of a table that has none.</summary>
+    public IReadOnlyList<string> Key { get; init; } = [];
+
+    public string? Comment { get; init; }
+
+    /// <summary>Gets whether the table ever had a unique key, for which MariaDB may add a hidden column.</summary>
+    public bool HasUniqueKeys { get; init; }
+
+    /// <summary>Gets whether MariaDB keeps the old versions of the rows in the table.</summary>
+    public bool IsVersioned { get; init; }
+
+    public int IndexOf(string column) => Enumerable.Range(0, Columns.Count).FirstOrDefault(index => Columns[index].HasName(column), -1);
+}
+
+/// <summary>The effect of a statement on one table.</summary>
+/// <param name="Type">CREATE, ALTER or DROP.</param>
+/// <param name="Previous">The name before a rename.</param>
+internal sealed record MySqlTableChange(string Type, MySqlTableName Name, MySqlTable? Table, MySqlTableName? Previous = null);

@@ -1,0 +1,125 @@
+"""Runs a load on MySQL and on MariaDB through exactly-once CDC, starting before their snapshots.
+
+Checks that replaying each topic gives the table, and that no change is delivered twice."""
+import json
+import os
+import subprocess
+import threading
+from collections import Counter
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from random import Random
+
+from fault_pipeline import Cluster, Pipeline, Report, restart
+from fault_servers import TIMEOUT_SECONDS, Process, new_port, wait_for
+
+ROWS = 3000
+MYSQLD = Path(os.environ.get("CONNECTOR_SERVERS", "/var/tmp/actorbroker-servers")) / "mysql-server/bin/mysqld"
+
+
+class BinlogServer(Process):
+    def __init__(self, directory: Path, name: str) -> None:
+        self.port = new_port()
+        common = ["--no-defaults", f"--datadir={directory / name}", "--innodb-buffer-pool-size=32M"]
+        user = ["--user=root"] if os.geteuid() == 0 else []
+        if name == "mysql":
+            setup = [str(MYSQLD), *common, *user, "--initialize-insecure"]
+            program = [str(MYSQLD), *common, "--mysqlx=OFF", "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--performance-schema=OFF"]
+        else:
+            setup = ["mariadb-install-db", *common, "--auth-root-authentication-method=normal"]
+            program = ["/usr/sbin/mariadbd", *common, "--binlog-format=ROW", "--sync-binlog=1"]
+        subprocess.run(setup, check=True, capture_output=True)
+        super().__init__(directory, name, [*program, *user, "--log-bin=binlog", "--server-id=1", "--bind-address=127.0.0.1",
+                                           f"--port={self.port}", f"--socket={directory / name}.socket"])
+
+    def run(self, sql: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(["mariadb", "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uroot", "-NB"],
+                              input=sql, capture_output=True, text=True, timeout=TIMEOUT_SECONDS, check=False)
+
+    def sql(self, sql: str) -> str:
+        result = self.run(sql)
+        result.check_returncode()
+        return result.stdout
+
+    def is_ready(self) -> bool:
+        return self.run("DO 1").returncode == 0
+
+
+class BinlogPipeline(Pipeline):
+    tasks = 2
+
+    def __init__(self, cluster: Cluster) -> None:
+        super().__init__(cluster)
+        self.sources = [BinlogServer(cluster.directory, name) for name in ("mysql", "mariadb")]
+        self.servers = [*self.sources]
+        self.stopping = threading.Event()
+        self.load = threading.Thread(target=self.write, daemon=True)
+
+    def prepare(self) -> None:
+        for source in self.sources:
+            source.sql("CREATE DATABASE shop; USE shop; CREATE TABLE marks (id SERIAL PRIMARY KEY);"
+                       "CREATE TABLE items (id SERIAL PRIMARY KEY, version INT NOT NULL);"
+                       f"INSERT INTO items (version) VALUES {','.join(['(0)'] * ROWS)}")
+        self.load.start()
+
+    def write(self) -> None:
+        """A row counts its updates, so each change is unique. The statements fail while a server is down."""
+        random = Random(1)
+        while not self.stopping.wait(0.5):
+            for source in self.sources:
+                source.run("USE shop;" + "".join(
+                    f"BEGIN; UPDATE items SET version = version + 1 WHERE id = {random.randrange(ROWS)};"
+                    f"INSERT INTO items (version) VALUES (0); DELETE FROM items WHERE id = {random.randrange(20 * ROWS)}; COMMIT;"
+                    for _ in range(max(1, self.cluster.rate // 4))))
+
+    def connectors(self) -> dict[str, dict[str, str]]:
+        classes = {"mysql": "mysql.MySqlConnector", "mariadb": "mariadb.MariaDbConnector"}
+        return {source.name: {
+            "connector.class": f"io.debezium.connector.{classes[source.name]}", "exactly.once.support": "required",
+            "database.hostname": "127.0.0.1", "database.port": str(source.port), "database.user": "root", "topic.prefix": source.name,
+            "database.include.list": "shop", "schema.history.internal.kafka.topic": f"{source.name}-history", "max.batch.size": "200",
+            "tombstones.on.delete": "false", "value.converter": "org.apache.kafka.connect.json.JsonConverter",
+            "value.converter.schemas.enable": "false",
+        } for source in self.sources}
+
+    def changes(self, source: BinlogServer, table: str) -> list[tuple[str, int, int]]:
+        output = subprocess.run(["kcat", "-Ceq", "-b", self.cluster.bootstrap, "-t", f"{source.name}.shop.{table}", "-X",
+                                 "isolation.level=read_committed", "-X", "fetch.wait.max.ms=10"],
+                                capture_output=True, timeout=TIMEOUT_SECONDS, check=False).stdout
+        rows = [(value["op"], value["after"] or value["before"]) for value in map(json.loads, output.splitlines())]
+        return [(operation, row["id"], row.get("version", 0)) for operation, row in rows]
+
+    def has_mark(self, source: BinlogServer, mark: int) -> bool:
+        return any(row == mark for _, row, _ in self.changes(source, "marks"))
+
+    def wait_for_flow(self) -> None:
+        for source in self.sources:
+            mark = int(source.sql("INSERT INTO shop.marks VALUES (); SELECT LAST_INSERT_ID()"))
+            wait_for(f"a change from {source.name}", partial(self.has_mark, source, mark))
+
+    def faults(self) -> dict[str, Callable[[], None]]:
+        return {f"kill {source.name}": partial(self.kill, source) for source in self.sources} | {"alter the binlog tables": self.alter}
+
+    @staticmethod
+    def kill(source: BinlogServer) -> None:
+        source.kill()
+        restart(source)
+
+    def alter(self) -> None:
+        for source in self.sources:
+            source.sql("USE shop; ALTER TABLE items ADD note TEXT FIRST; FLUSH BINARY LOGS; DO SLEEP(1); ALTER TABLE items DROP note")
+
+    def stop_load(self) -> None:
+        self.stopping.set()
+        if self.load.is_alive():
+            self.load.join()
+
+    def check(self, report: Report) -> None:
+        for source in self.sources:
+            changes = self.changes(source, "items")
+            latest = {row: (operation, version) for operation, row, version in changes}
+            replayed = {f"{row}\t{version}" for row, (operation, version) in latest.items() if operation != "d"}
+            table = set(source.sql("SELECT id, version FROM shop.items").splitlines())
+            report(f"{source.name}: replaying the topic gives the table", sorted(replayed ^ table))
+            report(f"{source.name}: each change is delivered once", [change for change, count in Counter(changes).items() if count > 1])
