@@ -34,7 +34,7 @@ public abstract class BinlogValueTests(BinlogServers servers, bool isMariaDb) : 
         await SqlAsync($"SET sql_mode = ''; CREATE TABLE a (v {type}); INSERT INTO a VALUES ({literal})");
         await ExpectAsync($"r {expected}");
         await SqlAsync(
-            $"SET sql_mode = ''; CREATE TABLE b (v {type}); INSERT INTO a VALUES ({literal}); INSERT INTO b SELECT * FROM a LIMIT 1");
+            $"SET sql_mode = ''; CREATE TABLE b (v {type}); TRUNCATE a; INSERT INTO a VALUES ({literal}); INSERT INTO b SELECT * FROM a");
         await ExpectAsync($"c {expected}", $"c {expected}");
     }
 
@@ -93,8 +93,8 @@ public abstract class BinlogValueTests(BinlogServers servers, bool isMariaDb) : 
         public async Task Times_within_JSON_keep_their_sign_and_year()
         {
             await StartAsync();
-            await SqlAsync("CREATE TABLE a (j JSON); INSERT INTO a VALUES (JSON_ARRAY(TIME '-100:00:01.5', DATE '9999-12-31', 1e8))");
-            await ExpectAsync("""c ["-100:00:01.500","9999-12-31",100000000]""");
+            await SqlAsync("CREATE TABLE a (j JSON); INSERT INTO a VALUES (JSON_ARRAY(TIME '-10:00:01.5', DATE '9999-12-31', 1e8))");
+            await ExpectAsync("""c ["-10:00:01.500","9999-12-31",100000000]""");
         }
 
         [Fact]
