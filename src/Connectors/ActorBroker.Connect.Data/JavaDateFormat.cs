@@ -26,13 +26,24 @@ internal sealed class JavaDateFormat
         (this.zone, this.joda) = (zone?.Id is "UTC" or "Etc/UTC" ? null : zone, joda);
     }
 
+    /// <summary>Gets whether S is a decimal fraction of a second, rather than a number of milliseconds.</summary>
+    private bool HasFractions { get; init; }
+
+    /// <summary>Reads the letters that java.time's DateTimeFormatter defines differently: u is the year, and S a fraction.</summary>
+    /// <exception cref="ArgumentException">The pattern is invalid.</exception>
+    public static JavaDateFormat OfDateTimeFormatter(string pattern) =>
+        new(string.Join('\'', pattern.Split('\'').Select(static (part, i) => i % 2 == 0 ? part.Replace('u', 'y') : part)))
+        {
+            HasFractions = true,
+        };
+
     /// <summary>Parses leniently, and ignores what follows the date. A date without a zone is in UTC.</summary>
     /// <exception cref="ConnectDataException">The text does not match.</exception>
     public long Parse(string text) =>
         TryParse(text, out var milliseconds) ? milliseconds : throw new ConnectDataException("The text does not match the date format.");
 
     public bool TryParse(ReadOnlySpan<char> text, out long milliseconds) =>
-        new JavaDateParser(text, stackalloc (long, int)[JavaDateParser.Letters]).TryParse(tokens, out milliseconds);
+        new JavaDateParser(text, stackalloc (long, int)[JavaDateParser.Letters], HasFractions).TryParse(tokens, out milliseconds);
 
     public string Format(long milliseconds)
     {
@@ -52,7 +63,7 @@ internal sealed class JavaDateFormat
                 'M' or 'L' when count >= 3 => AppendName(text, Names.GetMonthName(date.Month), count),
                 'E' => AppendName(text, Names.GetDayName((DayOfWeek)JavaCalendar.Weekday(days)), count),
                 'z' or 'Z' or 'X' => text.Append(FormatZone(letter, count, offset)),
-                'S' when joda => text.Append((time % 1000).ToString("D3", Names).PadRight(count, '0'), 0, count),
+                'S' when joda || HasFractions => text.Append((time % 1000).ToString("D3", Names).PadRight(count, '0'), 0, count),
                 'y' or 'Y' or 'x' when count == 2 => AppendNumber(text, Number(letter, days, date, time) % 100, count),
                 _ => AppendNumber(text, Number(letter, days, date, time), count),
             };

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ActorBroker.Connect.Data;
 
 /// <summary>Parses one date as a lenient SimpleDateFormat does: fields overflow, and the later of two conflicting fields wins.</summary>
-internal ref struct JavaDateParser(ReadOnlySpan<char> text, Span<(long Value, int Order)> storage)
+internal ref struct JavaDateParser(ReadOnlySpan<char> text, Span<(long Value, int Order)> storage, bool hasFractions = false)
 {
     public const int Letters = 'z' - 'A' + 1;
 
@@ -85,6 +85,7 @@ internal ref struct JavaDateParser(ReadOnlySpan<char> text, Span<(long Value, in
             'L' => Set('M', number),
             'k' => Set('H', number == 24 ? 0 : number),
             'h' => Set('K', number == 12 ? 0 : number),
+            'S' when hasFractions => Set('S', number * 1000 / (long)Math.Pow(10, Math.Min(start - rest.Length, 18))),
             'u' => Set('E', number % 7),
             _ => Set(token.Letter, number),
         };

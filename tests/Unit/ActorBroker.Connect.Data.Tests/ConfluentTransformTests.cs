@@ -42,6 +42,21 @@ public sealed class ConfluentTransformTests
         Assert.Equal("orders", Create<ExtractTopicValue>(field, "skip.missing.or.null=true").Apply(Record(null)).Topic);
     }
 
+    [Theory]
+    [InlineData("$.order.shop")]
+    [InlineData("$['order'][\"shop\"]")]
+    public void A_JSON_path_selects_a_nested_topic(string path)
+    {
+        var record = Record(null) with { Value = new(null, new ConnectMap { ["order"] = new ConnectMap { ["shop"] = "north" } }) };
+
+        Assert.Equal("north", Create<ExtractTopicValue>($"field={path}", "field.format=JSON_PATH").Apply(record).Topic);
+        Assert.Throws<PluginSettingsException>(() => Create<ExtractTopicValue>($"field={path}[0]", "field.format=JSON_PATH"));
+    }
+
+    [Fact]
+    public void A_blank_field_format_is_plain() =>
+        Assert.Equal("north", Create<ExtractTopicValue>("field=shop", "field.format=").Apply(Record("north")).Topic);
+
     [Fact]
     public void Only_tombstones_are_dropped_or_rejected()
     {
@@ -54,7 +69,11 @@ public sealed class ConfluentTransformTests
 
     [Theory]
     [InlineData(86_400_000L, "", "orders-1970.01.02")]
-    [InlineData("86400000", "", "orders-1970.01.02")]
+    [InlineData("2024-05-06", "", "orders-2024.05.06")]
+    [InlineData("2024-05-06T23:59", "", "orders-2024.05.06")]
+    [InlineData("2024-05-06T23:59:59.999999999Z", "", "orders-2024.05.06")]
+    [InlineData("2024-05-06T01:00:00+02:00", "", "orders-2024.05.05")]
+    [InlineData("2024-05-06T23:59:59.999999", "uuuu-MM-dd'T'HH:mm:ss.SSSSSS", "orders-2024.05.06")]
     [InlineData("06/05/2024", "dd/MM/yyyy", "orders-2024.05.06")]
     public void The_first_timestamp_of_a_map_names_the_topic(object timestamp, string format, string topic)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using ActorBroker.Connect.Data.Debezium;
 
 namespace ActorBroker.Connect.Data.Transforms;
@@ -8,7 +9,7 @@ internal sealed class MessageTimestampRouterOptions
     [Setting("message.timestamp.keys", "The value's fields that may hold the timestamp. The first that is not null is used.")]
     public required IReadOnlyList<string> Fields { get; init; }
 
-    [Setting("message.timestamp.format", "The date pattern of a field with text. The default is milliseconds since 1970.")]
+    [Setting("message.timestamp.format", "The date pattern of a field with text. The default is an ISO 8601 date, with or without a time.")]
     public string FieldFormat { get; init; } = "";
 
     [Setting("topic.format", "The new topic name, with the placeholders ${topic} and ${timestamp}.", Importance = SettingImportance.High)]
@@ -20,8 +21,10 @@ internal sealed class MessageTimestampRouterOptions
 
 /// <summary>Confluent's transform that puts a timestamp from the value into the topic name.</summary>
 [Plugin("io.confluent.connect.transforms.MessageTimestampRouter")]
-internal sealed class MessageTimestampRouterTransform() : DataTransform<MessageTimestampRouterOptions>(isKey: false)
+internal sealed partial class MessageTimestampRouterTransform() : DataTransform<MessageTimestampRouterOptions>(isKey: false)
 {
+    private static readonly string[] IsoFormats = ["yyyy-MM-dd'T'HH:mm:ssK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-ddK"];
+
     private TopicResultCache<string> templates = null!;
     private JavaDateFormat output = null!;
     private JavaDateFormat? input;
@@ -56,7 +59,7 @@ internal sealed class MessageTimestampRouterTransform() : DataTransform<MessageT
     {
         try
         {
-            return new(pattern);
+            return JavaDateFormat.OfDateTimeFormatter(pattern);
         }
         catch (ArgumentException error)
         {
@@ -64,13 +67,22 @@ internal sealed class MessageTimestampRouterTransform() : DataTransform<MessageT
         }
     }
 
+    /// <summary>Ignores the fraction of a second, which can have more digits than .NET parses.</summary>
+    private static long? ParseIso(string text) => DateTimeOffset.TryParseExact(
+        Fraction().Replace(text, ""), IsoFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+        ? time.ToUnixTimeMilliseconds()
+        : null;
+
+    [GeneratedRegex(@"\.[0-9]{1,9}")]
+    private static partial Regex Fraction();
+
     private long ToMilliseconds(string name, ConnectSchema? schema, object value) => value switch
     {
         _ when schema is not null && LogicalTypes.KindOf(schema) is LogicalKind.Date or LogicalKind.LocalTimestamp or LogicalKind.Instant =>
             (long)Math.Floor(LogicalTypes.ToMicros(schema, value) / 1000m),
         long milliseconds => milliseconds,
         string text when input?.TryParse(text, out var parsed) == true => parsed,
-        string text when input is null && long.TryParse(text, CultureInfo.InvariantCulture, out var number) => number,
+        string text when input is null && ParseIso(text) is { } time => time,
         _ => throw new ConnectDataException($"The field {name} does not hold a timestamp. Check message.timestamp.format."),
     };
 }
