@@ -123,7 +123,10 @@ internal sealed partial class SecretSettings(PluginCatalog catalog, IReadOnlyDic
 
     /// <summary>Matches more names, for settings that no plug-in declares: those of other connectors, and misspelled ones.</summary>
     [GeneratedRegex(
-        @"((pas+w|pwd|secret|token|credential)[^.]*|(^|[._-])(pass|pw|key|auth|connection[._-]?string)|secret[._-]key[._-]id)$",
+        @"((pas+w|pwd|secret|token|credential|jaas|private[_-]?key)[^.]*|(?-i:[a-z](Pass|Key))|secret[._-]key[._-]id|external[._-]id"
+        + @"|(^|[._-])(pass|pw|key|auth|salt|cookie|masked|connection[._-]?string)"
+        + @"|(pass(word)?|secret|token|key)[._-](value|text|pem|json|base64|data|[0-9]+)"
+        + @"|(^|(http|request|client|catalog|custom|extra|sensitive)[._-])headers?(\.[^.]+)?)$(?<!^header\.converter)",
         RegexOptions.IgnoreCase)]
     private static partial Regex PossibleSecretName();
 

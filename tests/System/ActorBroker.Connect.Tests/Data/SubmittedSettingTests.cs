@@ -64,9 +64,15 @@ public sealed class SubmittedSettingTests(SecuredWorker worker)
     public async Task A_connector_with_unknown_settings_runs_and_reveals_none_of_their_secrets()
     {
         var api = worker.As("admin");
-        string[] unknown = ["confluent.topic.sasl.jaas.config=hunter2", "legacy.pwd=hunter2", "service.key=hunter2", "colour=red"];
+        string[] secrets =
+        [
+            "confluent.topic.sasl.jaas.config", "legacy.pwd", "service.key", "dbPass", "password.value", "private.key.pem", "headers",
+            "oauth2.client.headers", "iceberg.catalog.header.X-Id", "query.masked", "sts.role.external.id",
+        ];
+        string[] unknown = [.. secrets.Select(name => name + "=hunter2"), "colour=red"];
 
-        (await api.PutAsync("submitted", [.. Sink, .. unknown])).Expect(201, "\"colour\":\"red\"");
+        (await api.PutAsync("submitted", [.. Sink, .. unknown, "header.converter=StringConverter"]))
+            .Expect(201, "\"colour\":\"red\"").Expect(201, "\"header.converter\":\"StringConverter\"");
         await api.UntilTaskAsync("submitted", "RUNNING");
 
         var warnings = await api.GetAsync("/connectors/submitted/warnings");
