@@ -17,7 +17,7 @@ internal readonly record struct ErrorStage(string Name, string ClassName)
 /// <summary>A record failed, and the connector does not tolerate errors.</summary>
 internal sealed class RecordFailedException(string message, Exception cause) : Exception(message, cause)
 {
-    /// <summary>Gets whether the record may succeed later, because a server that it needs was unavailable.</summary>
+    /// <summary>Gets whether the record may succeed later, because a server that it needs was unavailable or denied access.</summary>
     public bool IsOutage { get; init; }
 }
 
@@ -138,13 +138,14 @@ internal sealed class RecordErrorPolicy(TaskRun run, FrameworkOptions options)
 
         // A connector reports only records that can never succeed. The first line of a trace must end with the advice.
         var isOutage = stage.Name is not (ErrorStage.TaskPut or ErrorStage.TaskPoll) && RestartPolicy.IsOutage(error);
-        var advice = isOutage
-            ? "To retry without restarting the task, set errors.retry.timeout."
+        var isRefusal = RestartPolicy.IsRefusal(error);
+        var advice = isOutage ? "To retry without restarting the task, set errors.retry.timeout."
+            : isRefusal ? "Check the connector's credentials and permissions for the registry."
             : $"To skip such records, set {skipSetting ?? "errors.tolerance=all"}.";
         reason = reason.ReplaceLineEndings(" ").TrimEnd('.');
         return new($"Failed to process {run.Sanitize(record.Place)} in {stage.Name} ({stage.ClassName}): {reason}. {advice}", error)
         {
-            IsOutage = isOutage,
+            IsOutage = isOutage || isRefusal,
         };
     }
 }

@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Connect.Store;
 
 namespace ActorBroker.Connect.Runtime;
@@ -45,6 +46,11 @@ internal sealed class RestartPolicy
         SocketException or TimeoutException or HttpRequestException => true,
         _ => IsOutage(error.InnerException),
     };
+
+    /// <summary>Returns whether the schema registry has refused the connector, whatever the record.</summary>
+    public static bool IsRefusal(Exception? error) => error is not null
+        && (error is SchemaRegistryException { StatusCode: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden }
+            || IsRefusal(error.InnerException));
 
     /// <summary>Records the end of a run, and returns the error that the task fails with.</summary>
     public Exception? Judge(Exception? error, RunOutput output)

@@ -1,3 +1,5 @@
+using System.Net;
+using ActorBroker.Client.Serdes;
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
@@ -90,6 +92,41 @@ public sealed class TaskFailureTests(RuntimeNode node) : RuntimeTest(node)
 
         Assert.False(RestartPolicy.IsPermanent(failure));
         Assert.DoesNotContain("errors.tolerance", failure.Message);
+    }
+
+    [Theory]
+    [InlineData(HttpStatusCode.Unauthorized, false)]
+    [InlineData(HttpStatusCode.Forbidden, false)]
+    [InlineData(HttpStatusCode.Conflict, true)]
+    public async Task A_registry_that_denies_access_is_not_a_bad_record(HttpStatusCode status, bool isBadRecord)
+    {
+        await ProduceAsync("a");
+        var error = new ConnectDataException("no schema", new SchemaRegistryException("rejected") { StatusCode = status });
+
+        var failure = await Start(Sink, new() { OnTransform = _ => throw error }).FailsAsync<RecordFailedException>();
+
+        Assert.Equal((isBadRecord, isBadRecord), (RestartPolicy.IsPermanent(failure), failure.Message.Contains("errors.tolerance")));
+    }
+
+    [Fact]
+    public async Task A_sink_that_only_seeks_before_it_fails_repeats_nothing_and_keeps_restarting()
+    {
+        await ProduceAsync("a", "b");
+        var task = Start(Sink, new()
+        {
+            OnOpen = static (context, partition) =>
+            {
+                context.Seek(partition, 1);
+                return Task.CompletedTask;
+            },
+            OnRecord = static (_, _) => throw new InvalidOperationException("permission denied"),
+        });
+        await task.FailsAsync<InvalidOperationException>();
+
+        for (var run = 0; run < RestartPolicy.MaxErrorRuns; run++)
+        {
+            await Assert.ThrowsAsync<InvalidOperationException>(() => task.Handle.RunAsync(default).WaitAsync(Eventually.Deadline));
+        }
     }
 
     [Fact]

@@ -46,7 +46,9 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
             {
                 var committed = progress.Committed ?? progress.First ?? -1;
                 closedOutput = progress.Written > committed || progress.Uncertain >= committed ? RepeatedOutput.Uncommitted : closedOutput;
-                closedBuffers |= progress.Next > committed;
+
+                // A seek alone moves the position, and leaves nothing in the buffers.
+                closedBuffers |= progress.First is not null && progress.Next > committed;
             }
         }
 
