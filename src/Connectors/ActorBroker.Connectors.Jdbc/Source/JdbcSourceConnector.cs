@@ -79,8 +79,9 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
     {
         var clock = new CommitHorizon(Options, database, Context, task);
         var tables = Options.Query is "" ? JsonSerializer.Deserialize<List<SqlTableName?>>(task.Assignment[TablesKey])! : [null];
+        var hasRounds = Options.Mode == "bulk" && tables.Count > 1;
         var pollers = tables.ConvertAll(table =>
-            new TablePoller(Options, database, new(Options, database, selector, table), clock, Context));
+            new TablePoller(Options, database, new(Options, database, selector, table), clock, Context) { IsPartOfRound = hasRounds });
         while (true)
         {
             foreach (var poller in pollers.Where(static poller => !poller.IsHalted))
@@ -99,6 +100,12 @@ internal sealed class JdbcSourceConnector : SourceConnector<JdbcSourceOptions>
                 ThrowIfAllFailed(pollers);
                 var next = poller.IsHalted ? "It is not polled again until the task restarts." : "Each poll retries it.";
                 task.SetProblem($"{poller}", poller.Failure is { } failure ? $"{failure.Message.TrimEnd('.')}. {next}" : null);
+            }
+
+            if (hasRounds)
+            {
+                // Only a whole round is progress. Without the callback, an exactly-once worker would skip the empty batch.
+                yield return new([]) { OnDelivered = static _ => default };
             }
 
             // SQLite completes synchronously, so a zero interval would otherwise never release the thread.

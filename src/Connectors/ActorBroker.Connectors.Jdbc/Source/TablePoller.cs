@@ -29,6 +29,9 @@ internal sealed class TablePoller(
     /// <summary>Gets why the last poll failed, or null. After a permanent error, the table must not be polled again.</summary>
     public Exception? Failure { get; private set; }
 
+    /// <summary>Gets whether a restart repeats even a finished poll, because of a failure in a later table.</summary>
+    public bool IsPartOfRound { get; init; }
+
     public bool IsHalted => Failure is PermanentConnectException;
 
     /// <summary>Gets the size of a batch's rows in memory. The worker and the producer hold further copies.</summary>
@@ -148,7 +151,7 @@ internal sealed class TablePoller(
         repeatingPolls = isPartial ? repeatingPolls : 0;
         return new(records, hasAdvanced ? [new SourcePosition(partition, position.ToOffset(query.Zone))] : [])
         {
-            IsPartial = isPartial,
+            IsPartial = isPartial || IsPartOfRound,
             DescribeRecord = index => rows.Of((ConnectStruct)records[index].Value.Value!, lastNumber - records.Count + index + 1),
             OnRejected = error => Failure = new PermanentConnectException(error.Message, error),
         };

@@ -84,6 +84,17 @@ public abstract class JdbcSourceTests(TestDatabase database) : JdbcSinkTests(dat
     }
 
     [Fact]
+    public async Task A_bulk_poll_is_partial_until_its_last_table_so_that_restarts_cannot_repeat_the_first_forever()
+    {
+        await SqlAsync("CREATE TABLE @t (id INT); CREATE TABLE @t_b (id INT); INSERT INTO @t VALUES (1); INSERT INTO @t_b VALUES (2)");
+        await using var source = Source("table.whitelist=@t,@t_b");
+
+        SourceBatch?[] round = [await source.ReadBatchAsync(), await source.ReadBatchAsync(), await source.ReadBatchAsync()];
+
+        Assert.Equal([(1, true), (1, true), (0, false)], round.Select(static batch => (batch!.Records.Count, batch.IsPartial)));
+    }
+
+    [Fact]
     public async Task An_old_Java_offset_resumes_and_the_last_row_is_not_repeated()
     {
         const string Time = "1970-01-01 00:00:05.123456";
