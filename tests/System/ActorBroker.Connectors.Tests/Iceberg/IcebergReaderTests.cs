@@ -1,0 +1,57 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using static ActorBroker.Connectors.Tests.Iceberg.TestLake;
+
+namespace ActorBroker.Connectors.Tests.Iceberg;
+
+/// <summary>PyIceberg reads the tables, and recomputes their counts, bounds and partition values.</summary>
+[Trait("Category", "Server")]
+public sealed class IcebergReaderTests
+{
+    [Theory]
+    [InlineData("zstd", "bucket(id,3),truncate(name,2)")]
+    [InlineData("gzip", "ok")]
+    [InlineData("snappy", "")]
+    public async Task NestedRowsSurviveCompaction(string codec, string partitionBy)
+    {
+        using var lake = new TestLake();
+        await using var sink = lake.Sink(
+            Evolve, "iceberg.maintenance.min-commits=3", $"iceberg.tables.write-props.write.parquet.compression-codec={codec}",
+            $"iceberg.tables.default-partition-by={partitionBy}");
+        var rows = Enumerable.Range(0, 120).Select(RowOf).ToList();
+        foreach (var batch in rows.Chunk(15))
+        {
+            await sink.WriteAsync(batch.Select(static row => Event(row.ToJsonString())));
+        }
+
+        Assert.Contains(lake.Metadata()!.Snapshots.Values, static snapshot => snapshot.Summary("deleted-data-files") is not null);
+        var found = (await ReadAsync(lake.Pointers[Table])).OrderBy(static row => (int)row["id"]!).ToList();
+        Assert.Equal(rows.Count, found.Count);
+        Assert.All(rows.Zip(found), static pair => Assert.True(JsonNode.DeepEquals(pair.First, pair.Second), $"{pair.Second}"));
+    }
+
+    private static JsonNode RowOf(int id) => new JsonObject
+    {
+        ["id"] = id,
+        ["ok"] = id % 5 == 4 ? null : id % 3 == 0,
+        ["name"] = id % 7 == 6 ? null : (id % 2 == 0 ? "\uFF5E" : "\U0001F600") + new string('z', id % 30),
+        ["score"] = id - 60.5,
+        ["grid"] = id % 4 == 3 ? null : JsonNode.Parse($"[[{id},null],[],null]"),
+        ["owner"] = id % 6 == 5 ? null : JsonNode.Parse("""{"pets":[{"kind":"cat"},{"kind":null}]}"""),
+    };
+
+    private static async Task<IEnumerable<JsonNode>> ReadAsync(string metadata)
+    {
+        var servers = Environment.GetEnvironmentVariable("CONNECTOR_SERVERS") ?? "/var/tmp/actorbroker-servers";
+        string[] arguments = [$"{Checkout.Root}/tests/Harness/iceberg_peer.py", "read", "{}", metadata];
+        using var python = Process.Start(new ProcessStartInfo($"{servers}/pyiceberg/bin/python", arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        var (output, errors) = (python.StandardOutput.ReadToEndAsync(), python.StandardError.ReadToEndAsync());
+        await python.WaitForExitAsync();
+        Assert.True(python.ExitCode == 0, await errors);
+        return (await output).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => JsonNode.Parse(line)!);
+    }
+}
