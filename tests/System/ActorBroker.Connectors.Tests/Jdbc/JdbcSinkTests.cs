@@ -83,14 +83,15 @@ public abstract class JdbcSinkTests(TestDatabase database) : JdbcTestBase(databa
     }
 
     [Fact]
-    public async Task Bad_rows_are_reported_and_without_tolerance_nothing_is_written()
+    public async Task Bad_rows_are_reported_and_without_tolerance_only_the_earlier_rows_are_written()
     {
         await SqlAsync("CREATE TABLE @t (id INT CHECK (id < 9), name TEXT NOT NULL)");
         ConnectRecord[] records = [Row(1, "a"), Row(2, null), Row(3, "c"), Row(99, "d"), Row(5, "e")];
         await using var strict = Sink("trim.sensitive.log=true");
         Assert.Null((await Assert.ThrowsAsync<ConnectDataException>(() => strict.WriteAsync(records))).InnerException);
-        Assert.Equal("", await RowsAsync());
+        Assert.Equal("1|a", await RowsAsync());
 
+        await SqlAsync("DELETE FROM @t");
         await using var sink = Sink(tolerant: true);
         await sink.WriteAsync([.. records, Tombstone(1), Fields(("other", ConnectSchema.Int32, 1))]);
         Assert.Equal("1|a;3|c;5|e", await RowsAsync());
