@@ -150,8 +150,8 @@ public sealed class IcebergColumnTests : IDisposable
 
     // The hashes are those of the specification's appendix B.
     [Theory]
-    [InlineData("bucket", int.MaxValue, "int", "22000000", "F3F63B78")]
-    [InlineData("bucket", int.MaxValue, "string", "69636562657267", "39E11F48")]
+    [InlineData("bucket", int.MaxValue, "int", "22000000", "53A13C78")]
+    [InlineData("bucket", int.MaxValue, "string", "69636562657267", "D9221F48")]
     [InlineData("truncate", 10, "int", "FFFFFFFF", "F6FFFFFF")]
     [InlineData("truncate", 1, "string", "F09F988041", "F09F9880")]
     [InlineData("month", 0, "date", "FFFFFFFF", "FFFFFFFF")]
