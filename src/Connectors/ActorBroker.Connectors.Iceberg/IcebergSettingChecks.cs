@@ -2,6 +2,7 @@ using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Catalogs;
 using ActorBroker.Connectors.Iceberg.DataFiles;
 using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Connectors.Iceberg.Sink;
 
 namespace ActorBroker.Connectors.Iceberg;

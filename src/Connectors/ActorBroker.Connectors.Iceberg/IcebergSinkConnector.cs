@@ -1,5 +1,6 @@
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Catalogs;
+using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Connectors.Iceberg.Sink;
 using ActorBroker.Connectors.Iceberg.Tables;
 

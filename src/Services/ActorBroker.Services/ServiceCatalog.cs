@@ -1,6 +1,5 @@
 using ActorBroker.Backup.Remote.Scheduling;
 using ActorBroker.Connect.Hosting;
-using ActorBroker.Connect.Iceberg;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Rest;

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Iceberg.Settings;
 using Amazon;
 using Amazon.Runtime.Signing;
 

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Connectors.Iceberg.Settings;
 
 namespace ActorBroker.Connectors.Iceberg.Catalogs;
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Iceberg.Catalogs;

@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Connectors.Storage.S3;
 using ActorBroker.Model;
 using ActorBroker.S3;

@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.S3;

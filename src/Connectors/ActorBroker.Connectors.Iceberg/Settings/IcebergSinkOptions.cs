@@ -1,10 +1,9 @@
 using System.Collections.ObjectModel;
 using ActorBroker.Connect;
-using ActorBroker.Connectors.Iceberg.Catalogs;
 using ActorBroker.Connectors.Iceberg.Format;
 using ActorBroker.Connectors.Iceberg.Rows;
 
-namespace ActorBroker.Connectors.Iceberg;
+namespace ActorBroker.Connectors.Iceberg.Settings;
 
 [IgnoredSettings(
     "Each task commits directly, without a control topic.", "iceberg.control.*", "iceberg.kafka.*", "iceberg.coordinator.*",

@@ -1,7 +1,7 @@
 using ActorBroker.Connect;
 using Microsoft.Extensions.Logging;
 
-namespace ActorBroker.Connectors.Iceberg;
+namespace ActorBroker.Connectors.Iceberg.Settings;
 
 internal static partial class IcebergTrace
 {

@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Connectors.Iceberg.Tables;
 
 namespace ActorBroker.Connectors.Iceberg.Sink;

@@ -1,7 +1,8 @@
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
-using ActorBroker.Connectors.Iceberg.Catalogs;
+using ActorBroker.Connectors.Iceberg.Format;
 using ActorBroker.Connectors.Iceberg.Rows;
+using ActorBroker.Connectors.Iceberg.Settings;
 
 namespace ActorBroker.Connectors.Iceberg.Sink;
 

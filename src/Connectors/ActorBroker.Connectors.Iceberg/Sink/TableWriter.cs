@@ -1,5 +1,4 @@
 using ActorBroker.Connect;
-using ActorBroker.Connectors.Iceberg.Catalogs;
 using ActorBroker.Connectors.Iceberg.DataFiles;
 using ActorBroker.Connectors.Iceberg.Format;
 using ActorBroker.Connectors.Iceberg.Rows;

@@ -1,6 +1,8 @@
 using System.Buffers;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Catalogs;
+using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Connectors.Iceberg.Settings;
 
 namespace ActorBroker.Connectors.Iceberg.Tables;
 

@@ -1,5 +1,6 @@
 using ActorBroker.Connectors.Iceberg.DataFiles;
 using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Connectors.Iceberg.Settings;
 
 namespace ActorBroker.Connectors.Iceberg.Tables;
 

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
-using ActorBroker.Connectors.Iceberg.Catalogs;
 using ActorBroker.Connectors.Iceberg.DataFiles;
 using ActorBroker.Connectors.Iceberg.Format;
 using ActorBroker.Connectors.Iceberg.Rows;

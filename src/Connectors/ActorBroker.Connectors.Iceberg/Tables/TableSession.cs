@@ -3,6 +3,7 @@ using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Catalogs;
 using ActorBroker.Connectors.Iceberg.DataFiles;
 using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Iceberg.Tables;

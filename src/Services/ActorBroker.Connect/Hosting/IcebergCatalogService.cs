@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorBroker.Client;
-using ActorBroker.Connect.Hosting;
+using ActorBroker.Connect.Iceberg;
 using ActorBroker.Connect.Store;
 using ActorBroker.Http;
 using ActorBroker.Model;
@@ -9,7 +9,7 @@ using ActorBroker.Model.Inventories;
 using ActorBroker.Services.Runtime.State;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorBroker.Connect.Iceberg;
+namespace ActorBroker.Connect.Hosting;
 
 /// <summary>Stores the Iceberg sink's table pointers, and serves the read routes of Iceberg's REST catalog API.</summary>
 /// <remarks>A reader needs Read on the catalog's topic, and a connector Write too. See docs/connectors/iceberg.md.</remarks>

@@ -1,5 +1,4 @@
 using ActorBroker.Client.Serdes;
-using ActorBroker.Connect.Iceberg;
 
 namespace ActorBroker.Connect.Hosting;
 

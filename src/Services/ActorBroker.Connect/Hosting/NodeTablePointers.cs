@@ -1,7 +1,8 @@
 using ActorBroker.Client;
+using ActorBroker.Connect.Iceberg;
 using ActorBroker.Model;
 
-namespace ActorBroker.Connect.Iceberg;
+namespace ActorBroker.Connect.Hosting;
 
 /// <summary>Gives a connector the cluster's Iceberg catalog, with the permissions of its principal.</summary>
 internal sealed class NodeTablePointers(ServiceContext context, Caller caller) : ITablePointers
