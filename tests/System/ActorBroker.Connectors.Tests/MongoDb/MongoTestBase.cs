@@ -14,7 +14,7 @@ public sealed class MongoReplicaSet : IAsyncDisposable
     {
         Members = members;
         Uri = $"mongodb://{string.Join(',', members.Select(static member => $"127.0.0.1:{member.Port}"))}/?replicaSet=rs";
-        Client = new MongoClient(Uri + "&heartbeatFrequencyMS=500&serverSelectionTimeoutMS=120000");
+        Client = new MongoClient(Uri + "&heartbeatFrequencyMS=500&serverSelectionTimeoutMS=120000&w=majority&wtimeoutMS=120000");
     }
 
     public MongoDbServer[] Members { get; }
@@ -34,6 +34,10 @@ public sealed class MongoReplicaSet : IAsyncDisposable
         ClusterRegistry.Instance.UnregisterAndDisposeCluster(first.Cluster);
         var set = new MongoReplicaSet(members);
         await RunAsync(set.Client, "admin", "{ping: 1}");
+
+        // A member that loses its source during the initial sync stays unavailable, and majority writes then wait for it.
+        await Eventually.Holds(async () => (await RunAsync(set.Client, "admin", "{replSetGetStatus: 1}"))["members"].AsBsonArray
+            .All(static member => member["stateStr"].AsString is "PRIMARY" or "SECONDARY"));
         return set;
     }
 
