@@ -14,7 +14,8 @@ namespace ActorBroker.Connectors.Iceberg.Settings;
     "iceberg.catalog.client.factory", "iceberg.catalog.cache*", "iceberg.catalog.rest-metrics-reporting-enabled",
     "iceberg.catalog.s3.multipart.*", "iceberg.catalog.s3.retry.*", "iceberg.catalog.s3.staging-dir", "iceberg.catalog.token-*")]
 [RejectedSettings(
-    "The sink only appends. Store each change as a row with DebeziumTransform, and merge the rows in a query engine.",
+    "The sink only appends. Store each change as a row with org.apache.iceberg.connect.transforms.DebeziumTransform, "
+    + "and merge the rows in a query engine.",
     "iceberg.tables.cdc-field")]
 [FixedSetting("iceberg.tables.upsert-mode-enabled", "false", Advice = "The sink only appends. Merge the rows in a query engine.")]
 [FixedSetting("iceberg.catalog.s3.remote-signing-enabled", "false", Advice = "Set access keys, or have the catalog vend them.")]

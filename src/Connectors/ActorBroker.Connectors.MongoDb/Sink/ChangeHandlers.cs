@@ -33,7 +33,8 @@ internal sealed class ChangeHandlers(MongoSinkOptions options, PositionIds ids, 
     {
         BsonDocument { ElementCount: > 0 } document => document,
         BsonString => throw new ConnectDataException(
-            $"The change's {name} is a string, not a row. For MongoDB's own changes, use MongoSinkConnector with a ChangeStreamHandler."),
+            $"The change's {name} is a string, not a row. For MongoDB's own changes, "
+            + "use com.mongodb.kafka.connect.MongoSinkConnector with a ChangeStreamHandler."),
         _ => throw new ConnectDataException($"The change has no {name}."),
     };
 
