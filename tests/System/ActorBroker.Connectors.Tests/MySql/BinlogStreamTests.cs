@@ -85,10 +85,7 @@ public abstract class BinlogStreamTests(BinlogServers servers, bool isMariaDb) :
         await RestartAsync();
         await SqlAsync("INSERT INTO t VALUES (1, 'a'); FLUSH BINARY LOGS; FLUSH BINARY LOGS");
         var newest = await SqlAsync(IsMariaDb ? "SHOW MASTER STATUS" : "SHOW BINARY LOG STATUS");
-        while (!Equals(newest, await SqlAsync($"PURGE BINARY LOGS TO '{newest}'; SHOW BINARY LOGS")))
-        {
-            await Task.Delay(50);
-        }
+        await Eventually.Holds(async () => Equals(newest, await SqlAsync($"PURGE BINARY LOGS TO '{newest}'; SHOW BINARY LOGS")));
 
         await ExpectFailureAsync("no longer available");
         await Source.StopAsync();
