@@ -10,11 +10,13 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from random import Random
+from typing import Any
 
 from fault_pipeline import Cluster, Pipeline, Report, restart
 from fault_servers import TIMEOUT_SECONDS, Process, new_port, wait_for
 
 ROWS = 3000
+SNAPSHOT_SECONDS = 5
 MYSQLD = Path(os.environ.get("CONNECTOR_SERVERS", "/var/tmp/actorbroker-servers")) / "mysql-server/bin/mysqld"
 
 
@@ -59,6 +61,7 @@ class BinlogPipeline(Pipeline):
     def prepare(self) -> None:
         for source in self.sources:
             source.sql("CREATE DATABASE shop; USE shop; CREATE TABLE marks (id SERIAL PRIMARY KEY);"
+                       "CREATE TABLE delay (id SERIAL PRIMARY KEY); INSERT INTO delay VALUES ();"
                        "CREATE TABLE items (id SERIAL PRIMARY KEY, version INT NOT NULL);"
                        f"INSERT INTO items (version) VALUES {','.join(['(0)'] * ROWS)}")
         self.load.start()
@@ -78,16 +81,23 @@ class BinlogPipeline(Pipeline):
         return {source.name: {
             "connector.class": f"io.debezium.connector.{classes[source.name]}", "exactly.once.support": "required",
             "database.hostname": "127.0.0.1", "database.port": str(source.port), "database.user": "root", "topic.prefix": source.name,
+            "database.server.id": "5400",
             "database.include.list": "shop", "schema.history.internal.kafka.topic": f"{source.name}-history", "max.batch.size": "200",
             "tombstones.on.delete": "false", "value.converter": "org.apache.kafka.connect.json.JsonConverter",
             "value.converter.schemas.enable": "false",
+            # The snapshot reads this table first, so the load changes the items between its start and their query.
+            "snapshot.select.statement.overrides": "shop.delay",
+            "snapshot.select.statement.overrides.shop.delay": f"SELECT * FROM shop.delay WHERE SLEEP({SNAPSHOT_SECONDS}) = 0",
         } for source in self.sources}
 
-    def changes(self, source: BinlogServer, table: str) -> list[tuple[str, int, int]]:
+    def values(self, source: BinlogServer, table: str) -> list[Any]:
         output = subprocess.run(["kcat", "-Ceq", "-b", self.cluster.bootstrap, "-t", f"{source.name}.shop.{table}", "-X",
                                  "isolation.level=read_committed", "-X", "fetch.wait.max.ms=10"],
                                 capture_output=True, timeout=TIMEOUT_SECONDS, check=False).stdout
-        rows = [(value["op"], value["after"] or value["before"]) for value in map(json.loads, output.splitlines())]
+        return [json.loads(line) for line in output.splitlines()]
+
+    def changes(self, source: BinlogServer, table: str) -> list[tuple[str, int, int]]:
+        rows = [(value["op"], value["after"] or value["before"]) for value in self.values(source, table)]
         return [(operation, row["id"], row.get("version", 0)) for operation, row in rows]
 
     def has_mark(self, source: BinlogServer, mark: int) -> bool:
@@ -123,3 +133,11 @@ class BinlogPipeline(Pipeline):
             table = set(source.sql("SELECT id, version FROM shop.items").splitlines())
             report(f"{source.name}: replaying the topic gives the table", sorted(replayed ^ table))
             report(f"{source.name}: each change is delivered once", [change for change, count in Counter(changes).items() if count > 1])
+            # A snapshot that is newer than its position would repeat a version under another operation.
+            versions = Counter((row, version) for operation, row, version in changes if operation != "d")
+            report(f"{source.name}: the stream repeats no row of the snapshot", [row for row, count in versions.items() if count > 1])
+            values = self.values(source, "items")
+            snapshot_end = max(value["ts_ms"] for value in values if value["op"] == "r")
+            # MariaDB rounds commit times down to seconds.
+            overlaps = any(value["op"] != "r" and value["source"]["ts_ms"] + 1000 < snapshot_end for value in values)
+            report(f"{source.name}: the load wrote during the snapshot", [] if overlaps else ["no change precedes its end"])
