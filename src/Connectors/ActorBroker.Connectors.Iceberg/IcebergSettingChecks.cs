@@ -43,6 +43,9 @@ internal static class IcebergSettingChecks
                 Tables + ".route-field", "No table has an iceberg.table.NAME.route-regex, so every record would be skipped."),
             (options.DeadLetterTable == "" || (IsTable(options.DeadLetterTable) && !options.Tables.Contains(options.DeadLetterTable)),
                 Tables + ".dead-letter-table", "Expected the name of a separate table, as namespace.table."),
+            (options.CreateProperties.GetValueOrDefault("format-version", "2") is var version
+                && (version == "2" || (version == "1" && isRest)),
+                Tables + ".auto-create-props.format-version", "Expected 2, or 1 with a REST catalog."),
             Try(Tables + ".default-partition-by", () => PartitionField.ParseTerms(options.PartitionBy)),
             .. options.TableSettings.Where(static entry => entry.Key.EndsWith(".partition-by", StringComparison.Ordinal))
                 .Select(static entry => Try("iceberg.table." + entry.Key, () => PartitionField.ParseTerms(entry.Value))),
@@ -57,7 +60,17 @@ internal static class IcebergSettingChecks
 
         _ = new TableRouter(options);
         WarnAboutTables(options, context);
+        foreach (var name in options.WriteProperties.Keys.Where(static name => !IsWriteProperty(name)))
+        {
+            var setting = $"{Tables}.write-props.{name}";
+            context.WarnAboutSetting(
+                setting, $"The setting {setting} is ignored. The sink uses the format, the codec and its level, the file size and metrics.");
+        }
     }
+
+    private static bool IsWriteProperty(string name) => name.StartsWith("write.metadata.metrics.column.", StringComparison.Ordinal)
+        || name is PageCodec.Property or PageCodec.LevelProperty or "write.format.default" or "write.target-file-size-bytes"
+            or "write.metadata.metrics.default";
 
     private static void WarnAboutTables(IcebergSinkOptions options, PluginContext context)
     {

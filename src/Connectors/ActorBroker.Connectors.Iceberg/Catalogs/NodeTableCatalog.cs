@@ -13,6 +13,7 @@ namespace ActorBroker.Connectors.Iceberg.Catalogs;
 internal sealed class NodeTableCatalog(IcebergSinkOptions options, ITablePointers pointers, TableStorage storage, TimeProvider time)
     : ITableCatalog
 {
+    private const string Suffix = ".metadata.json";
     private const int MaxServedSnapshots = 500;
     private const int MaxPreviousFiles = 100;
 
@@ -23,9 +24,31 @@ internal sealed class NodeTableCatalog(IcebergSinkOptions options, ITablePointer
             return null;
         }
 
-        var content = await storage.Open(options.StorageSettings).ReadAsync(pointer, cancellationToken);
-        return new(
-            name, new(JsonNode.Parse(content, documentOptions: new() { MaxDepth = 256 })!.AsObject()), pointer, options.StorageSettings);
+        var files = storage.Open(options.StorageSettings);
+        try
+        {
+            return new(name, await ReadAsync(pointer), pointer, options.StorageSettings);
+        }
+        catch (IOException error) when (TableFiles.IsMissing(error))
+        {
+            // The pointer is from a backup, and later commits have deleted its file.
+            if (await files.FindNewestAsync(pointer[..(pointer.LastIndexOf('/') + 1)], Suffix, cancellationToken) is not { } newest)
+            {
+                throw;
+            }
+
+            var metadata = await ReadAsync(newest);
+            if (!await pointers.TrySwapAsync(name.Text, pointer, newest, Abridge(metadata), cancellationToken))
+            {
+                return await LoadAsync(name, cancellationToken);
+            }
+
+            IcebergTrace.PointerOutdated(storage.Context.Logger, name.Text, newest);
+            return new(name, metadata, newest, options.StorageSettings);
+        }
+
+        async Task<TableMetadata> ReadAsync(string location) =>
+            new(JsonNode.Parse(await files.ReadAsync(location, cancellationToken), documentOptions: new() { MaxDepth = 256 })!.AsObject());
     }
 
     public Task CreateAsync(TableName name, JsonObject request, CancellationToken cancellationToken)
@@ -149,7 +172,7 @@ internal sealed class NodeTableCatalog(IcebergSinkOptions options, ITablePointer
     {
         var version = expected is not null && int.TryParse(expected[(expected.LastIndexOf('/') + 1)..].Split('-')[0], out var last)
             ? last + 1 : 0;
-        var location = table.MetadataPath(FormattableString.Invariant($"{version:00000}-{Guid.NewGuid()}.metadata.json"));
+        var location = table.MetadataPath(FormattableString.Invariant($"{version:00000}-{Guid.NewGuid()}{Suffix}"));
         var files = storage.Open(options.StorageSettings);
         await files.WriteAsync(location, [Encoding.UTF8.GetBytes(table.Json.ToJsonString())], cancellationToken);
         if (await pointers.TrySwapAsync(name.Text, expected, location, Abridge(table), cancellationToken))

@@ -1,8 +1,10 @@
+using System.Net;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Connectors.Storage.S3;
 using ActorBroker.Model;
 using ActorBroker.S3;
+using Amazon.S3;
 using Amazon.S3.Model;
 
 namespace ActorBroker.Connectors.Iceberg.Catalogs;
@@ -55,6 +57,36 @@ internal sealed class TableFiles(TableStorage storage, IReadOnlyDictionary<strin
             await response.ResponseStream.ReadExactlyAsync(content, token);
             return content;
         }, cancellationToken);
+
+    public static bool IsMissing(IOException error) =>
+        error is FileNotFoundException || error.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.NotFound };
+
+    /// <summary>Returns the location of the last written file with a suffix, or null.</summary>
+    /// <param name="directory">A location that ends with a slash.</param>
+    public async Task<string?> FindNewestAsync(string directory, string suffix, CancellationToken cancellationToken)
+    {
+        if (LocalPath(directory) is { } path)
+        {
+            var files = new DirectoryInfo(path).EnumerateFiles("*" + suffix);
+            return files.MaxBy(static file => (file.LastWriteTimeUtc, file.Name)) is { } last ? directory + last.Name : null;
+        }
+
+        S3Object? newest = null;
+        ListObjectsV2Response? page = null;
+        do
+        {
+            page = await CallAsync("list", directory, 0, (s3, bucket, key, token) => s3.Client.ListObjectsV2Async(
+                new() { BucketName = bucket, Prefix = key, Delimiter = "/", ContinuationToken = page?.NextContinuationToken }, token),
+                cancellationToken);
+            foreach (var item in (page.S3Objects ?? []).Where(item => item.Key.EndsWith(suffix, StringComparison.Ordinal)))
+            {
+                newest = item.LastModified < newest?.LastModified ? newest : item;
+            }
+        }
+        while (page.IsTruncated == true);
+
+        return newest is null ? null : directory + newest.Key[(newest.Key.LastIndexOf('/') + 1)..];
+    }
 
     /// <summary>Deletes files that no snapshot needs. A failure leaves the rest, and is logged.</summary>
     public async Task TryDeleteAsync(IEnumerable<string> locations, CancellationToken cancellationToken)

@@ -15,6 +15,7 @@ internal sealed class ColumnChunk(LeafColumn column, PageCodec codec)
     private readonly IcebergKind order = column.Physical is PhysicalType.Int32 or PhysicalType.Int64 ? IcebergKind.Long
         : column.Field.Type.Kind;
     private long uncompressedBytes;
+    private int uuidSigns;
 
     /// <summary>Gets the entries that are not in a page yet.</summary>
     public ColumnBuffer Open { get; } = new(column);
@@ -29,7 +30,7 @@ internal sealed class ColumnChunk(LeafColumn column, PageCodec codec)
 
     public long NaNs { get; private set; }
 
-    /// <summary>Gets the least value as it is stored, or null if all are null or NaN.</summary>
+    /// <summary>Gets the least value as it is stored, or null if all are null or NaN, or if readers disagree on the order.</summary>
     public byte[]? Min { get; private set; }
 
     public byte[]? Max { get; private set; }
@@ -110,8 +111,9 @@ internal sealed class ColumnChunk(LeafColumn column, PageCodec codec)
             min = !hasBounds || SingleValue.Compare(order, value, min) < 0 ? value : min;
             max = !hasBounds || SingleValue.Compare(order, value, max) > 0 ? value : max;
             hasBounds = true;
+            uuidSigns |= order == IcebergKind.Uuid ? SingleValue.UuidSigns(value) : 0;
         }
 
-        (Min, Max) = hasBounds ? (min.ToArray(), max.ToArray()) : (null, null);
+        (Min, Max) = hasBounds && int.PopCount(uuidSigns) <= 1 ? (min.ToArray(), max.ToArray()) : (null, null);
     }
 }

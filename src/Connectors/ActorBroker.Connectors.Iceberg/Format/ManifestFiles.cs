@@ -78,9 +78,11 @@ internal static class ManifestFiles
             [ManifestIds.SpecId] = (long)table.SpecId,
             [ManifestIds.Content] = 0L,
             [ManifestIds.SnapshotId] = snapshotId,
-            [ManifestIds.Partitions] =
-                table.Spec.Select((field, i) => Summarize(field, partitions.Select(values => values[i]))).ToList<object?>(),
         };
+
+        // A summary without bounds would mean that all values are null.
+        var summaries = table.Spec.Select((field, i) => Summarize(field, partitions.Select(values => values[i]))).ToList<object?>();
+        row[ManifestIds.Partitions] = summaries.Contains(null) ? null : summaries;
         Count(EntryIds.Added, ManifestIds.AddedFiles, ManifestIds.AddedRows);
         Count(EntryIds.Existing, ManifestIds.ExistingFiles, ManifestIds.ExistingRows);
         Count(EntryIds.Deleted, ManifestIds.DeletedFiles, ManifestIds.DeletedRows);
@@ -138,12 +140,13 @@ internal static class ManifestFiles
         return bytes;
     }
 
-    private static AvroRow Summarize(PartitionField field, IEnumerable<byte[]?> column)
+    /// <summary>Returns null if readers disagree on the order of the values.</summary>
+    private static AvroRow? Summarize(PartitionField field, IEnumerable<byte[]?> column)
     {
         var (kind, values) = (field.ResultType.Kind, column.ToList());
         var ordered = values.OfType<byte[]>().Where(value => !SingleValue.IsNaN(kind, value)).ToList();
         var order = Comparer<byte[]>.Create((left, right) => SingleValue.Compare(kind, left, right));
-        return new()
+        return kind == IcebergKind.Uuid && ordered.DistinctBy(static uuid => SingleValue.UuidSigns(uuid)).Count() > 1 ? null : new()
         {
             [ManifestIds.ContainsNull] = values.Contains(null),
             [ManifestIds.ContainsNaN] = values.Exists(value => value is not null && SingleValue.IsNaN(kind, value)),

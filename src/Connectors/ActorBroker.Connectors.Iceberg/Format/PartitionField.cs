@@ -50,18 +50,9 @@ internal sealed partial record PartitionField(int Id, string Name, string Transf
     /// <summary>Parses a setting such as <c>day(ts),bucket(id, 16),region</c>.</summary>
     /// <exception cref="FormatException">A term is invalid.</exception>
     public static List<(string Transform, string Column, int Width)> ParseTerms(string text) =>
-    [
-        .. Separator().Split(text).Select(static term => term.Trim()).Where(static term => term != "").Select(static term =>
-        {
-            var call = Call().Match(term).Groups;
-            return call[0].Success
-                ? (call["name"].Value, call["column"].Value,
-                    call["width"].Success ? int.Parse(call["width"].Value, CultureInfo.InvariantCulture) : 0)
-                : !term.AsSpan().ContainsAny('(', ')') ? ("identity", term, 0)
-                : throw new FormatException(
-                    $"'{term}' is not a column, year(c), month(c), day(c), hour(c), bucket(c, count) or truncate(c, width).");
-        }),
-    ];
+        Split(text) is var terms && terms.DistinctBy(static term => (term.Transform, term.Column)).Count() == terms.Count
+            ? terms
+            : throw new FormatException("A column has the same transform twice.");
 
     /// <summary>Returns the spec of a new table, with the names that Java gives its fields.</summary>
     /// <exception cref="FormatException">A term does not fit the schema.</exception>
@@ -103,6 +94,20 @@ internal sealed partial record PartitionField(int Id, string Name, string Transf
         (_, var kind) =>
             SingleValue.Of(FromDays(EpochMicros.FloorDivide(SingleValue.ToInteger(value), kind == IcebergKind.Date ? 1 : EpochMicros.Day))),
     };
+
+    private static List<(string Transform, string Column, int Width)> Split(string text) =>
+    [
+        .. Separator().Split(text).Select(static term => term.Trim()).Where(static term => term != "").Select(static term =>
+        {
+            var call = Call().Match(term).Groups;
+            return call[0].Success
+                ? (call["name"].Value, call["column"].Value,
+                    call["width"].Success ? int.Parse(call["width"].Value, CultureInfo.InvariantCulture) : 0)
+                : !term.AsSpan().ContainsAny('(', ')') ? ("identity", term, 0)
+                : throw new FormatException(
+                    $"'{term}' is not a column, year(c), month(c), day(c), hour(c), bucket(c, count) or truncate(c, width).");
+        }),
+    ];
 
     /// <summary>MurmurHash3, the 32-bit variant for x86, with the seed 0.</summary>
     private static int Murmur3(ReadOnlySpan<byte> data)

@@ -35,6 +35,12 @@ internal static class SingleValue
     public static bool IsNaN(IcebergKind kind, ReadOnlySpan<byte> value) =>
         kind is IcebergKind.Float or IcebergKind.Double && double.IsNaN(ToReal(value));
 
+    /// <summary>
+    /// Returns one of four bits for the signs of a UUID's halves. Java's library compares the halves as signed numbers, unlike Parquet
+    /// and other readers. So bounds are right for every reader only if all UUIDs have the same signs.
+    /// </summary>
+    public static int UuidSigns(ReadOnlySpan<byte> uuid) => 1 << ((uuid[0] >> 7) + (2 * (uuid[8] >> 7)));
+
     /// <summary>Extends a decimal's sign to fill the destination.</summary>
     public static void Pad(ReadOnlySpan<byte> unscaled, Span<byte> destination)
     {

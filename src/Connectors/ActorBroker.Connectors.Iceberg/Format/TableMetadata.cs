@@ -69,6 +69,10 @@ internal sealed class TableMetadata
 
     public JsonNode? FindSchema(int id) => Items("schemas").FirstOrDefault(schema => (int?)schema["schema-id"] == id);
 
+    /// <summary>Returns whether an earlier version's field ids are valid. They are not if its schema change was undone.</summary>
+    public bool HasSchemaOf(TableMetadata earlier) => (SchemaId == earlier.SchemaId ? SchemaJson : FindSchema(earlier.SchemaId)) is { } json
+        && JsonNode.DeepEquals(IcebergType.Parse(json).ToJson(), earlier.Schema.ToJson());
+
     public string? Property(string name) => (string?)Json["properties"]?[name];
 
     public long? Number(string property) => long.TryParse(Property(property), CultureInfo.InvariantCulture, out var number) ? number : null;

@@ -88,7 +88,14 @@ internal sealed class ColumnValues(RowRules rules)
         ConnectDecimal { Scale: > IcebergType.MaxPrecision } => LogicalTypes.ToDecimalText(value),
         ConnectStruct when rules.MapsDebeziumTypes && LogicalTypes.KindOf(schema) == LogicalKind.VariableDecimal =>
             LogicalTypes.ToDecimalText(value),
-        ConnectInstant instant => NameOf(instant.Milliseconds),
+        ConnectInstant instant when !EpochMicros.FitsDateTime(EpochMicros.Multiply(instant.Milliseconds, 1000)) =>
+            NameOf(instant.Milliseconds),
+        ConnectInstant instant => instant.ToDateTimeOffset().ToString(schema?.LogicalType switch
+        {
+            ConnectLogicalType.Date => "yyyy-MM-dd",
+            ConnectLogicalType.Time => "HH:mm:ss.fff",
+            _ => "yyyy-MM-dd'T'HH:mm:ss.fff'Z'",
+        }, CultureInfo.InvariantCulture),
         ConnectStruct or ConnectMap or byte[] or IReadOnlyList<object?> =>
             Encoding.UTF8.GetString(json.Payload(new((value as ConnectStruct)?.Schema ?? schema, value))),
         _ => NameOf(value),

@@ -37,4 +37,14 @@ internal static partial class IcebergTrace
     [LoggerMessage(7749, LogLevel.Warning,
         "Java's connector has written {Table}. Starting at its group's offsets, which skips records that it read but did not commit")]
     public static partial void TakingOver(ILogger logger, string table);
+
+    [LoggerMessage(7750, LogLevel.Warning, "The catalog has lost a commit to {Table} that it acknowledged; writing its records again")]
+    public static partial void CommitLost(ILogger logger, string table);
+
+    [LoggerMessage(7751, LogLevel.Warning,
+        "The tables no longer have the records of {Partition} before offset {Offset}; to write them again, reset the connector's offsets")]
+    public static partial void TableEmptied(ILogger logger, SinkPartition partition, long offset);
+
+    [LoggerMessage(7752, LogLevel.Warning, "The catalog's metadata file of {Table} no longer exists; continuing from {Location}")]
+    public static partial void PointerOutdated(ILogger logger, string table, string location);
 }

@@ -20,7 +20,10 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     private long unrouted;
     private (long Count, SinkPartition Partition, long Offset, string Reason) rejected;
 
-    private bool IsDue => tables.IsFull || lake.Context.Time.GetElapsedTime(committedAt) >= lake.Options.CommitInterval;
+    private bool IsDue =>
+        tables.IsFull || (lake.Context.Time.GetElapsedTime(committedAt) >= lake.Options.CommitInterval && !tables.Audit.IsWaiting);
+
+    private bool CanConfirm => tables.Audit is { IsEmpty: false, IsWaiting: false };
 
     public string DescribeOffset(SinkPartition partition) => cursors[partition].Metadata;
 
@@ -59,7 +62,7 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
             throw failure;
         }
 
-        if (IsDue)
+        if (IsDue || CanConfirm)
         {
             task.RequestCommit();
         }
@@ -82,12 +85,17 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
             });
         }
 
+        if (!mustResume && (CanConfirm || task.IsFinalFlush))
+        {
+            await GuardAsync(() => ConfirmAsync(cancellationToken));
+        }
+
         foreach (var partition in offsets.Keys.ToList())
         {
             offsets.Remove(partition);
-            if (!mustResume && cursors[partition].Committed is { } committed)
+            if (!mustResume && cursors[partition].Confirmed is { } confirmed)
             {
-                offsets[partition] = committed;
+                offsets[partition] = confirmed;
             }
         }
     }
@@ -260,13 +268,25 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
         rejected = (rejected.Count + 1, record.Origin, record.Offset, cause.Message);
     }
 
+    /// <summary>Lets the group's offsets follow the commits so far.</summary>
+    private async Task ConfirmAsync(CancellationToken cancellationToken)
+    {
+        await tables.Audit.RunAsync(cancellationToken);
+        foreach (var cursor in cursors.All)
+        {
+            cursor.Confirmed = cursor.Committed;
+        }
+    }
+
     private async Task<List<TableWriter>> CommitAsync(CancellationToken cancellationToken)
     {
+        // This commit's offsets would hide the loss of the previous one.
+        await ConfirmAsync(cancellationToken);
         var written = await tables.CommitAsync(cursors.All, cancellationToken);
         var listed = written.FindAll(table => router.Listed.Contains(table.Name));
         foreach (var cursor in cursors.All)
         {
-            cursor.Committed = cursor.Next;
+            (cursor.Committed, cursor.Confirmed) = (cursor.Next, tables.Audit.IsEmpty ? cursor.Next : cursor.Confirmed);
             cursor.Stored = listed.Count == router.Listed.Length ? PartitionCursors.StoredIn(listed, cursor) : cursor.Stored;
         }
 

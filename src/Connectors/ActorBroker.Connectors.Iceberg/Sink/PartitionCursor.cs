@@ -28,6 +28,9 @@ internal sealed class PartitionCursor(SinkPartition partition)
     /// <summary>Gets or sets the offset up to which all tables are committed.</summary>
     public long? Committed { get; set; }
 
+    /// <summary>Gets or sets the offset for the group, up to which the commits have passed the <see cref="CommitAudit"/>.</summary>
+    public long? Confirmed { get; set; }
+
     /// <summary>Gets or sets the lowest offset that the tables themselves have recorded, or -1 if that is unknown.</summary>
     public long Stored { get; set; } = -1;
 

@@ -66,14 +66,18 @@ internal sealed class PartitionCursors(Lakehouse lake, SinkTaskContext task)
             var checkpoint = await task.GetCheckpointAsync(cursor.Partition, cancellationToken);
             var known = PartitionCursor.ParseMetadata(checkpoint?.Metadata);
             (checkpoint, known) = cursor.IsRecreated && known?.Origin != cursor.TopicId ? (null, null) : (checkpoint, known);
-            (cursor.Origin, cursor.Committed, cursor.TimestampMs) = (known?.Origin ?? cursor.TopicId!, null, -1);
+            (cursor.Origin, cursor.Committed, cursor.Confirmed, cursor.TimestampMs) = (known?.Origin ?? cursor.TopicId!, null, null, -1);
             cursor.Stored = StoredIn(listed, cursor);
             if (listed.Exists(table => table.Offsets.ContainsKey(cursor.Partition) && table.StoredOffset(cursor) is null))
             {
                 IcebergTrace.TopicRecreated(lake.Context.Logger, cursor.Partition);
             }
+            else if (cursor.Stored < 0 && known?.Stored >= 0 && checkpoint?.Offset is { } offset)
+            {
+                IcebergTrace.TableEmptied(lake.Context.Logger, cursor.Partition, offset);
+            }
 
-            var wasRolledBack = broadcasts && cursor.Stored >= 0 && cursor.Stored < known?.Stored;
+            var wasRolledBack = broadcasts && cursor.Stored >= 0 && cursor.Stored < known?.Stored && cursor.Stored < checkpoint?.Offset;
             cursor.Next = wasRolledBack || (checkpoint is null && cursor.Stored >= 0) ? cursor.Stored : checkpoint?.Offset ?? cursor.First;
             if (cursor.Next is { } start)
             {

@@ -18,6 +18,8 @@ internal sealed class TableSet(Lakehouse lake)
     /// <summary>Gets whether a commit is needed to free memory.</summary>
     public bool IsFull { get; private set; }
 
+    public CommitAudit Audit { get; } = new(lake);
+
     public TableWriter? Find(TableName name) => writers.GetValueOrDefault(name);
 
     public async Task<TableWriter> OpenAsync(TableName name, CancellationToken cancellationToken)
@@ -37,14 +39,20 @@ internal sealed class TableSet(Lakehouse lake)
     {
         // Dead letters go first: a table whose offset has passed a bad record does not reject it again.
         var all = writers.Values.OrderBy(writer => writer.Name.Text != lake.Options.DeadLetterTable).ToList();
+        var followsDeadLetters = false;
         foreach (var writer in all.Where(static writer => writer.HasRows))
         {
+            await (followsDeadLetters ? Audit.RunAsync(cancellationToken) : Task.CompletedTask);
+            followsDeadLetters = writer.Name.Text == lake.Options.DeadLetterTable;
+
             // From here on, only the commit knows whether the writer's files may be deleted.
             writers.Remove(writer.Name);
             if (!await writer.CommitAsync(cursors, cancellationToken))
             {
                 throw new StaleTableException(writer.Name);
             }
+
+            Audit.Add(writer, cursors);
         }
 
         Clear();

@@ -112,7 +112,7 @@ internal sealed class TableWriter
         var isCommitted = await Session!.CommitAsync(change, basis!, _ =>
         {
             committed = Session.ReadOffsets();
-            if (cursors.Any(cursor => Mark(committed, cursor) != Mark(Offsets, cursor)))
+            if (cursors.Any(cursor => Mark(committed, cursor) != Mark(Offsets, cursor)) || !Session.Metadata.HasSchemaOf(basis!))
             {
                 return false;
             }
@@ -211,7 +211,9 @@ internal sealed class TableWriter
             await Session.ReloadAsync(cancellationToken);
             await TableDefinitions.EvolveAsync(Session, rules, data, cancellationToken);
             await UploadAsync([.. open.Values], cancellationToken);
-            basis = Session.Metadata.SpecId == basis!.SpecId ? Session.Metadata : throw new StaleTableException(Name);
+            basis = Session.Metadata.SpecId == basis!.SpecId && Session.Metadata.HasSchemaOf(basis)
+                ? Session.Metadata
+                : throw new StaleTableException(Name);
             shredder = null;
             knownSchemas.Clear();
         }

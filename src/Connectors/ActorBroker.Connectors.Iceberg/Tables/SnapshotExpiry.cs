@@ -60,11 +60,12 @@ internal sealed class SnapshotExpiry(TableSession session)
     private async Task<List<string>> FindUnusedAsync(List<TableSnapshot> expired, CancellationToken cancellationToken)
     {
         // A snapshot has only what its parent has and what it adds. So an old file is in use only if a snapshot that has lost its
-        // parent has it, or if a writer has added it again, which the heads show.
+        // parent has it, or one from which the expired ones have forked, or if a writer has added it again, which the heads show.
         var table = session.Metadata;
         var heads = table.Refs.Select(entry => table.Head(entry.Key)).Append(table.Head(session.Branch)).OfType<TableSnapshot>();
         var roots = table.Snapshots.Values.Where(snapshot => snapshot.ParentId is not { } parent || !table.Snapshots.ContainsKey(parent));
-        var used = await ListAsync(roots.Union(heads), cancellationToken);
+        var forks = expired.Select(snapshot => table.Snapshots.GetValueOrDefault(snapshot.ParentId ?? -1)).OfType<TableSnapshot>();
+        var used = await ListAsync(roots.Union(forks).Union(heads), cancellationToken);
         var unused = (await ListAsync(expired, cancellationToken)).Where(entry => !used.ContainsKey(entry.Key)).ToList();
         var files = new HashSet<string>();
         foreach (var (_, manifest) in unused.Where(static entry => entry.Value.Number(ManifestIds.DeletedFiles) > 0))

@@ -87,10 +87,23 @@ internal static class TableDefinitions
             throw new ConnectDataException($"The table would have more than {MaxColumns} fields. Use a map column for varying keys.");
         }
 
+        // Java's library cannot load a table in which a name is ambiguous.
+        var ids = new Dictionary<string, int>();
+        foreach (var (path, id) in PathsOf(schema, "").Concat(spec.Select(static field => (field.Name, field.SourceId))))
+        {
+            if (!ids.TryAdd(path, id) && ids[path] != id)
+            {
+                throw new ConnectDataException($"Two columns or partition fields would have the name {path}. Rename the field.");
+            }
+        }
+
         var types = schema.Flatten().ToDictionary(static column => column.Field.Id, static column => column.Field.Type);
         var widened = Array.ConvertAll(spec, field => field with { Source = types.GetValueOrDefault(field.SourceId, field.Source) });
         new RowShredder(new(schema, 0), widened, rules).Shred(data);
     }
+
+    private static IEnumerable<(string Path, int Id)> PathsOf(IcebergType type, string prefix) =>
+        type.Fields.SelectMany(field => PathsOf(field.Type, $"{prefix}{field.Name}.").Prepend((prefix + field.Name, field.Id)));
 
     private static PartitionField[] PlanSpec(TableName name, string partitionBy, IcebergType schema, RowRules rules, bool hasSchema)
     {

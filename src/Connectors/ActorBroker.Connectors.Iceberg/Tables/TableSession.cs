@@ -109,37 +109,51 @@ internal sealed class TableSession(Lakehouse lake, LoadedTable table)
         await ReloadAsync(cancellationToken);
         for (var attempt = 1; !Metadata.Snapshots.ContainsKey(change.Id); attempt++)
         {
-            var manifests = await ReadManifestsAsync(Parent, cancellationToken);
-            if (manifests.Exists(listed => ManifestFiles.PathOf(listed) == manifestPath))
-            {
-                // An earlier attempt succeeded, and another writer has already expired its snapshot.
-                break;
-            }
-
-            if (!prepare(manifests))
-            {
-                // After an unknown outcome, the snapshot may have been committed, and its manifest rewritten since.
-                await Files.TryDeleteAsync(unknownOutcomes > 0 ? [] : [.. change.AddedPaths, manifestPath], cancellationToken);
-                return false;
-            }
-
-            var listPath = Metadata.MetadataPath(FormattableString.Invariant($"snap-{change.Id}-{attempt}-{commitId}.avro"));
-            var updates = await WriteSnapshotAsync(change, basis, manifest, manifests, listPath, cancellationToken);
             try
             {
-                if (await TryUpdateAsync([RequireHead()], updates, cancellationToken))
+                var manifests = await ReadManifestsAsync(Parent, cancellationToken);
+                if (manifests.Exists(listed => ManifestFiles.PathOf(listed) == manifestPath))
                 {
+                    // An earlier attempt succeeded, and another writer has already expired its snapshot.
                     break;
                 }
 
-                // A proxy that repeats a request turns a success into a conflict.
-                var isUsed = Metadata.Snapshots.ContainsKey(change.Id);
-                await Files.TryDeleteAsync(isUsed ? [] : [listPath], cancellationToken);
+                if (!prepare(manifests))
+                {
+                    // After an unknown outcome, the snapshot may have been committed, and its manifest rewritten since.
+                    await Files.TryDeleteAsync(unknownOutcomes > 0 ? [] : [.. change.AddedPaths, manifestPath], cancellationToken);
+                    return false;
+                }
+
+                var listPath = Metadata.MetadataPath(FormattableString.Invariant($"snap-{change.Id}-{attempt}-{commitId}.avro"));
+                var updates = await WriteSnapshotAsync(change, basis, manifest, manifests, listPath, cancellationToken);
+                try
+                {
+                    if (await TryUpdateAsync([RequireHead()], updates, cancellationToken))
+                    {
+                        break;
+                    }
+
+                    // A proxy that repeats a request turns a success into a conflict.
+                    var isUsed = Metadata.Snapshots.ContainsKey(change.Id);
+                    await Files.TryDeleteAsync(isUsed ? [] : [listPath], cancellationToken);
+                }
+                catch (RetriableConnectException error) when (++unknownOutcomes <= MaxUnknownOutcomes)
+                {
+                    // A late request and the retry require the same head, so at most one of them succeeds.
+                    IcebergTrace.OutcomeUnknown(lake.Context.Logger, Name.Text, error.Message);
+                }
             }
-            catch (RetriableConnectException error) when (++unknownOutcomes <= MaxUnknownOutcomes)
+            catch (IOException)
             {
-                // A late request and the retry require the same head, so at most one of them succeeds.
-                IcebergTrace.OutcomeUnknown(lake.Context.Logger, Name.Text, error.Message);
+                // Another writer may have expired the parent and deleted its list. After a commit to another branch, catalogs reject
+                // the sequence number as invalid.
+                var tried = table.Pointer;
+                await ReloadAsync(cancellationToken);
+                if (table.Pointer == tried)
+                {
+                    throw;
+                }
             }
 
             await Task.Delay(attempt < MaxAttempts

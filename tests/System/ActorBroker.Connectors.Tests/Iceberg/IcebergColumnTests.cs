@@ -21,6 +21,8 @@ public sealed class IcebergColumnTests : IDisposable
     [InlineData("decimal(6, 2)", "8.125", "8.13")]
     [InlineData("string", "{\"k\":[2.5,null]}", "{\"k\":[2.5,null]}")]
     [InlineData("string", "[18446744073709551615]", "[18446744073709551615]")]
+    [InlineData("binary", "\"gAE=\"", "8001")]
+    [InlineData("fixed[2]", "\"gAE=\"", "8001")]
     [InlineData("date", "\"1968-05-04\"", "1968-05-04T00:00:00")]
     [InlineData("timestamptz", "\"2021-03-04 05:06:07.25+02:00\"", "2021-03-04T03:06:07.25")]
     [InlineData("timestamp", "\"2021-03-04T05:06:07+02:00\"", "2021-03-04T05:06:07")]
@@ -82,6 +84,39 @@ public sealed class IcebergColumnTests : IDisposable
     }
 
     [Fact]
+    public async Task EvolutionReachesListElementsAndMapValuesWithoutData()
+    {
+        var before = ConnectSchema.Struct(new ConnectField("w", ConnectSchema.Float32));
+        var after = ConnectSchema.Struct(new("w", ConnectSchema.Float64), new("on", ConnectSchema.Date));
+        await using var sink = lake.Sink(Evolve);
+        await sink.WriteAsync(new[] { before, after, before }.Select(static part => Row(
+            ("l", ConnectSchema.Array(part), Array.Empty<object?>()), ("m", ConnectSchema.Map(ConnectSchema.String, part).Optional(), null))));
+        Assert.Equal("l:<element:<on:date w:double!>!>! m:<key:string! value:<on:date w:double!>!>", lake.Columns());
+    }
+
+    [Theory]
+    [InlineData("""{"geo.lat":1}""", "geo.lat")]
+    [InlineData("""{"tags.element":1}""", "tags.element")]
+    [InlineData("""{"id_bucket":1}""", "id_bucket")]
+    public async Task AFieldThatWouldMakeANameAmbiguousIsRejected(string json, string name)
+    {
+        await using var sink = lake.Sink(Evolve, "iceberg.tables.default-partition-by=bucket(id,2)");
+        await sink.WriteAsync(Event("""{"id":1,"geo":{"lat":2},"tags":[3]}"""));
+        var error = await Assert.ThrowsAsync<ConnectDataException>(() => sink.WriteAsync(Event(json)));
+        Assert.Contains($"would have the name {name}.", error.Message, StringComparison.Ordinal);
+        Assert.Equal(0, lake.Metadata()!.SchemaId);
+    }
+
+    [Fact]
+    public async Task AStructWithoutFieldsIsStoredAsText()
+    {
+        var empty = ConnectSchema.Struct();
+        await using var sink = lake.Sink();
+        await sink.WriteAsync(Row(("c", empty, new ConnectStruct(empty, []))));
+        Assert.Equal(["c={}"], await lake.RowsAsync());
+    }
+
+    [Fact]
     public async Task ARejectedRecordGoesToTheDeadLetterTableAndChangesNoSchema()
     {
         await using var sink = lake.Sink(Evolve, "iceberg.tables.dead-letter-table=db.bad");
@@ -128,6 +163,17 @@ public sealed class IcebergColumnTests : IDisposable
             ? Row(("c", ConnectSchema.Timestamp, new ConnectInstant(-1)))
             : Row(("c", ConnectSchema.Int64 with { Name = DebeziumNames.MicroTimestamp }, 1_500_000L)));
         Assert.Equal([$"c={expected}"], await lake.RowsAsync());
+    }
+
+    [Fact]
+    public async Task AStringColumnGetsDatesAndTimesAsText()
+    {
+        await lake.CreateTableAsync("string");
+        await using var sink = lake.Sink();
+        await sink.WriteAsync(
+            Row(("c", ConnectSchema.Date, ConnectInstant.FromDays(-1))), Row(("c", ConnectSchema.Time, new ConnectInstant(61_500))),
+            Row(("c", ConnectSchema.Timestamp, new ConnectInstant(7))));
+        Assert.Equal(["c=00:01:01.500", "c=1969-12-31", "c=1970-01-01T00:00:00.007Z"], await lake.RowsAsync());
     }
 
     [Fact]

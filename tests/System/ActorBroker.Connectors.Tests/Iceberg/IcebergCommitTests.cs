@@ -16,24 +16,32 @@ public sealed class IcebergCommitTests : IDisposable
 
     private readonly TestLake lake = new() { MemoryBytes = 1 << 20 };
 
-    public static TheoryData<SinkCheck> Checks => new(Enum.GetValues<SinkCheck>().Except([SinkCheck.Outage, SinkCheck.Order]));
+    public static TheoryData<SinkCheck> Checks => new(Enum.GetValues<SinkCheck>().Except([SinkCheck.Order]));
 
     public void Dispose() => lake.Dispose();
 
     [Theory]
     [MemberData(nameof(Checks))]
-    public async Task TheSinkConforms(SinkCheck check) => Assert.True(await new SinkConformance<IcebergSinkConnector>
+    public async Task TheSinkConforms(SinkCheck check)
     {
-        Settings = lake.Settings("iceberg.control.commit.interval-ms=200"),
-        Context = lake.Context,
-        Guarantee = SinkGuarantee.ExactlyOnce,
-        ReadsInOrder = false,
-        Tombstones = TombstoneEffect.Ignore,
-        Spoil = static record => record with { Value = "text" },
-        ReadRows = async () => (await lake.RowsAsync()).Select(static row => row.Split('=', ' '))
-            .Select(static parts =>
+        await using var catalog = check == SinkCheck.Outage ? await TestRestCatalog.StartAsync(lake) : null;
+        Assert.True(await new SinkConformance<IcebergSinkConnector>
+        {
+            Settings = lake.Settings(["iceberg.control.commit.interval-ms=200", .. catalog?.Settings ?? []]),
+            Context = lake.Context,
+            Guarantee = SinkGuarantee.ExactlyOnce,
+            ReadsInOrder = false,
+            Tombstones = TombstoneEffect.Ignore,
+            Spoil = static record => record with { Value = "text" },
+            Interrupt = catalog is null ? null : () =>
+            {
+                catalog.IsDown = true;
+                return Task.FromResult<Func<Task>>(() => Task.FromResult(catalog.IsDown = false));
+            },
+            ReadRows = async () => (await lake.RowsAsync()).Select(static row => row.Split('=', ' ')).Select(static parts =>
                 new ConformanceRow(int.Parse(parts[1], CultureInfo.InvariantCulture), int.Parse(parts[3], CultureInfo.InvariantCulture))),
-    }.RunAsync(check));
+        }.RunAsync(check));
+    }
 
     [Fact]
     public async Task AReplacedTaskCommitsNothingTwice()

@@ -30,6 +30,30 @@ public sealed class IcebergReaderTests
         Assert.All(rows.Zip(found), static pair => Assert.True(JsonNode.DeepEquals(pair.First, pair.Second), $"{pair.Second}"));
     }
 
+    [Fact]
+    public async Task AnExistingTableDecidesWhatAnObjectIs()
+    {
+        using var lake = new TestLake();
+        await lake.CreateFromJsonAsync("""
+            "fields": [
+              {"id": 1, "name": "home town", "required": false,
+               "type": {"type": "struct", "fields": [{"id": 4, "name": "1ß", "required": false, "type": "date"}]}},
+              {"id": 2, "name": "floors", "required": false,
+               "type": {"type": "map", "key-id": 5, "key": "int", "value-id": 6, "value": "string", "value-required": false}},
+              {"id": 3, "name": "key", "required": false, "type": "uuid"}]
+            """);
+        await using var sink = lake.Sink();
+        await sink.WriteAsync(
+            Event("""{"home town":{"1ß":1,"other":2},"floors":{"-3":{"a":4}},"key":"E0000000-0000-4000-9000-000000000001"}"""),
+            Event("""{"home town":{},"floors":{}}"""));
+        var expected = JsonNode.Parse("""
+            [{"home town":{"1ß":"1970-01-02"},"floors":[[-3,"{\"a\":4}"]],"key":"e0000000-0000-4000-9000-000000000001"},
+             {"home town":{"1ß":null},"floors":[],"key":null}]
+            """);
+        var found = new JsonArray([.. await ReadAsync(lake.Pointers[Table])]);
+        Assert.True(JsonNode.DeepEquals(expected, found), found.ToJsonString());
+    }
+
     private static JsonNode RowOf(int id) => new JsonObject
     {
         ["id"] = id,

@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Testing;
+using ActorBroker.Connectors.Iceberg;
 using ActorBroker.Connectors.Iceberg.Tables;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -62,8 +64,20 @@ public sealed class IcebergRestCatalogTests : IAsyncLifetime, IDisposable
     [InlineData("iceberg.tables.cdc-field=op")]
     [InlineData("iceberg.tables.route-field=kind")]
     [InlineData("iceberg.tables=../t")]
+    [InlineData("iceberg.tables.auto-create-props.format-version=3")]
+    [InlineData("iceberg.tables.default-partition-by=bucket(id,2),bucket(id,4)")]
     public void ASettingThatCannotBeHonoredIsRejected(string setting) =>
         Assert.Equal(setting.Split('=')[0], Assert.Throws<PluginSettingsException>(() => lake.Create(setting)).Errors[0].Setting);
+
+    [Fact]
+    public async Task AWritePropertyWithoutEffectIsReported()
+    {
+        var (warnings, prefix) = (new List<string>(), "iceberg.tables.write-props.write.");
+        await using var connector = PluginHarness.Create<IcebergSinkConnector>(
+            lake.Settings(prefix + "parquet.page-size-bytes=9", prefix + "metadata.metrics.column.id=none"),
+            lake.Context with { OnSettingWarning = warning => warnings.Add(warning.Message) });
+        Assert.Contains("page-size-bytes is ignored", Assert.Single(warnings), StringComparison.Ordinal);
+    }
 
     private async Task<(string Path, Dictionary<string, string> Headers)> LoadAsync(params string[] settings)
     {

@@ -60,6 +60,59 @@ public sealed class IcebergTableTests : IDisposable
         Assert.Equal(value, ((AvroRow)Assert.Single(LiveFiles(lake.Metadata()))[EntryIds.Partition]!).Number(1000));
     }
 
+    [Theory]
+    [InlineData("fixed[2]", "identity", "\"gAE=\"", "8001")]
+    [InlineData("string", "identity", "\"a/=\"", "612F3D")]
+    [InlineData("string", "identity", "null", "")]
+    [InlineData("decimal(20, 1)", "truncate[50]", "-0.1", "CE")]
+    [InlineData("binary", "truncate[1]", "\"gAE=\"", "80")]
+    [InlineData("timestamptz", "day", "\"1970-01-02T22:00:00-03:00\"", "02000000")]
+    [InlineData("decimal(9, 2)", "bucket[2147483647]", "14.2", "63172762")]
+    public async Task APartitionComesFromTheConvertedValue(string type, string transform, string json, string expected)
+    {
+        await lake.CreateTableAsync(type, transform);
+        await using var sink = lake.Sink("iceberg.tables.default-partition-by=other");
+        await sink.WriteAsync(Event($$"""{"c":{{json}}}"""));
+        var partition = ManifestFiles.PartitionOf(lake.Metadata()!.Spec, Assert.Single(LiveFiles(lake.Metadata())));
+        Assert.Equal(expected, Convert.ToHexString(Assert.Single(partition) ?? []));
+    }
+
+    [Theory]
+    [InlineData("20000000-0000-4000-9000-000000000000", true)]
+    [InlineData("e0000000-0000-4000-9000-000000000000", false)]
+    public async Task UuidsHaveBoundsOnlyIfJavaOrdersThemAsParquetDoes(string second, bool hasBounds)
+    {
+        var records = new[] { "10000000-0000-4000-8000-000000000000", second }.Select(static id =>
+            Row(("c", ConnectSchema.String with { Name = "uuid" }, id)));
+        await using var sink = lake.Sink("iceberg.tables=db.t,db.u", "iceberg.table.db.u.partition-by=c");
+        await sink.WriteAsync(records);
+        Assert.Equal(hasBounds, Assert.Single(LiveFiles(lake.Metadata()))[EntryIds.UpperBounds] is not null);
+        Assert.Equal(hasBounds, Assert.Single(Manifests(lake.Metadata("db.u")))[ManifestIds.Partitions] is not null);
+    }
+
+    [Fact]
+    public async Task AnIdentifierFieldStaysRequiredAndCausesNoUpsert()
+    {
+        await lake.CreateFromJsonAsync("""
+            "identifier-field-ids": [1], "fields": [{"id": 1, "name": "id", "required": true, "type": "long"}]
+            """);
+        await using var sink = lake.Sink(Evolve, "iceberg.tables.default-id-columns=id");
+        var id = ConnectSchema.Int64.Optional();
+        var error = await Assert.ThrowsAsync<ConnectDataException>(() =>
+            sink.WriteAsync(Row(("id", id, 4L)), Row(("id", id, 4L)), Row(("id", id, null))));
+        Assert.Contains("column id is missing", error.Message, StringComparison.Ordinal);
+        Assert.Equal(["id=4", "id=4"], await lake.RowsAsync());
+    }
+
+    [Fact]
+    public async Task EachDynamicTableHasItsOwnColumns()
+    {
+        await using var sink = lake.Sink("iceberg.tables=", "iceberg.tables.dynamic-enabled=true", "iceberg.tables.route-field=to");
+        await sink.WriteAsync(Event("""{"to":"DB.T","n":1}"""), Event("""{"to":"db.u","n":"one"}"""), Event("""{"to":"db.t","n":2}"""));
+        Assert.Equal(["n=1 to=DB.T", "n=2 to=db.t"], await lake.RowsAsync());
+        Assert.Equal("n:string to:string", lake.Columns("db.u"));
+    }
+
     [Fact]
     public async Task BoundsExcludeNaNAndOrderTheZeros()
     {

@@ -87,6 +87,16 @@ public sealed class IcebergWorkerTests : IAsyncLifetime, IDisposable
         await WaitForRowsAsync(2);
     }
 
+    [Fact]
+    public async Task AConnectorThatMovesFromJavaStartsAtItsGroupsOffset()
+    {
+        await ProduceAsync(-3, 5);
+        await kafka.Admin.AlterGroupOffsetsAsync(
+            "connect-lake", new Dictionary<TopicPartition, OffsetAndMetadata> { [new("events", 0)] = new(3) });
+        await CreateAsync(intervalMs: 100);
+        await WaitForRowsAsync(2);
+    }
+
     private void LogIn(string user) =>
         http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:pw")));
 

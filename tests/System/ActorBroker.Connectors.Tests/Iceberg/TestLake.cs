@@ -64,9 +64,12 @@ internal sealed class TestLake : ITablePointers, IServiceProvider, IDisposable
 
         return [.. lines.Order(StringComparer.Ordinal)];
 
-        static string? Text(object? value) => value is DateTime time
-            ? time.ToString("yyyy-MM-ddTHH:mm:ss.FFFFFF", CultureInfo.InvariantCulture)
-            : Convert.ToString(value, CultureInfo.InvariantCulture);
+        static string? Text(object? value) => value switch
+        {
+            DateTime time => time.ToString("yyyy-MM-ddTHH:mm:ss.FFFFFF", CultureInfo.InvariantCulture),
+            byte[] bytes => Convert.ToHexString(bytes),
+            _ => Convert.ToString(value, CultureInfo.InvariantCulture),
+        };
     }
 
     public static List<AvroRow> Manifests(TableMetadata? table) =>
@@ -113,12 +116,18 @@ internal sealed class TestLake : ITablePointers, IServiceProvider, IDisposable
     public string Columns(string table = Table) => Describe(Metadata(table)!.Schema);
 
     /// <summary>Creates the table with one optional column, c.</summary>
-    public async Task CreateTableAsync(string type)
+    /// <param name="transform">The transform that partitions the table by that column, or null.</param>
+    public Task CreateTableAsync(string type, string? transform = null) => CreateFromJsonAsync(
+        $$""" "fields": [{"id": 1, "name": "c", "required": false, "type": "{{type}}"}] """,
+        transform is null ? "" : $$"""{"name": "p", "transform": "{{transform}}", "source-id": 1, "field-id": 1000}""");
+
+    /// <param name="schema">The members of the schema's object.</param>
+    public async Task CreateFromJsonAsync(string schema, string partitionFields = "")
     {
         using var lake = Connect();
         await lake.Catalog.CreateAsync(new(Table), System.Text.Json.Nodes.JsonNode.Parse($$"""
-            {"schema": {"type": "struct", "schema-id": 0, "fields": [{"id": 1, "name": "c", "required": false, "type": "{{type}}"}]},
-             "partition-spec": {"spec-id": 0, "fields": []}, "properties": {} }
+            {"schema": {"type": "struct", "schema-id": 0, {{schema}} },
+             "partition-spec": {"spec-id": 0, "fields": [{{partitionFields}}]}, "properties": {} }
             """)!.AsObject(), default);
     }
 
