@@ -14,15 +14,20 @@ internal static class BsonCodec
     /// <summary>MongoDB's limit. The driver's readers have none, and would overflow the stack.</summary>
     public const int MaxDepth = 200;
 
+    // A request nests a document further, and fails as a whole beyond MongoDB's limit. MongoDB stores at most 180 levels.
+    private const int MaxEncodedDepth = MaxDepth - 10;
+
     private static readonly BsonBinaryWriterSettings WriterSettings =
-        new() { FixOldBinarySubTypeOnOutput = false, MaxSerializationDepth = MaxDepth, MaxDocumentSize = int.MaxValue };
+        new() { FixOldBinarySubTypeOnOutput = false, MaxSerializationDepth = MaxEncodedDepth, MaxDocumentSize = int.MaxValue };
 
     /// <summary>Parses Extended JSON in its canonical, relaxed, legacy and shell forms.</summary>
     /// <param name="what">The subject of an error message.</param>
     public static BsonValue ParseValue(string json, string what) => Guard(what, "is not valid Extended JSON", () =>
     {
-        using var reader = new ShallowJsonReader(json.Trim());
+        var marked = NegativeZero.Mark(json);
+        using var reader = new ShallowJsonReader(marked.Trim());
         var value = BsonValueSerializer.Instance.Deserialize(BsonDeserializationContext.CreateRoot(reader));
+        value = marked == json ? value : NegativeZero.Restore(value);
         return reader.IsAtEndOfFile() ? value : throw new FormatException("Text follows the value.");
     });
 
@@ -49,6 +54,7 @@ internal static class BsonCodec
     {
         using var reader = new ShallowBinaryReader(new MemoryStream(bytes), bytes.Length);
         var document = BsonDocumentSerializer.Instance.Deserialize(BsonDeserializationContext.CreateRoot(reader));
+        document = reader.HasNegativeZero ? NegativeZero.Restore(document).AsBsonDocument : document;
         return reader.IsAtEndOfFile() ? document : throw new FormatException("Bytes follow the document.");
     });
 
@@ -104,6 +110,16 @@ internal static class BsonCodec
         : BsonBinaryReader(stream, new() { FixOldBinarySubTypeOnInput = false, MaxDocumentSize = length })
     {
         private int depth;
+
+        public bool HasNegativeZero { get; private set; }
+
+        public override double ReadDouble()
+        {
+            var number = base.ReadDouble();
+            var isNegativeZero = number == 0 && double.IsNegative(number);
+            HasNegativeZero |= isNegativeZero;
+            return isNegativeZero ? NegativeZero.Marker : number;
+        }
 
         public override void ReadStartDocument()
         {

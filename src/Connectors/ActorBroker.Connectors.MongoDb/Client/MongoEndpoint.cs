@@ -18,6 +18,10 @@ internal sealed class MongoEndpoint
 {
     private static readonly TimeSpan MaxValidationWait = TimeSpan.FromSeconds(10);
 
+    // The Java driver has these options, and the .NET driver does not.
+    private static readonly string[] HostOptions = ["tlsAllowInvalidHostnames", "sslInvalidHostNameAllowed"];
+    private static readonly string[] FileOptions = ["tlsCAFile", "tlsCertificateKeyFile", "tlsCertificateKeyFilePassword"];
+
     private readonly string text;
     private readonly ConnectionString parsed;
     private readonly PluginContext context;
@@ -44,6 +48,11 @@ internal sealed class MongoEndpoint
         {
             throw new PluginSettingsException(setting, problem);
         }
+
+        foreach (var option in parsed.AllUnknownOptionNames.Except([.. HostOptions, .. FileOptions], StringComparer.OrdinalIgnoreCase))
+        {
+            context.WarnAboutSetting(setting, $"The option {option} is not supported, and has no effect.");
+        }
     }
 
     public string Setting { get; }
@@ -54,7 +63,11 @@ internal sealed class MongoEndpoint
 
     public MongoStoreFile KeyStore { get => field.Path is null or "" ? InOption("tlsCertificateKeyFile") : field; init; }
 
-    public bool VerifiesHost { get; init; } = true;
+    public bool VerifiesHost
+    {
+        get => field && !HostOptions.Any(option => "true".Equals(parsed.GetOption(option), StringComparison.OrdinalIgnoreCase));
+        init;
+    } = true;
 
     /// <summary>Gets the action that applies the connector's other settings to those of the connection string.</summary>
     public Action<MongoClientSettings>? Adjust { get; init; }
@@ -62,7 +75,7 @@ internal sealed class MongoEndpoint
     /// <summary>Creates a client. It connects on first use.</summary>
     public MongoConnection Open(bool isValidation = false)
     {
-        var settings = MongoClientSettings.FromConnectionString(text);
+        var settings = ReadSettings();
         Adjust?.Invoke(settings);
         settings.ApplicationName ??= "ActorBroker Connect";
         settings.ReadEncoding = new UTF8Encoding(false, throwOnInvalidBytes: false);
@@ -98,6 +111,18 @@ internal sealed class MongoEndpoint
         $"Failed to use MongoDB at {string.Join(',', parsed.Hosts.Select(HostOf))}: {MongoErrors.Describe(error)}";
 
     private static string HostOf(EndPoint host) => host is DnsEndPoint named ? $"{named.Host}:{named.Port}" : $"{host}";
+
+    private MongoClientSettings ReadSettings()
+    {
+        try
+        {
+            return MongoClientSettings.FromConnectionString(text);
+        }
+        catch (Exception error) when (error is ArgumentException or InvalidOperationException)
+        {
+            throw new PluginSettingsException(Setting, $"The options or the credentials do not fit together: {error.Message}");
+        }
+    }
 
     private string? CheckMechanism() => parsed.AuthMechanism?.ToUpperInvariant() switch
     {

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using MongoDB.Bson;
 using MongoDB.Driver;
 
 namespace ActorBroker.Connectors.MongoDb.Client;
@@ -18,6 +19,11 @@ internal static partial class MongoErrors
         MongoConnectionException or MongoConnectionPoolPausedException or MongoWaitQueueFullException or MongoCursorNotFoundException
             or MongoNotPrimaryException or MongoNodeIsRecoveringException or MongoExecutionTimeoutException or MongoWriteConcernException
             or TimeoutException or IOException or SocketException or DnsClient.DnsResponseException => true,
+        ClientBulkWriteException bulk => bulk.InnerException is { } cause ? IsTransient(cause)
+            : IsTransient(bulk.WriteConcernErrors is [var concern, ..]
+                ? (concern.Result.GetValue("writeConcernError", null) as BsonDocument)?.GetValue("code", 0).ToInt32() ?? 0
+                : bulk.WriteErrors.Values.FirstOrDefault()?.Code ?? 0),
+        MongoBulkWriteException bulk => IsTransient(bulk.WriteConcernError?.Code ?? (bulk.WriteErrors is [var first, ..] ? first.Code : 0)),
         MongoCommandException command => IsTransient(command.Code) || command.HasErrorLabel("ResumableChangeStreamError")
             || command.HasErrorLabel("RetryableWriteError") || command.HasErrorLabel("RetryableError"),
         _ => false,
@@ -26,6 +32,10 @@ internal static partial class MongoErrors
     /// <summary>The codes of unreachable hosts, elections, shutdowns, timeouts, lost cursors and stale routing.</summary>
     public static bool IsTransient(int code) => code is 6 or 7 or 24 or 43 or 50 or 63 or 64 or 89 or 91 or 112 or 133 or 134 or 136 or 150
         or 175 or 189 or 202 or 211 or 234 or 237 or 262 or 9001 or 10107 or 11600 or 11601 or 11602 or 13388 or 13435 or 13436;
+
+    /// <summary>Returns whether a write error is the record's, and not that of an outage, a privilege, a full disk or a quota.</summary>
+    public static bool IsCausedByWrite(int code) =>
+        !IsTransient(code) && code is not (Unauthorized or 371 or 8000 or 12501 or 14031 or 16500);
 
     /// <summary>ChangeStreamFatalError and ChangeStreamHistoryLost: the oplog does not have the position.</summary>
     public static bool IsHistoryLost(Exception error) => error is MongoCommandException { Code: 280 or 286 };
@@ -41,6 +51,10 @@ internal static partial class MongoErrors
                 ? cause.Groups[1].Value.Trim()
                 : "Check the hosts, the replica set's name, and that it has a primary."),
         MongoConnectionException { InnerException: { } cause } => $"{error.Message} {cause.GetBaseException().Message}",
+        ClientBulkWriteException bulk =>
+            (bulk.InnerException ?? (bulk.WriteConcernErrors is [var concern, ..] ? concern : null)) is { } cause
+                ? Describe(cause)
+                : bulk.WriteErrors.Values.FirstOrDefault()?.Message ?? error.Message,
         _ => error.Message,
     };
 

@@ -18,6 +18,8 @@ internal sealed class MongoBatchWriter(
     private readonly Queue<PendingRecord> pending = [];
     private long requests;
 
+    private MongoWriteSender Sender => field ??= new(connection);
+
     public async Task WriteAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
         pending.Clear();
@@ -53,12 +55,10 @@ internal sealed class MongoBatchWriter(
 
     public void Dispose() => connection.Dispose();
 
-    /// <summary>The codes of missing privileges, a full disk and exceeded quotas, for which no record is to blame.</summary>
-    private static bool IsServerProblem(int code) => code is MongoErrors.Unauthorized or 8000 or 12501 or 14031 or 16500 or 371;
-
-    private static async Task<bool> IsStoredAsync(
-        IMongoCollection<BsonDocument> collection, BsonDocument document, CancellationToken cancellationToken)
+    private async Task<bool> IsStoredAsync(MongoName name, BsonDocument document, CancellationToken cancellationToken)
     {
+        var collection = connection.Client.GetDatabase(name.Database).GetCollection<BsonDocument>(name.Collection)
+            .WithReadPreference(ReadPreference.Primary);
         var same = new BsonDocument
         {
             { DocumentWrites.Id, new BsonDocument("$eq", document.GetValue(DocumentWrites.Id, BsonNull.Value)) },
@@ -70,15 +70,22 @@ internal sealed class MongoBatchWriter(
 
     private async Task FlushAsync(CancellationToken cancellationToken)
     {
-        foreach (var group in pending.Where(static record => record.Remaining > 0).ToLookup(static record => record.Name))
+        var collections = pending.Where(static record => record.Remaining > 0).ToLookup(static record => record.Name);
+        foreach (var collection in collections)
         {
-            var plan = group.First().Plan;
-            var collection = await OpenAsync(group.Key, plan, cancellationToken);
-            var writes = group.SelectMany(static record => record.Writes.Select(write => (record, write))).ToArray();
+            await PrepareAsync(collection.Key, collection.First().Plan, cancellationToken);
+        }
+
+        // Collections with the same settings share their requests.
+        foreach (var group in collections.GroupBy(static collection => collection.First().Plan))
+        {
+            var plan = group.Key;
+            var writes = group.SelectMany(static collection => collection)
+                .SelectMany(static record => record.Writes.Select(write => (record, write))).ToArray();
             for (var next = 0; next < writes.Length;)
             {
                 var count = Math.Min(writes.Length - next, plan.Options.MaxBatchSize > 0 ? plan.Options.MaxBatchSize : int.MaxValue);
-                next += await SendAsync(collection, new(writes, next, count), cancellationToken);
+                next += await SendAsync(new(writes, next, count), cancellationToken);
                 if (plan.Options.RateLimitRequests > 0 && ++requests % plan.Options.RateLimitRequests == 0)
                 {
                     await Task.Delay(plan.Options.RateLimitDelay, context.Time, cancellationToken);
@@ -91,31 +98,12 @@ internal sealed class MongoBatchWriter(
 
     /// <returns>The number of writes that were applied or skipped.</returns>
     private async Task<int> SendAsync(
-        IMongoCollection<BsonDocument> collection,
-        ArraySegment<(PendingRecord Record, WriteModel<BsonDocument> Write)> writes,
-        CancellationToken cancellationToken)
+        ArraySegment<(PendingRecord Record, WriteModel<BsonDocument> Write)> writes, CancellationToken cancellationToken)
     {
         await task.ConfirmLeaseAsync(cancellationToken);
-        BulkWriteError? rejection = null;
-        try
-        {
-            await collection.BulkWriteAsync(writes.Select(static each => each.Write), new() { IsOrdered = true }, cancellationToken);
-        }
-        catch (MongoBulkWriteException error)
-        {
-            rejection = error is { WriteConcernError: null, WriteErrors: [var first, ..] } ? first : null;
-            if (MongoErrors.IsTransient(error.WriteConcernError?.Code ?? rejection?.Code ?? 0))
-            {
-                throw new RetriableConnectException(endpoint.Describe(error), error);
-            }
-
-            if (rejection is null || IsServerProblem(rejection.Code))
-            {
-                throw;
-            }
-        }
-
-        foreach (var (applied, _) in writes[..(rejection?.Index ?? writes.Count)])
+        var (count, rejection) =
+            await Sender.SendAsync([.. writes.Select(static each => new AddressedWrite(each.Record.Name, each.Write))], cancellationToken);
+        foreach (var (applied, _) in writes[..count])
         {
             applied.Remaining--;
         }
@@ -123,13 +111,13 @@ internal sealed class MongoBatchWriter(
         MarkWritten();
         if (rejection is null)
         {
-            return writes.Count;
+            return count;
         }
 
         // An insert that was repeated after an outage or a restart has found its own document.
-        var (record, write) = writes[rejection.Index];
+        var (record, write) = writes[count];
         if (rejection.Code != MongoErrors.DuplicateKey || write is not InsertOneModel<BsonDocument> insert
-            || !await IsStoredAsync(collection, insert.Document, cancellationToken))
+            || !await IsStoredAsync(record.Name, insert.Document, cancellationToken))
         {
             var cause =
                 new ConnectDataException($"MongoDB rejected the write to {record.Name} with code {rejection.Code}: {rejection.Message}");
@@ -138,7 +126,7 @@ internal sealed class MongoBatchWriter(
 
         var skipped = record.Remaining;
         record.Remaining = 0;
-        return rejection.Index + skipped;
+        return count + skipped;
     }
 
     private void MarkWritten()
@@ -168,12 +156,11 @@ internal sealed class MongoBatchWriter(
         }
     }
 
-    private async Task<IMongoCollection<BsonDocument>> OpenAsync(MongoName name, TopicWritePlan plan, CancellationToken cancellationToken)
+    private async Task PrepareAsync(MongoName name, TopicWritePlan plan, CancellationToken cancellationToken)
     {
-        var database = connection.Client.GetDatabase(name.Database);
         if (plan.IsTimeSeries && !knownSeries.Contains(name))
         {
-            await CreateSeriesAsync(database, name, plan.Options, cancellationToken);
+            await CreateSeriesAsync(connection.Client.GetDatabase(name.Database), name, plan.Options, cancellationToken);
             if (knownSeries.Count == MaxKnownSeries)
             {
                 knownSeries.Clear();
@@ -181,8 +168,6 @@ internal sealed class MongoBatchWriter(
 
             knownSeries.Add(name);
         }
-
-        return database.GetCollection<BsonDocument>(name.Collection);
     }
 
     private static async Task CreateSeriesAsync(

@@ -12,6 +12,8 @@ internal abstract class MongoSinkBase<TOptions> : SinkConnector<TOptions>
     private SinkTaskContext task = null!;
     private MongoBatchWriter? writer;
 
+    public override bool ReadsCommitted => true;
+
     protected MongoEndpoint Endpoint { get; set; } = null!;
 
     protected PositionIds Ids => field ??= new(Context.ConnectorName);

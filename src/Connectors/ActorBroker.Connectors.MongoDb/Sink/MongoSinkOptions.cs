@@ -11,6 +11,9 @@ namespace ActorBroker.Connectors.MongoDb.Sink;
 [FixedSetting("mongo.custom.auth.mechanism.enable", "false", Advice = "Put the credentials into connection.uri.")]
 [FixedSetting("timeseries.timefield.auto.convert.locale.language.tag", "", "en", "en-US")]
 [IgnoredSettings("MongoDB's sink ignores it too. Outages are retried without a limit.", "max.num.retries", "retries.defer.timeout")]
+[IgnoredSettings("MongoDB's sink ignores it too. Its setting is field.renamer.regexp.", "field.renamer.regex")]
+[IgnoredSettings("MongoDB's sink ignores it too. To drop fields, add a projector to post.processor.chain and set value.projection.list.",
+    "field.projection.*")]
 [IgnoredSettings("The connector uses only commands that every server version has.", "server.api.*")]
 [IgnoredSettings("Rejected records are logged as errors.log.enable specifies.", "mongo.errors.log.enable")]
 internal sealed record MongoSinkOptions

@@ -30,6 +30,7 @@ internal sealed class TopicWritePlan
         MongoSourceSettings.Require(
             IsTimeSeries || options is { MetaField: "", Granularity: "", ExpireAfterSeconds: 0 }, "timeseries.timefield",
             "The other time series settings need this one.");
+        UnusedSinkSettings.Warn(options, context);
         if (options.Handler.Length > 0)
         {
             // Changes would be written with the fields that the chain was meant to remove.

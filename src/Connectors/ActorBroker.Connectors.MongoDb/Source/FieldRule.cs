@@ -1,6 +1,7 @@
 using System.IO.Enumeration;
 using System.Text;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
 using ActorBroker.Connectors.MongoDb.Bson;
 using MongoDB.Bson;
 
@@ -30,8 +31,6 @@ internal sealed record FieldRule(string[] Path, string? NewName)
             : Path.Length > parts + 1 && Matches(string.Join('.', Path[1..(parts + 1)]), name.Collection) ? parts + 1
             : 0;
         return skipped == 0 ? null : this with { Path = Path[skipped..] };
-
-        static bool Matches(string pattern, string text) => FileSystemName.MatchesSimpleExpression(pattern, text);
     }
 
     /// <param name="hasPaths">Whether the names are paths, as in <c>updatedFields</c>.</param>
@@ -49,6 +48,21 @@ internal sealed record FieldRule(string[] Path, string? NewName)
 
         names[last] = NewName!;
         return NewName is null ? null : string.Join('.', names);
+    }
+
+    // Debezium reads the database and the collection as patterns, so that an entry can have orders_\d+ or (a|b).
+    private static bool Matches(string pattern, string name)
+    {
+        try
+        {
+            return FileSystemName.MatchesSimpleExpression(pattern, name)
+                || (pattern.AsSpan().ContainsAny(@"\[(|+?{") && new JavaRegex("(?i)" + pattern.Replace("*", ".*")).IsMatch(name));
+        }
+        catch (ArgumentException)
+        {
+            // The entry is the plain name of another collection.
+            return false;
+        }
     }
 
     private static string[] ParsePath(string setting, string entry) => entry.Split('.') is { Length: > 2 } path && !path.Contains("")

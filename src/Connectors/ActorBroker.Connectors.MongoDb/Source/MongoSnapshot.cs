@@ -85,18 +85,32 @@ internal sealed class MongoSnapshot(MongoCapture capture)
             (offset.SnapshotCollection, offset.SnapshotKey) = (captured.Name.SortKey, default);
         }
 
-        // A collection that fits into one batch is read in its natural order, as Debezium does. A larger one must be resumable.
         var collection =
             capture.Connection.Client.GetDatabase(captured.Name.Database).GetCollection<BsonDocument>(captured.Name.Collection);
-        var (resumeKey, estimate) = (offset.SnapshotKey, await collection.EstimatedDocumentCountAsync(null, cancellationToken));
-        var isOrdered = resumeKey.Exists || estimate > options.MaxBatchSize;
-        if (!resumeKey.Exists)
+        var source = records.SnapshotSource(captured, "true");
+        var resumeKey = offset.SnapshotKey;
+
+        // A collection that fits into one batch is read in its natural order, as Debezium does. A larger one must be resumable.
+        if (!resumeKey.Exists && await ReadIfSmallAsync(session, collection, cancellationToken) is { } documents)
         {
-            offset.SnapshotMaxKey = isOrdered ? await FindMaxKeyAsync(session, collection, cancellationToken) : default;
+            if (documents.Count > 0 && records.Count > 0 && (records.IsFull || records.Count + documents.Count > options.MaxBatchSize))
+            {
+                yield return capture.TakeBatch();
+            }
+
+            // A bad document can still end the batch early.
+            capture.IsMidCollection = true;
+            documents.ForEach(document => capture.AddRead(captured, document, document["_id"u8], source));
+            Finish(captured, documents.Count);
+            yield break;
         }
 
-        using var cursor = await FindAsync(session, collection, isOrdered, cancellationToken);
-        var source = records.SnapshotSource(captured, "true");
+        if (!resumeKey.Exists)
+        {
+            offset.SnapshotMaxKey = await FindMaxKeyAsync(session, collection, cancellationToken);
+        }
+
+        using var cursor = await FindAsync(session, collection, isOrdered: true, cancellationToken);
         var (count, isDone) = (0L, false);
         var hasSeenMax = resumeKey.Exists && resumeKey.HasValueOf(offset.SnapshotMaxKey);
         while (!isDone && await cursor.MoveNextAsync(cancellationToken))
@@ -118,20 +132,50 @@ internal sealed class MongoSnapshot(MongoCapture capture)
                 }
 
                 // A batch ends only before another document, so that the last record can still be marked.
-                if (records.IsFull || (count == 0 && !isOrdered && records.Count > 0 && records.Count + estimate > options.MaxBatchSize))
+                if (records.IsFull)
                 {
                     yield return capture.TakeBatch();
                 }
 
                 capture.AddRead(captured, document, id, source);
-                (offset.SnapshotKey, capture.IsMidCollection) = (isOrdered ? id : default, !isOrdered);
+                offset.SnapshotKey = id;
                 count++;
             }
         }
 
+        Finish(captured, count);
+    }
+
+    private void Finish(CapturedCollection captured, long count)
+    {
         // The smallest name after this one.
         (offset.SnapshotCollection, offset.SnapshotKey, capture.IsMidCollection) = (captured.Name.SortKey + "\u0001", default, false);
         capture.Logger.CollectionRead(captured.FullName, count);
+    }
+
+    /// <summary>Returns the collection's documents, or null if they do not fit into one batch.</summary>
+    private async Task<List<RawDocument>?> ReadIfSmallAsync(
+        IClientSessionHandle session, IMongoCollection<BsonDocument> collection, CancellationToken cancellationToken)
+    {
+        // The estimate can be too low, such as after a crash of the server.
+        if (await collection.EstimatedDocumentCountAsync(null, cancellationToken) > options.MaxBatchSize)
+        {
+            return null;
+        }
+
+        using var cursor = await FindAsync(session, collection, isOrdered: false, cancellationToken);
+        List<RawDocument> documents = [];
+        for (var bytes = 0L; await cursor.MoveNextAsync(cancellationToken);)
+        {
+            documents.AddRange(cursor.Current);
+            bytes += cursor.Current.Sum(static document => (long)document.Bytes.Length);
+            if (documents.Count > options.MaxBatchSize || (documents.Count > 1 && bytes > capture.Settings.MaxBatchBytes))
+            {
+                return null;
+            }
+        }
+
+        return documents;
     }
 
     private static async Task<RawElement> FindMaxKeyAsync(

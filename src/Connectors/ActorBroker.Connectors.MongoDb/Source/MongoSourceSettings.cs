@@ -24,6 +24,11 @@ internal sealed class MongoSourceSettings
         Require(options is not { OversizeMode: "skip", SkipThreshold: 0 }, "cursor.oversize.skip.threshold",
             "Set the size in bytes above which changes are skipped.");
         options.CheckSignalChannels(context);
+        if (options is { Scope: "deployment", Target.Length: > 0 })
+        {
+            context.WarnAboutSetting("capture.target", "It has no effect unless capture.scope is database or collection.");
+        }
+
         Endpoint = CreateEndpoint();
         Collections = new(options);
         Fields = FieldRule.Parse(options.ExcludedFields, options.RenamedFields);

@@ -66,6 +66,33 @@ public sealed class MongoSourceTests(SharedMongo mongo) : MongoTestBase(mongo)
     }
 
     [Fact]
+    public async Task A_restarted_snapshot_of_a_few_large_documents_repeats_none()
+    {
+        Settings["max.queue.size.in.bytes"] = "1000";
+        await InsertAsync([.. Enumerable.Range(1, 4).Select(static id => $"{{_id: {id}, text: '{new string('w', 600)}'}}")]);
+        await ExpectAsync("r 1", "r 2");
+        await RestartAsync();
+        await ExpectAsync("r 3", "r 4");
+    }
+
+    [Theory]
+    [InlineData("collation: {locale: 'en', strength: 2}", "r \"a\",r \"B\",r \"c\",r \"D\"")]
+    [InlineData("clusteredIndex: {key: {_id: 1}, unique: true}", "r \"B\",r \"D\",r \"a\",r \"c\"")]
+    [InlineData("capped: true, size: 4096", "r \"B\",r \"D\",r \"a\",r \"c\"")]
+    public async Task Snapshots_continue_in_every_kind_of_collection(string kind, string order)
+    {
+        (Settings["max.batch.size"], Settings["incremental.snapshot.chunk.size"]) = ("2", "2");
+        Settings["signal.data.collection"] = Database + ".signals";
+        await RunAsync($"{{create: 'c', {kind}}}");
+        await InsertAsync("{_id: 'c'}", "{_id: 'B'}", "{_id: 'a'}", "{_id: 'D'}");
+        await ExpectAsync(order.Split(',')[..2]);
+        await RestartAsync();
+        await ExpectAsync(order.Split(',')[2..]);
+        await RunAsync($"{{insert: 'signals', documents: [{{_id: 0, type: 'execute-snapshot', data: {{'data-collections': ['.*c']}}}}]}}");
+        await ExpectAsync(["c 0", .. order.Split(',')]);
+    }
+
+    [Fact]
     public async Task A_snapshot_that_Debezium_interrupted_starts_again_after_the_deletes_since()
     {
         await InsertIdsAsync([1, 2]);
@@ -133,15 +160,21 @@ public sealed class MongoSourceTests(SharedMongo mongo) : MongoTestBase(mongo)
         Assert.Equal("BEGIN END 2", $"{Member(records[0], "status")} {Member(records[3], "status")} {Member(records[3], "event_count")}");
     }
 
-    [Fact]
-    public async Task A_drop_of_the_watched_collection_does_not_end_the_records()
+    [Theory]
+    [InlineData("collection", ".c", "{drop: 'c'}")]
+    [InlineData("database", "", "{dropDatabase: 1}")]
+    public async Task A_drop_of_the_watched_target_does_not_end_the_records(string scope, string suffix, string drop)
     {
-        (Settings["capture.scope"], Settings["capture.target"]) = ("collection", Database + ".c");
+        (Settings["capture.scope"], Settings["capture.target"]) = (scope, Database + suffix);
         await InsertIdsAsync([1]);
         await ExpectAsync("r 1");
-        await RunAsync("{drop: 'c'}");
+        await RunAsync(drop);
         await InsertIdsAsync([2]);
         await ExpectAsync("c 2");
+        await RestartAsync();
+        await RunAsync(drop);
+        await InsertIdsAsync([3]);
+        await ExpectAsync("c 3");
     }
 
     [Theory]

@@ -60,9 +60,18 @@ public sealed class SharedMongo : ICollectionFixture<SharedMongo>, IAsyncLifetim
 {
     public MongoReplicaSet Set { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Set = await MongoReplicaSet.StartAsync(1, "--setParameter", "enableTestCommands=1");
+    /// <summary>Gets the authority of the server. TLS is optional, and requires a client certificate.</summary>
+    public TestCertificates Certificates { get; } = new();
 
-    public async Task DisposeAsync() => await Set.DisposeAsync();
+    public async Task InitializeAsync() => Set = await MongoReplicaSet.StartAsync(
+        1, "--setParameter", "enableTestCommands=1", "--tlsMode", "allowTLS", "--tlsCAFile", Certificates.RootFile,
+        "--tlsCertificateKeyFile", Certificates.WriteKeyStore("server.pem", Certificates.Issue("CN=server")));
+
+    public async Task DisposeAsync()
+    {
+        await Set.DisposeAsync();
+        Certificates.Dispose();
+    }
 }
 
 /// <summary>Gives each test a database, and a source for it that starts at the first read.</summary>
@@ -123,10 +132,14 @@ public abstract class MongoTestBase : IAsyncLifetime
     }
 
     /// <summary>Makes the server reject commands as during a shutdown, and returns the function that ends the outage.</summary>
-    protected async Task<Func<Task>> InterruptAsync()
+    protected Task<Func<Task>> InterruptAsync() =>
+        FailAsync("failCommands: ['aggregate', 'getMore', 'update', 'insert', 'delete', 'bulkWrite'], errorCode: 6");
+
+    /// <summary>Makes the connectors' commands fail as specified, until the returned function is called.</summary>
+    protected async Task<Func<Task>> FailAsync(string failure)
     {
-        const string Data = "{failCommands: ['aggregate', 'getMore', 'update', 'insert'], errorCode: 6, appName: 'ActorBroker Connect'}";
-        await MongoReplicaSet.RunAsync(Set.Client, "admin", $"{{configureFailPoint: 'failCommand', mode: 'alwaysOn', data: {Data}}}");
+        var data = $"{{{failure}, appName: 'ActorBroker Connect'}}";
+        await MongoReplicaSet.RunAsync(Set.Client, "admin", $"{{configureFailPoint: 'failCommand', mode: 'alwaysOn', data: {data}}}");
         return () => MongoReplicaSet.RunAsync(Set.Client, "admin", "{configureFailPoint: 'failCommand', mode: 'off'}");
     }
 }
