@@ -118,7 +118,11 @@ internal sealed class ConnectTakeover(ServiceContext context, ConnectWorker work
 
         // The status topic may lag too, so a connector without known topics may have written to any.
         outputs = outputs is [] ? [.. takeover.Topics.Where(topic => context.Inventory.FindOwned(topic) is null).Except(stores)] : outputs;
-        var checkpoint = takeover.FindCovered([.. outputs, .. stores]);
+
+        // An offset also depends on the journals, such as a schema history. They do not exist before the first start.
+        string[] journals = [.. ConnectorInventory.ResourcesOf(worker, connector)
+            .Where(static one => one is { Use: InventoryUse.Owns, Type: InventoryResourceType.Topic }).Select(static one => one.Name)];
+        var checkpoint = takeover.FindCovered([.. outputs, .. stores, .. journals.Where(takeover.Carries)]);
         var rewind = new SourceOffsetRewind(connector.Name);
         foreach (var topic in stores)
         {
@@ -133,6 +137,11 @@ internal sealed class ConnectTakeover(ServiceContext context, ConnectWorker work
         if (!rewind.HasOffsets)
         {
             return null;
+        }
+
+        if (journals.FirstOrDefault(topic => !takeover.Carries(topic)) is { } omitted)
+        {
+            return Stop($"the link did not mirror its topic {omitted}", "Copy that topic or reset its offsets, and resume it.");
         }
 
         if (checkpoint is null)
