@@ -6,12 +6,6 @@ using ActorBroker.Connectors.MySql.History;
 
 namespace ActorBroker.Connectors.MySql.Capture;
 
-/// <summary>How far a snapshot is.</summary>
-/// <param name="Tables">A hash of the tables' names and keys. The other members are void if it has changed.</param>
-/// <param name="Table">The number of finished tables.</param>
-/// <param name="LastKey">The last delivered key of the next table.</param>
-internal sealed record TableScanCursor(string Tables, int Table, string[]? LastKey);
-
 /// <summary>The connector's offset. Within a transaction, it names the transaction's start and what to skip, as Debezium's does.</summary>
 internal sealed class BinlogOffset(BinlogPosition start)
 {

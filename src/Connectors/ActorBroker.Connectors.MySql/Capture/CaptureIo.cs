@@ -7,6 +7,9 @@ namespace ActorBroker.Connectors.MySql.Capture;
 /// <summary>The task, its journal and its connection for queries. They last until the next reconnection.</summary>
 internal sealed class CaptureIo(MySqlCdcSettings settings, SourceTaskContext task, CancellationToken cancellation) : IAsyncDisposable
 {
+    // A table's query lasts as long as its rows are delivered. Each server runs only its own comment.
+    private const string NoQueryTimeout = " /*!50708 , max_execution_time = 0 */ /*M!100101 , max_statement_time = 0 */";
+
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(5);
 
     private MySqlSession? shared;
@@ -26,7 +29,7 @@ internal sealed class CaptureIo(MySqlCdcSettings settings, SourceTaskContext tas
         {
             await session.QueryAsync("SET NAMES utf8mb4, time_zone = '+00:00', sql_mode = '', sql_quote_show_create = 1, autocommit = 1, "
                 + "sql_select_limit = 18446744073709551615, net_write_timeout = 600, "
-                + $"lock_wait_timeout = {Math.Max(1, settings.Options.LockTimeoutMs / 1000)}");
+                + $"lock_wait_timeout = {Math.Max(1, settings.Options.LockTimeoutMs / 1000)}{NoQueryTimeout}");
             var statements = (settings.Options.InitialStatements ?? "").Replace(";;", "\0").Split(';', StringSplitOptions.TrimEntries);
             foreach (var statement in statements.Where(static text => text != ""))
             {

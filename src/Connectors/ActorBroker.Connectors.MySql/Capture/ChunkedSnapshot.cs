@@ -25,7 +25,7 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
 
     private IncrementalQueue Queue => scope.Offset.Incremental;
 
-    public void Observe(TableConverter table, object?[]? before, object?[]? after)
+    public void Observe(TableConverter table, object?[]? before, object?[]? after, bool hasRecord)
     {
         if (table.IsSignalTable && before is null && after is [var id, string type, var data, ..]
             && settings.Options.SignalChannels.Contains("source"))
@@ -33,7 +33,8 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
             Signal($"{id}", type, data as string);
         }
 
-        if (chunk is not null && chunk.Request.Table == table.Id && chunk.CatalogVersion == decoder.Statements.Version)
+        // A change that the settings skip has no record that could replace the chunk's row.
+        if (hasRecord && chunk is not null && chunk.Request.Table == table.Id && chunk.CatalogVersion == decoder.Statements.Version)
         {
             foreach (var row in new[] { before, after }.OfType<object?[]>())
             {
@@ -121,7 +122,7 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
             return false;
         }
 
-        // After DDL, the chunk may have been read with the wrong definition.
+        // After DDL, the chunk may have the wrong definition, or rows that were truncated.
         chunk = null;
         if (ready.CatalogVersion != decoder.Statements.Version)
         {

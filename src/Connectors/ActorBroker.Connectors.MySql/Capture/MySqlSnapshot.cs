@@ -1,6 +1,4 @@
 using System.Buffers;
-using System.IO.Hashing;
-using System.Text;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.MySql.Ddl;
 using ActorBroker.Connectors.MySql.Events;
@@ -21,6 +19,7 @@ internal sealed class MySqlSnapshot(CaptureScope scope, CaptureIo io)
     private readonly ArrayBufferWriter<byte> lastKey = new();
     private EventOrigin origin = null!;
     private ConnectStruct? middleSource;
+    private SnapshotPlan plan = null!;
     private TableScanCursor cursor = null!;
 
     // The last row is held back, because its marker depends on whether another row follows.
@@ -51,10 +50,8 @@ internal sealed class MySqlSnapshot(CaptureScope scope, CaptureIo io)
         }
 
         origin = new(now, 0, null, scope.Offset.File) { Position = scope.Offset.Position };
-        List<MySqlTable> tables = mode is "never" or "no_data" or "schema_only" ? [] : Choose(start.Catalog);
-        var hash = Convert.ToHexString(XxHash64.Hash(
-            Encoding.UTF8.GetBytes(string.Concat(tables.Select(static table => $"{table.Name}({string.Join(',', table.Key)})")))));
-        cursor = scope.Offset.Cursor is { } stored && stored.Tables == hash ? stored : new(hash, 0, null);
+        plan = new(settings, scope.History.Catalog, start.Catalog);
+        cursor = plan.Resume(scope.Offset.Cursor);
         foreach (var statement in start.Statements.Where(_ => !resumes && mode != "never"))
         {
             records.AddSchemaChange(statement, records.Source(origin, statement.Database, statement.Table, 0, "true"));
@@ -64,9 +61,14 @@ internal sealed class MySqlSnapshot(CaptureScope scope, CaptureIo io)
             }
         }
 
-        for (var index = cursor.Table; index < tables.Count; index++)
+        for (var index = cursor.Table; index < plan.Tables.Count; index++)
         {
-            var select = await StartAsync(session, tables[index], index == cursor.Table ? cursor.LastKey : null);
+            if (plan.Tables[index] is not { } table)
+            {
+                continue;
+            }
+
+            var select = await StartAsync(session, table, index == cursor.Table ? cursor.LastKey : null);
             for (var isDone = false; !isDone;)
             {
                 isDone = ReadRows(session.Channel, select, index, out var rejected);
@@ -85,7 +87,7 @@ internal sealed class MySqlSnapshot(CaptureScope scope, CaptureIo io)
                 }
             }
 
-            settings.Logger.SnapshotProgress(select.Table.Id, index + 1, tables.Count, rowCount);
+            settings.Logger.SnapshotProgress(select.Table.Id, index + 1, plan.Tables.Count, rowCount);
         }
 
         Release("last");
@@ -94,15 +96,6 @@ internal sealed class MySqlSnapshot(CaptureScope scope, CaptureIo io)
         (scope.Offset.IsInSnapshot, scope.Offset.Cursor) = (false, null);
         yield return await io.FlushAsync(scope);
     }
-
-    private List<MySqlTable> Choose(MySqlCatalog catalog) =>
-    [
-        .. catalog.Tables
-            .Where(table => settings.Includes(table.Name)
-                && (settings.SnapshotTables.IsEmpty || settings.SnapshotTables.Matches(table.Name.ToString())))
-            .OrderBy(table => settings.TableOrder.IndexOf(table.Name.ToString()))
-                .ThenBy(static table => table.Name.ToString(), StringComparer.Ordinal),
-    ];
 
     private async Task<TableSelect> StartAsync(MySqlSession session, MySqlTable table, string[]? after)
     {
@@ -165,7 +158,7 @@ internal sealed class MySqlSnapshot(CaptureScope scope, CaptureIo io)
         records.AddSnapshotRow(select.Table, row, middleSource ?? records.Source(origin, name.Database, name.Table, 0, marker));
         if (endsTable || unfinished != select)
         {
-            cursor = cursor with { Table = endsTable ? table + 1 : table, LastKey = null };
+            cursor = plan.StartOf(endsTable ? table + 1 : table);
         }
 
         (held, unfinished) = (null, endsTable ? null : select);

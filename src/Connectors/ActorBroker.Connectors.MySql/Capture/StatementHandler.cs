@@ -10,7 +10,7 @@ internal sealed class StatementHandler(CaptureScope scope)
 {
     private readonly MySqlCdcSettings settings = scope.Settings;
 
-    /// <summary>Gets the number of statements that have changed the catalog.</summary>
+    /// <summary>Gets the number of statements that have changed the catalog or truncated a captured table.</summary>
     public int Version { get; private set; }
 
     public void Handle(in BinlogEvent raw, BinlogTransaction transaction, EventOrigin origin, int row)
@@ -30,6 +30,7 @@ internal sealed class StatementHandler(CaptureScope scope)
                 break;
             case DdlStatement.Truncate truncate when catalog.Find(truncate.Name) is { } table && settings.Captures(table.Name):
                 scope.Records.AddChange(scope.ConverterOf(table), null, null, origin, row);
+                Version++;
                 break;
             case DdlStatement.Truncate or DdlStatement.Irrelevant:
                 break;

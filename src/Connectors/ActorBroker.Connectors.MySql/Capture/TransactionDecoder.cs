@@ -29,8 +29,8 @@ internal sealed class TransactionDecoder(CaptureScope scope)
 
     public EventOrigin Origin { get; private set; } = new(0, 0, null, "");
 
-    /// <summary>Gets or sets the function that receives the rows before and after each new change.</summary>
-    public Action<TableConverter, object?[]?, object?[]?>? OnChange { get; set; }
+    /// <summary>Gets or sets the function that receives each new change: the rows before and after, and whether it has a record.</summary>
+    public Action<TableConverter, object?[]?, object?[]?, bool>? OnChange { get; set; }
 
     /// <summary>Gets or sets a row that could not be converted. The caller reports and clears it, and the row is then skipped.</summary>
     public (string Place, Exception Cause)? Rejected { get; set; }
@@ -132,12 +132,13 @@ internal sealed class TransactionDecoder(CaptureScope scope)
                 continue;
             }
 
+            var earlier = records.Count;
             records.AddChange(reader.Table, before, after, Origin, lastRow = row);
             if (!records.IsReplaying)
             {
                 records.Bytes += rest.Length - cursor.Rest.Length + (Origin.Query?.Length ?? 0);
                 (scope.Offset.Events, scope.Offset.Rows) = (counted - 1, row + 1);
-                OnChange?.Invoke(reader.Table, before, after);
+                OnChange?.Invoke(reader.Table, before, after, records.Count > earlier);
             }
         }
 

@@ -48,6 +48,9 @@ internal sealed record MySqlTable(MySqlTableName Name, string Charset, IReadOnly
     /// <summary>Gets the primary key; or as in Debezium, the first unique key of a table that has none.</summary>
     public IReadOnlyList<string> Key { get; init; } = [];
 
+    /// <summary>Gets whether <see cref="Key"/> is known to be a unique key, whose columns may become optional.</summary>
+    public bool IsKeySubstitute { get; init; }
+
     public string? Comment { get; init; }
 
     /// <summary>Gets whether the table ever had a unique key, for which MariaDB may add a hidden column.</summary>

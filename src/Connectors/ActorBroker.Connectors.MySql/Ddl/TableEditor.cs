@@ -48,6 +48,7 @@ internal sealed class TableEditor
             Charset = charset,
             Columns = [.. columns.Select(entry => Finish(entry.Column, isPrimary && key.Contains(entry.Column.Name)))],
             Key = key,
+            IsKeySubstitute = key.Length > 0 && !isPrimary,
             Comment = edits.OfType<SetComment>().LastOrDefault()?.Comment ?? original.Comment,
             HasUniqueKeys = original.HasUniqueKeys || definitions.Any(static column => column.IsUnique)
                 || edits.Any(static edit => edit is AddKey { IsPrimary: false }),
@@ -123,7 +124,8 @@ internal sealed class TableEditor
         }
 
         // MODIFY without NOT NULL leaves a column of the primary key required. That of a unique key becomes optional.
-        return (kept, !original.HasUniqueKeys || original.Key.All(name => !original.Columns[original.IndexOf(name)].IsOptional));
+        // Debezium's history does not distinguish them, but only a unique key can have an optional column.
+        return (kept, !original.IsKeySubstitute && original.Key.All(name => !original.Columns[original.IndexOf(name)].IsOptional));
 
         string[] NamesOf(IEnumerable<int> indexes) =>
             [.. indexes.Where(static index => index >= 0).Distinct().Select(index => columns[index].Column.Name)];

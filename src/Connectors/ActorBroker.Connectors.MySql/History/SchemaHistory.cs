@@ -39,6 +39,9 @@ internal sealed class SchemaHistory(string topicPrefix, bool isMariaDb, Func<MyS
         var position = new BinlogPosition(Text(place, "file") ?? "", Member(place, "pos")?.GetInt64() ?? 0, Text(place, "gtids"));
         var isSnapshot = Member(place, "snapshot") is { ValueKind: JsonValueKind.True or JsonValueKind.String };
         var applies = IsBefore(position, isSnapshot, Member(place, "event") is not null, offset);
+
+        // Debezium's snapshot has the same text for equal tables in different databases.
+        var statement = (isSnapshot ? $"{Text(json, "databaseName")}\0" : "") + Text(json, "ddl");
         if (Member(json, SnapshotEntries) is { } count)
         {
             snapshot = applies ? (createCatalog(), position, count.GetInt32()) : null;
@@ -54,7 +57,7 @@ internal sealed class SchemaHistory(string topicPrefix, bool isMariaDb, Func<MyS
                 stored.Clear();
             }
         }
-        else if (!IsStale(position) && stored.Add(KeyOf(position, Text(json, "ddl") ?? "")) && applies)
+        else if (!IsStale(position) && stored.Add(KeyOf(position, statement)) && applies)
         {
             Apply(Catalog, json);
             IsRecovered = true;

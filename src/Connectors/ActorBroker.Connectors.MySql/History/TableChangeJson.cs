@@ -24,6 +24,7 @@ internal static class TableChangeJson
             ["attributes"] = new JsonArray(),
             ["comment"] = table.Comment,
             ["hasUniqueKeys"] = table.HasUniqueKeys,
+            ["keyIsSubstitute"] = table.IsKeySubstitute ? true : null,
             ["systemVersioned"] = table.IsVersioned ? true : null,
         }),
     });
@@ -44,6 +45,7 @@ internal static class TableChangeJson
             Key = [.. Items(table, "primaryKeyColumnNames").Select(static key => key.GetString() ?? "")],
             Comment = Text(table, "comment"),
             HasUniqueKeys = Member(table, "hasUniqueKeys")?.GetBoolean() ?? true,
+            IsKeySubstitute = Member(table, "keyIsSubstitute")?.GetBoolean() ?? false,
             IsVersioned = Member(table, "systemVersioned")?.GetBoolean() ?? false,
         };
         return definition.Key.All(key => definition.IndexOf(key) >= 0)

@@ -26,6 +26,12 @@ internal sealed partial class MySqlCdcSettings
         (Options, Context, ConnectorName) = (options, context, connectorName);
         Check(options);
         options.CheckSignalChannels(context);
+        if (options.LockingMode.StartsWith("minimal_percona", StringComparison.Ordinal))
+        {
+            context.WarnAboutSetting(
+                "snapshot.locking.mode", "Percona's backup locks are not used, so writes wait while the definitions are read.");
+        }
+
         includesDatabase = NamePatterns.Filter("database", options.IncludedDatabases, options.ExcludedDatabases);
         includesTable = NamePatterns.Filter("table", options.IncludedTables, options.ExcludedTables);
         includedSources = new("gtid.source.includes", options.IncludedSources);

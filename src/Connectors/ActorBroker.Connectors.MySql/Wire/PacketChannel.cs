@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 
 namespace ActorBroker.Connectors.MySql.Wire;
@@ -12,7 +13,9 @@ internal sealed class PacketChannel(Stream stream) : IDisposable
     private const int MaxPartBytes = 0xFFFFFF;
     private const int BufferBytes = 64 << 10;
 
-    private byte[] buffer = new byte[BufferBytes];
+    // Pooled, so that each wide row does not leave a large buffer behind.
+    private byte[] buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+    private volatile bool isReceiving;
     private int start;
     private int end;
     private int needed;
@@ -25,7 +28,7 @@ internal sealed class PacketChannel(Stream stream) : IDisposable
 
     public bool HasUnreadBytes => start < end;
 
-    /// <summary>Returns a buffered packet, which is valid until the next <see cref="FillAsync"/>.</summary>
+    /// <summary>Returns a buffered packet, which is valid until the next <see cref="FillAsync"/> or the disposal.</summary>
     public bool TryRead(out ReadOnlyMemory<byte> packet)
     {
         packet = default;
@@ -69,16 +72,20 @@ internal sealed class PacketChannel(Stream stream) : IDisposable
     {
         var unread = end - start;
         var wanted = Math.Max(needed, unread + 1);
-        var target = wanted > buffer.Length ? GC.AllocateUninitializedArray<byte>(Math.Max(wanted + HeaderBytes, wanted + (unread / 2)))
-            : buffer.Length > 16 * BufferBytes && wanted <= BufferBytes ? new byte[BufferBytes]
+        var target = wanted > buffer.Length ? ArrayPool<byte>.Shared.Rent(wanted)
+            : buffer.Length > 16 * BufferBytes && wanted <= BufferBytes ? ArrayPool<byte>.Shared.Rent(BufferBytes)
             : buffer;
         if (start > 0 || target != buffer)
         {
             buffer.AsSpan(start, unread).CopyTo(target);
-            (buffer, start, end) = (target, 0, unread);
+            (start, end) = (0, unread);
+            Replace(target);
         }
 
-        var received = await Stream.ReadAsync(buffer.AsMemory(end), cancellation);
+        // Reading far ahead would make the whole of a large buffer resident.
+        isReceiving = true;
+        var received = await Stream.ReadAsync(buffer.AsMemory(end..Math.Min(buffer.Length, wanted + BufferBytes)), cancellation);
+        isReceiving = false;
         end += received > 0 ? received : throw new EndOfStreamException("The server closed the connection.");
     }
 
@@ -114,5 +121,24 @@ internal sealed class PacketChannel(Stream stream) : IDisposable
         return bytes[..size];
     }
 
-    public void Dispose() => Stream.Dispose();
+    public void Dispose()
+    {
+        Stream.Dispose();
+
+        // An unfinished read may still write to the buffer.
+        if (!isReceiving)
+        {
+            (start, end) = (0, 0);
+            Replace([]);
+        }
+    }
+
+    private void Replace(byte[] target)
+    {
+        if (target != buffer)
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+            buffer = target;
+        }
+    }
 }

@@ -59,9 +59,9 @@ public sealed class BinlogFuzzTests
         Assert.InRange(rejected, 1000, 19_000);
     }
 
-    private static CaptureScope Decode(byte[][] events)
+    internal static CaptureScope Decode(byte[][] events, bool isMariaDb = false)
     {
-        var scope = new CaptureScope(Settings, new(false, new(8, 4), new Dictionary<string, string>()));
+        var scope = new CaptureScope(Settings, new(isMariaDb, new(8, 4), new Dictionary<string, string>()));
         var (assembler, decoder) = (new TransactionAssembler(static () => 1 << 20), new TransactionDecoder(scope));
         using var framer = new BinlogFramer();
         foreach (var bytes in events)

@@ -27,6 +27,11 @@ public abstract class BinlogValueTests(BinlogServers servers, bool isMariaDb) : 
     [InlineData("POINT", "POINT(1, 0)", "1|0|0101000000000000000000F03F0000000000000000|null")]
     [InlineData("BIGINT UNSIGNED", "18000000000000000000", "18000000000000000000", "bigint.unsigned.handling.mode=precise")]
     [InlineData("DATETIME(3)", "'0044-03-15 10:00:00.5'", "0044-03-15T10:00:00.5Z", "time.precision.mode=isostring")]
+    [InlineData("DECIMAL(12,9)", "-0.000000004", "-0.000000004", "decimal.handling.mode=string")]
+    [InlineData("DECIMAL(5,2)", "3.50", "3.5", "decimal.handling.mode=double")]
+    [InlineData("VARBINARY(4)", "0x0FA0", "0fa0", "binary.handling.mode=hex")]
+    [InlineData("LINESTRING", "ST_GeomFromText('LINESTRING(0 0,0 2)', 3857)",
+        "010200000002000000" + "0000000000000000" + "0000000000000000" + "0000000000000000" + "0000000000000040|3857|null")]
     [InlineData("BLOB", "0xFBFF", "-_8=", "binary.handling.mode=base64-url-safe")]
     public async Task The_snapshot_and_the_stream_agree(string type, string literal, string expected, string setting = "max.batch.size=9")
     {

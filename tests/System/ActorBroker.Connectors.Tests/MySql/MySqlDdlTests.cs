@@ -28,6 +28,9 @@ public sealed class MySqlDdlTests
         { "GRANT CREATE, DROP ON t TO 'it''s", Unchanged },
         { "CREATE OR REPLACE TABLE t (2x LONG VARBINARY, f BIT(3) DEFAULT 5, UNIQUE (f))", "2x LONG VARBINARY, f BIT*=101" },
         { "CREATE OR REPLACE TABLE t (a INT) SELECT 1 AS b", "unknown" },
+        { "CREATE OR REPLACE TABLE t (a INT NOT NULL UNIQUE KEY, b INT); -- no primary key", "a INT*!, b INT" },
+        { "/* 1 */ alter table `d` . t # 2\n add c long varchar comment 'not null, (', add d serial",
+            Unchanged + ", c LONG VARCHAR latin1, d BIGINT UNSIGNED!" },
         { "ALTER TABLE t CHANGE missing c INT", "unknown" },
     };
 
