@@ -10,6 +10,7 @@ namespace ActorBroker.Connect.Data;
 internal sealed class JacksonOutput
 {
     private const int MaxRetainedBytes = 1 << 20;
+    private const int MaxSpareBytes = 64 << 10;
     private const int MaxNumberBytes = 32;
 
     private static readonly SearchValues<char> Escaped =
@@ -125,7 +126,8 @@ internal sealed class JacksonOutput
     {
         if (buffer.Length - length < count)
         {
-            Array.Resize(ref buffer, Math.Max(length + count, buffer.Length * 2));
+            // The spare bytes keep the few tokens after a large value from doubling the buffer.
+            Array.Resize(ref buffer, Math.Max(length + count + Math.Min(count, MaxSpareBytes), buffer.Length * 2));
         }
 
         return buffer.AsSpan(length);

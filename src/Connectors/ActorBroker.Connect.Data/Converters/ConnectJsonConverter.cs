@@ -50,8 +50,14 @@ internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
 
     protected override bool IsTombstone(ConnectData data) => data is (null, null);
 
-    protected override void Write(ConnectData data, IBufferWriter<byte> output) =>
-        output.Write(Options.HasEnvelope ? writer.Envelope(data) : writer.Payload(data));
+    protected override void Write(ConnectData data, IBufferWriter<byte> output)
+    {
+        // For a large value, the buffer then grows once, and the record's headers do not double it.
+        const int HeaderBytes = 1024;
+        var json = Options.HasEnvelope ? writer.Envelope(data) : writer.Payload(data);
+        json.CopyTo(output.GetSpan(json.Length + HeaderBytes));
+        output.Advance(json.Length);
+    }
 
     protected override ConnectData Read(ReadOnlySpan<byte> bytes)
     {
