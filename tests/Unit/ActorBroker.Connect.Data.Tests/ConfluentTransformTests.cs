@@ -1,4 +1,5 @@
 using ActorBroker.Connect.Data.Transforms;
+using ActorBroker.Connect.Serdes.Filtering;
 using ActorBroker.Connect.Testing;
 
 namespace ActorBroker.Connect.Data.Tests;
@@ -90,9 +91,71 @@ public sealed class ConfluentTransformTests
             () => Create<MessageTimestampRouterTransform>("message.timestamp.keys=shop").Apply(Record("x")));
     }
 
+    [Theory]
+    [InlineData("$[?(@.total < 42)]", true)]
+    [InlineData("$[?(@.total >= 42 || @.name == 'it\\'s @ $')]", false)]
+    [InlineData("$[?(@.name =~ /.*stout/i && !(@.name =~ /Dry/))]", true)]
+    [InlineData("$[?(@['name'] in ['Ale', 'Dry Stout'])]", true)]
+    [InlineData("$.shop[?(@.city != \"Oslo\")]", false)]
+    [InlineData("$.lines[?(@.n == 2)]", true)]
+    [InlineData("$[?(@.absent)]", false)]
+    [InlineData("$[?(@.absent > 1)]", null)]
+    [InlineData("$[?(@.empty != 1)]", null)]
+    [InlineData("$.absent[?(@.n == 2)]", null)]
+    public void A_condition_keeps_or_drops_a_record(string condition, bool? matches)
+    {
+        var json = """{"total":7.5,"name":"Dry Stout","empty":null,"shop":{"city":"Oslo"},"lines":[{"n":1},{"n":2}]}"""u8.ToArray();
+        var record = Record(null) with { Value = new(null, new ConnectJsonReader().Payload(json, null)) };
+
+        Assert.Equal(matches ?? true, IsKept("include", "include"));
+        Assert.Equal(!matches ?? false, IsKept("exclude", "exclude"));
+        Assert.Equal(matches is null, Xunit.Record.Exception(() => IsKept("include", "fail")) is ConnectDataException);
+
+        bool IsKept(string type, string onMissing) =>
+            Create<ConditionFilterValue>($"filter.condition={condition}", $"filter.type={type}", $"missing.or.null.behavior={onMissing}")
+                .Apply(record) is not null;
+    }
+
+    [Theory]
+    [InlineData("$.total")]
+    [InlineData("$[?(@.tags subsetof ['a'])]")]
+    [InlineData("$[?(@.total > $.limit)]")]
+    [InlineData("$[?(@.name =~ /(/)]")]
+    public void A_condition_that_cannot_be_evaluated_is_rejected(string condition) =>
+        Assert.Throws<PluginSettingsException>(() => Create<ConditionFilterValue>($"filter.condition={condition}", "filter.type=include"));
+
+    [Fact]
+    public void The_current_time_is_added_or_replaces_a_field()
+    {
+        var before = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
+        var result = (ConnectStruct)Create<TimestampNowFieldValue>("fields=shop,seen").Apply(Record("north")).Value.Value!;
+
+        Assert.Equal(["day", "shop", "seen"], result.Schema.Fields.Select(static field => field.Name));
+        Assert.Equal((2, result["seen"]), (result["day"], result["shop"]));
+        Assert.True(((ConnectInstant)result["seen"]!).Milliseconds >= before);
+    }
+
+    [Fact]
+    public void The_timestamp_comes_from_a_field_in_its_own_unit()
+    {
+        var record = Record("north") with { Key = new(null, new ConnectMap { ["at"] = 5L }) };
+
+        Assert.Equal(2 * 86_400_000, Create<ExtractTimestampValue>("field.name=day").Apply(record).Timestamp);
+        Assert.Equal(5, Create<ExtractTimestampKey>("field.name=at").Apply(record).Timestamp);
+        Assert.Throws<ConnectDataException>(() => Create<ExtractTimestampValue>("field.name=shop").Apply(record));
+    }
+
+    [Theory]
+    [InlineData("UPPER_UNDERSCORE", "ORDER_LINES", "LOWER_CAMEL", "orderLines")]
+    [InlineData("UPPER_CAMEL", "OrderLines", "LOWER_HYPHEN", "order-lines")]
+    [InlineData("LOWER_HYPHEN", "order-lines", "UPPER_UNDERSCORE", "ORDER_LINES")]
+    public void The_topic_changes_its_case(string from, string topic, string to, string expected) => Assert.Equal(
+        expected, Create<ChangeTopicCaseTransform>($"from={from}", $"to={to}").Apply(Record(null) with { Topic = topic }).Topic);
+
     private static ConnectRecord Record(string? shop) => new() { Topic = "orders", Value = new ConnectStruct(Order, [shop, 2]) };
 
     private static T Create<T>(params string[] settings)
         where T : Plugin, new() => PluginHarness.Create<T>(
-        settings.Select(setting => setting.Split('=')).ToDictionary(pair => pair[0], string? (pair) => pair[1]));
+        settings.Select(setting => setting.Split('=', 2)).ToDictionary(pair => pair[0], string? (pair) => pair[1]));
 }
