@@ -44,7 +44,8 @@ internal sealed class NodeSchemaStore(ServiceContext context, Caller caller, int
     public Task<bool> InheritsWriteRulesAsync(string subject, CancellationToken cancellation) =>
         CallAsync(registry => new ValueTask<bool>(registry.InheritsWriteRulesAsync(caller, subject, cancellation)), cancellation);
 
-    private static SchemaRegistryException NotFound(string message) => new(message) { StatusCode = HttpStatusCode.NotFound };
+    private static SchemaRegistryException NotFound(string message) =>
+        new(message) { StatusCode = HttpStatusCode.NotFound, ErrorCode = (int)HttpStatusCode.NotFound };
 
     private async Task<T> CallAsync<T>(Func<ISchemaRegistry, ValueTask<T>> call, CancellationToken cancellation)
     {
@@ -58,7 +59,11 @@ internal sealed class NodeSchemaStore(ServiceContext context, Caller caller, int
             {
                 var message =
                     $"The node's schema registry {(error.Status >= 500 ? "is unavailable" : "rejected the request")}: {error.Message}";
-                var failure = new SchemaRegistryException(message, error) { StatusCode = (HttpStatusCode)error.Status };
+                var failure = new SchemaRegistryException(message, error)
+                {
+                    StatusCode = (HttpStatusCode)error.Status,
+                    ErrorCode = error.Code ?? error.Status,
+                };
                 if (!failure.IsRetriable || failures > maxRetries)
                 {
                     throw failure;

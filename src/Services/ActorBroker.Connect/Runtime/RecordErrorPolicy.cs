@@ -104,7 +104,7 @@ internal sealed class RecordErrorPolicy(TaskRun run, FrameworkOptions options)
     private TaskErrorEntry CreateEntry(ErrorStage stage, Exception error, string? skipSetting) =>
         new(run.Time.GetUtcNow().ToUnixTimeMilliseconds(), stage.Name, run.Sanitize(error.Message))
         {
-            IsSkipped = options.Tolerance == ErrorTolerance.All && skipSetting is null,
+            IsSkipped = options.Tolerance == ErrorTolerance.All && skipSetting is null && !RestartPolicy.IsRegistryFailure(error),
         };
 
     private void SkipOrThrow(RecordFailedException? failure) => run.Statistics.Add(failure is null ? TaskCounter.Skipped : throw failure);
@@ -138,9 +138,9 @@ internal sealed class RecordErrorPolicy(TaskRun run, FrameworkOptions options)
 
         // A connector reports only records that can never succeed. The first line of a trace must end with the advice.
         var isOutage = stage.Name is not (ErrorStage.TaskPut or ErrorStage.TaskPoll) && RestartPolicy.IsOutage(error);
-        var isRefusal = RestartPolicy.IsRefusal(error);
+        var isRefusal = RestartPolicy.IsRegistryFailure(error);
         var advice = isOutage ? "To retry without restarting the task, set errors.retry.timeout."
-            : isRefusal ? "Check the connector's credentials and permissions for the registry."
+            : isRefusal ? "Check the registry's URL, and the connector's credentials and permissions for it."
             : $"To skip such records, set {skipSetting ?? "errors.tolerance=all"}.";
         reason = reason.ReplaceLineEndings(" ").TrimEnd('.');
         return new($"Failed to process {run.Sanitize(record.Place)} in {stage.Name} ({stage.ClassName}): {reason}. {advice}", error)

@@ -2,7 +2,6 @@ using System.Data.Common;
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client;
-using ActorBroker.Client.Serdes;
 using ActorBroker.Connect.Store;
 
 namespace ActorBroker.Connect.Runtime;
@@ -47,10 +46,9 @@ internal sealed class RestartPolicy
         _ => IsOutage(error.InnerException),
     };
 
-    /// <summary>Returns whether the schema registry has refused the connector, whatever the record.</summary>
-    public static bool IsRefusal(Exception? error) => error is not null
-        && (error is SchemaRegistryException { StatusCode: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden }
-            || IsRefusal(error.InnerException));
+    /// <summary>Returns whether the schema registry is unavailable or has refused the connector, whatever the record.</summary>
+    public static bool IsRegistryFailure(Exception? error) =>
+        error is not null && (error is IServiceFailure { AffectsAllRecords: true } || IsRegistryFailure(error.InnerException));
 
     /// <summary>Records the end of a run, and returns the error that the task fails with.</summary>
     public Exception? Judge(Exception? error, RunOutput output)

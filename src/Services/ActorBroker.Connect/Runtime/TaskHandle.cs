@@ -22,6 +22,8 @@ internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDispos
 
     public RestartPolicy Restarts { get; } = new();
 
+    public DeadLetterLedger DeadLetters { get; } = new();
+
     /// <summary>Gets a line for each part of the work that has failed while the task runs, or null if there is none.</summary>
     public string? Problems => current?.Problems;
 

@@ -101,11 +101,43 @@ public sealed class TaskFailureTests(RuntimeNode node) : RuntimeTest(node)
     public async Task A_registry_that_denies_access_is_not_a_bad_record(HttpStatusCode status, bool isBadRecord)
     {
         await ProduceAsync("a");
-        var error = new ConnectDataException("no schema", new SchemaRegistryException("rejected") { StatusCode = status });
+        var error = new ConnectDataException("no schema", new SchemaRegistryException("no") { StatusCode = status, ErrorCode = 1 });
 
         var failure = await Start(Sink, new() { OnTransform = _ => throw error }).FailsAsync<RecordFailedException>();
 
         Assert.Equal((isBadRecord, isBadRecord), (RestartPolicy.IsPermanent(failure), failure.Message.Contains("errors.tolerance")));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(HttpStatusCode.ServiceUnavailable)]
+    [InlineData(HttpStatusCode.Forbidden)]
+    [InlineData(HttpStatusCode.NotFound)] // Without an error code, it is a wrong URL.
+    public async Task A_registry_that_fails_for_every_record_skips_none(HttpStatusCode? status)
+    {
+        await ProduceAsync("a");
+        var error = new ConnectDataException("no schema", new SchemaRegistryException("no") { StatusCode = status });
+        var source = Start($"{Source} {Tolerant} name={Name}-source", new() { OnTransform = _ => throw error });
+        source.Script.Send(Name, 1, ["b"]);
+
+        foreach (var task in new[] { source, Start($"{Sink} {Tolerant}", new() { OnTransform = _ => throw error }) })
+        {
+            Assert.False(RestartPolicy.IsPermanent(await task.FailsAsync<RecordFailedException>()));
+            Assert.Equal(0, task.Handle.Statistics[TaskCounter.Skipped]);
+        }
+    }
+
+    [Fact]
+    public async Task Restarts_during_an_outage_of_the_target_do_not_repeat_a_dead_letter()
+    {
+        await ProduceAsync("a", "bad", "c");
+        var script = new TaskScript { OnRecord = static (_, _) => throw new IOException() };
+        var task = Start($"{Sink} {Tolerant} errors.deadletterqueue.topic.name={Name}-dead", script);
+        await task.FailsAsync<IOException>();
+
+        await Assert.ThrowsAsync<IOException>(() => task.Handle.RunAsync(default).WaitAsync(Eventually.Deadline));
+
+        Assert.Equal("bad", Assert.Single(await Kafka.RecordsAsync($"{Name}-dead")).ValueText);
     }
 
     [Fact]

@@ -52,6 +52,23 @@ public sealed class SinkFailureTests(FailureServers servers) : FailureTest(serve
     }
 
     [Fact]
+    public async Task A_record_with_an_unknown_schema_is_skipped_but_not_one_whose_registry_is_missing()
+    {
+        await using var server = await RecordingServer.StartAsync();
+        server.Respond = static (_, response) => Task.FromResult(response.StatusCode = 404);
+        await SqlAsync("CREATE TABLE stock (id int)");
+        await ProduceAsync(["\0\0\0\0\u007f"]);
+        await SetAsync(
+            [.. JdbcSink, "errors.tolerance=all", "value.converter=AvroConverter", $"value.converter.schema.registry.url={server.Url}"]);
+        await Eventually.Holds(async () => await CountRestartsAsync() >= 1);
+
+        await SetAsync(
+            "value.converter=AvroConverter", "value.converter.schema.registry.url=", $"errors.deadletterqueue.topic.name={Name}-dead");
+
+        await Servers.Kafka.ExpectAsync($"{Name}-dead", static _ => true, Eventually.Deadline);
+    }
+
+    [Fact]
     public async Task The_HTTP_sink_outlasts_an_outage_and_names_the_setting_that_skips_a_rejected_record()
     {
         await using var server = await RecordingServer.StartAsync();

@@ -28,7 +28,7 @@ internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
 
     public async Task SendAsync(ConsumeResult record, ErrorStage stage, Exception error)
     {
-        if (producer is null || options.DeadLetterTopic.Length == 0)
+        if (producer is null || options.DeadLetterTopic.Length == 0 || run.Handle.DeadLetters.Contains(record))
         {
             return;
         }
@@ -38,6 +38,7 @@ internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
         var letter = new ProducerRecord(options.DeadLetterTopic, record.Key, record.Value, null, timestamp, headers);
         run.Statistics.Add(TaskCounter.DeadLetters);
         unflushed.TryAdd(record.Partition, record.Offset);
+        var (partition, offset, timestampMs) = (record.Partition, record.Offset, record.TimestampMs);
         try
         {
             await producer.EnqueueAsync(letter, Report, run.Aborting);
@@ -48,6 +49,20 @@ internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
         }
 
         await FlushIfFullAsync(letter, headers);
+
+        void Report(DeliveryReport report)
+        {
+            if (report.Error is { } cause)
+            {
+                run.Statistics.Add(TaskCounter.DeadLetterFailures);
+                failure ??= new IOException($"Failed to write a dead letter to {options.DeadLetterTopic}: {cause.Message}", cause);
+                run.Fail(failure);
+            }
+            else
+            {
+                run.Handle.DeadLetters.Add(partition, offset, timestampMs);
+            }
+        }
     }
 
     /// <summary>Writes a task's own report about a record, which is flushed like a dead letter. Calls must not overlap.</summary>
@@ -138,13 +153,4 @@ internal sealed class SinkDeadLetters(TaskRun run, ConnectorClients clients)
         Header("exception.message", run.Sanitize(error.Message)),
         Header("exception.stacktrace", run.Sanitize(error.ToString())),
     ];
-
-    private void Report(DeliveryReport report)
-    {
-        if (report.Error is { } error)
-        {
-            run.Statistics.Add(TaskCounter.DeadLetterFailures);
-            run.Fail(failure ??= new IOException($"Failed to write a dead letter to {options.DeadLetterTopic}: {error.Message}", error));
-        }
-    }
 }

@@ -228,7 +228,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
             throw new RetriableConnectException(error.Message, error);
         }
 
-        SetCommitted(progress, checkpoint.Offset);
+        SetCommitted(ToKafka(partition), progress, checkpoint.Offset);
         run.Statistics.AddCommit(started);
     }
 
@@ -286,7 +286,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         {
             foreach (var (partition, committed) in changes)
             {
-                SetCommitted(partitions[FromKafka(partition)], committed.Offset);
+                SetCommitted(partition, partitions[FromKafka(partition)], committed.Offset);
             }
 
             run.Statistics.AddCommit(started);
@@ -294,8 +294,9 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         }
     }
 
-    private void SetCommitted(PartitionProgress progress, long offset)
+    private void SetCommitted(TopicPartition partition, PartitionProgress progress, long offset)
     {
+        run.Handle.DeadLetters.RemoveBefore(partition, offset);
         hasCommitted |= offset > (progress.Committed ?? progress.First ?? -1);
         progress.Committed = offset;
     }
