@@ -67,9 +67,17 @@ internal sealed class MySqlDatabase : SqlDatabase
         }
     }
 
+    // MySQL has no timeout for idle transactions, so a sink shortens that of the connection while one is open.
     public override Task BeginAsync(string? isolation, CancellationToken cancellationToken) =>
         ExecuteAsync(
-            (isolation is null ? "" : $"SET TRANSACTION ISOLATION LEVEL {isolation}; ") + "START TRANSACTION", [], cancellationToken);
+            (isSource ? "" : $"SET wait_timeout = LEAST(@@wait_timeout, {SinkIdleTimeoutSeconds}); ")
+                + (isolation is null ? "" : $"SET TRANSACTION ISOLATION LEVEL {isolation}; ") + "START TRANSACTION",
+            [],
+            cancellationToken);
+
+    public override Task CommitAsync(CancellationToken cancellationToken) => EndAsync("COMMIT", cancellationToken);
+
+    public override Task RollbackAsync(CancellationToken cancellationToken) => EndAsync("ROLLBACK", cancellationToken);
 
     // The driver's own errors have no positive number. The others: disk full, shutdown, read-only, killed and idle timeout.
     public override bool IsTransient(Exception error) => error is IOException or SocketException
@@ -214,6 +222,9 @@ internal sealed class MySqlDatabase : SqlDatabase
                 : "sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'"),
         [],
         cancellationToken);
+
+    private Task<int> EndAsync(string statement, CancellationToken cancellationToken) =>
+        ExecuteAsync(isSource ? statement : $"{statement}; SET wait_timeout = DEFAULT", [], cancellationToken);
 
     private static MySqlSslMode TakeSslMode(JdbcUrl url)
     {

@@ -14,6 +14,7 @@ namespace ActorBroker.Connectors.Jdbc.Databases;
 internal sealed class PostgresSqlDatabase : SqlDatabase
 {
     private const string SourceApplication = "ActorBroker JDBC source";
+    private const string IdleTimeout = "idle_in_transaction_session_timeout";
     private const int MaxNameBytes = 63;
 
     private const string TableType = """
@@ -26,6 +27,7 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
     private readonly bool isSource;
     private readonly bool foldsCase;
     private NpgsqlDataSource? dataSource;
+    private bool needsIdleTimeout;
 
     public PostgresSqlDatabase(JdbcUrl url, JdbcOptions options, PluginContext context, bool isSource)
         : base(options, context)
@@ -95,7 +97,11 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
     }
 
     public override Task BeginAsync(string? isolation, CancellationToken cancellationToken) =>
-        ExecuteAsync(isolation is null ? "BEGIN" : $"BEGIN ISOLATION LEVEL {isolation}", [], cancellationToken);
+        ExecuteAsync(
+            (isolation is null ? "BEGIN" : $"BEGIN ISOLATION LEVEL {isolation}")
+                + (needsIdleTimeout ? $"; SET LOCAL {IdleTimeout} = '{SinkIdleTimeoutSeconds}s'" : ""),
+            [],
+            cancellationToken);
 
     // 25006 is a write to a standby, as during a failover.
     public override bool IsTransient(Exception error) => error is PostgresException server
@@ -297,7 +303,11 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
                 + $"SELECT set_config('lock_timeout', '{SourceLockTimeoutSeconds}s', false) WHERE current_setting('lock_timeout') = '0'",
             [],
             cancellationToken)
-        : Task.CompletedTask;
+        : CheckIdleTimeoutAsync(cancellationToken);
+
+    /// <summary>Keeps a timeout that the administrator has set, and sets none on a compatible server that lacks the parameter.</summary>
+    private async Task CheckIdleTimeoutAsync(CancellationToken cancellationToken) => needsIdleTimeout =
+        await QueryAsync($"SELECT setting FROM pg_settings WHERE name = '{IdleTimeout}'", [], cancellationToken) is [["0"]];
 
     private async Task<SqlClock> ReadClockAsync(string transactions, object?[] values, CancellationToken cancellationToken)
     {

@@ -11,6 +11,9 @@ internal abstract class SqlDatabase(JdbcOptions options, PluginContext context) 
     /// <summary>How long a source waits for a locked table before it polls its other tables.</summary>
     protected const int SourceLockTimeoutSeconds = 5;
 
+    /// <summary>How long a sink's transaction may be idle. A frozen worker would otherwise keep its row locks from its successor.</summary>
+    protected const int SinkIdleTimeoutSeconds = 30;
+
     private DbConnection? connection;
 
     /// <summary>Gets the zone of <see cref="SqlKind.Timestamp"/> columns.</summary>
@@ -112,7 +115,7 @@ internal abstract class SqlDatabase(JdbcOptions options, PluginContext context) 
     /// <param name="isolation">A level such as <c>READ COMMITTED</c>, or null for the database's default.</param>
     public abstract Task BeginAsync(string? isolation, CancellationToken cancellationToken);
 
-    public Task CommitAsync(CancellationToken cancellationToken) => ExecuteAsync("COMMIT", [], cancellationToken);
+    public virtual Task CommitAsync(CancellationToken cancellationToken) => ExecuteAsync("COMMIT", [], cancellationToken);
 
     /// <summary>Rolls back the transaction, if one is open.</summary>
     public virtual Task RollbackAsync(CancellationToken cancellationToken) => ExecuteAsync("ROLLBACK", [], cancellationToken);

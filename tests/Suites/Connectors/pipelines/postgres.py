@@ -57,8 +57,6 @@ class PostgresPipeline(Pipeline):
 
     def prepare(self) -> None:
         self.target.sql(SCHEMA)
-        # A worker that is frozen within a transaction keeps its row locks until the database ends its session.
-        self.target.sql("ALTER DATABASE postgres SET idle_in_transaction_session_timeout = '20s'")
         self.source.sql(SCHEMA + "CREATE TABLE notes (id int PRIMARY KEY, body text);" + "".join(
             f"INSERT INTO {table} SELECT generate_series(1, {count}), 0, 0;" for table, count in INITIAL_ROWS.items()))
         self.load.start()

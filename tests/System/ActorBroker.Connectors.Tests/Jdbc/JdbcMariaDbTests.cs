@@ -6,6 +6,16 @@ namespace ActorBroker.Connectors.Tests.Jdbc;
 public sealed class JdbcMariaDbTests(MariaDbTestDatabase database) : JdbcSourceTests(database), IClassFixture<MariaDbTestDatabase>
 {
     [Fact]
+    public async Task The_server_ends_the_transaction_of_a_frozen_sink()
+    {
+        await SqlAsync("CREATE TABLE @t (id INT, name TEXT, idle INT)");
+        await SqlAsync("CREATE TRIGGER @t_idle BEFORE INSERT ON @t FOR EACH ROW SET NEW.idle = @@wait_timeout");
+        await using var sink = Sink();
+        await sink.WriteAsync(Row(1, "a"));
+        Assert.Equal("30", await SqlAsync("SELECT idle FROM @t"));
+    }
+
+    [Fact]
     public async Task The_source_reads_every_type()
     {
         await SqlAsync("""

@@ -8,6 +8,17 @@ namespace ActorBroker.Connectors.Tests.Jdbc;
 public sealed class JdbcPostgresTests(PostgresTestDatabase database) : JdbcSourceTests(database), IClassFixture<PostgresTestDatabase>
 {
     [Theory]
+    [InlineData("", "30s")]
+    [InlineData("&options=-c%20idle_in_transaction_session_timeout%3D2min", "2min")]
+    public async Task The_server_ends_the_transaction_of_a_frozen_sink(string parameters, string timeout)
+    {
+        await SqlAsync("CREATE TABLE @t (id INT, name TEXT, idle TEXT DEFAULT current_setting('idle_in_transaction_session_timeout'))");
+        await using var sink = Sink($"connection.url={Database.Url}{parameters}");
+        await sink.WriteAsync(Row(1, "a"));
+        Assert.Equal(timeout, await SqlAsync("SELECT idle FROM @t"));
+    }
+
+    [Theory]
     [InlineData(ByTimestamp)]
     [InlineData("mode=incrementing")]
     public async Task A_transaction_that_commits_late_is_not_skipped(string mode)
