@@ -54,13 +54,15 @@ internal static class DdlParser
                 .And(ZeroOrMany(TableGrammar.Option.AndSkip(Flag(",")))),
             static parts => new CreateTable(parts.Item2, parts.Item1, null, [.. parts.Item3, .. parts.Item4])),
         As(
-            Phrase(AlterTableWords).SkipAnd(IfExists).SkipAnd(TableName).AndSkip(Wait)
+            Phrase(AlterTableWords).SkipAnd(IfExists).And(TableName).AndSkip(Wait)
                 .And(ZeroOrMany(TableGrammar.Alteration.AndSkip(Flag(",")))),
-            static parts => new AlterTable(parts.Item1, [.. parts.Item2.SelectMany(static edits => edits)])),
+            static parts => new AlterTable(parts.Item2, [.. parts.Item3.SelectMany(static edits => edits)], parts.Item1)),
         As(
             Phrase("DROP TABLE|DROP TABLES").SkipAnd(IfExists).And(ListOf(TableName)).AndSkip(Rest),
             static parts => new DropTables(parts.Item2, parts.Item1)),
-        As(Phrase("RENAME TABLE|RENAME TABLES").SkipAnd(IfExists).SkipAnd(ListOf(RenameStep())), static steps => new RenameTables(steps)),
+        As(
+            Phrase("RENAME TABLE|RENAME TABLES").SkipAnd(IfExists).And(ListOf(RenameStep())),
+            static parts => new RenameTables(parts.Item2, parts.Item1)),
         As(Phrase("TRUNCATE TABLE|TRUNCATE").SkipAnd(TableName).AndSkip(Rest), static name => new Truncate(name)),
         As(
             Phrase("CREATE OR REPLACE|CREATE").SkipAnd(Flag("UNIQUE")).AndSkip(Flag("FULLTEXT|SPATIAL|VECTOR")).AndSkip(Phrase("INDEX"))

@@ -9,12 +9,13 @@ internal abstract record DdlStatement
     internal sealed record CreateTable(MySqlTableName Name, bool IfNotExists, MySqlTableName? Like, IReadOnlyList<TableEdit> Edits)
         : DdlStatement;
 
-    internal sealed record AlterTable(MySqlTableName Name, IReadOnlyList<TableEdit> Edits) : DdlStatement;
+    internal sealed record AlterTable(MySqlTableName Name, IReadOnlyList<TableEdit> Edits, bool IfExists) : DdlStatement;
 
     /// <summary>CREATE INDEX or DROP INDEX.</summary>
     internal sealed record ChangeIndex(MySqlTableName Name, TableEdit Edit) : DdlStatement;
 
-    internal sealed record RenameTables(IReadOnlyList<(MySqlTableName From, MySqlTableName To, string Text)> Steps) : DdlStatement;
+    internal sealed record RenameTables(IReadOnlyList<(MySqlTableName From, MySqlTableName To, string Text)> Steps, bool IfExists)
+        : DdlStatement;
 
     internal sealed record DropTables(IReadOnlyList<MySqlTableName> Names, bool IfExists) : DdlStatement;
 

@@ -61,6 +61,8 @@ internal sealed class MySqlCatalog(int lowerCaseNames, string serverCharset)
                 return [Store("CREATE", create.Name, create.Like is { } like
                     ? Find(like)
                     : Edit(empty, create.Edits, session), create.Text)];
+            case AlterTable { IfExists: true } alter when Find(alter.Name) is null:
+                return [];
             case AlterTable alter:
                 var target = alter.Edits.OfType<TableEdit.Rename>().LastOrDefault()?.To;
                 return [Store("ALTER", target ?? alter.Name, Edit(Find(alter.Name), alter.Edits, session), alter.Text, target is null
@@ -71,7 +73,7 @@ internal sealed class MySqlCatalog(int lowerCaseNames, string serverCharset)
             case ChangeIndex index:
                 return [new(index.Name.Database, "", index.Text)];
             case RenameTables rename:
-                return [.. rename.Steps.Select(step =>
+                return [.. rename.Steps.Where(step => !rename.IfExists || Find(step.From) is not null).Select(step =>
                     Store("ALTER", step.To, Find(step.From), rename.Steps.Count == 1
                         ? rename.Text
                         : "RENAME TABLE " + step.Text, step.From))];

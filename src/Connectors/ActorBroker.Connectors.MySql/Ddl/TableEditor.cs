@@ -81,6 +81,11 @@ internal sealed class TableEditor
 
     private void Place(DefineColumn definition)
     {
+        if (definition is { IsConditional: true, Replaces: null } && Find(definition.Column.Name) >= 0)
+        {
+            return;
+        }
+
         var index = definition.Replaces is not { } old ? columns.Count
             : FindOrigin(old) is >= 0 and var known ? known
             : Find(old) is >= 0 and var added ? added

@@ -31,6 +31,10 @@ public sealed class MySqlDdlTests
         { "CREATE OR REPLACE TABLE t (a INT NOT NULL UNIQUE KEY, b INT); -- no primary key", "a INT*!, b INT" },
         { "/* 1 */ alter table `d` . t # 2\n add c long varchar comment 'not null, (', add d serial",
             Unchanged + ", c LONG VARCHAR latin1, d BIGINT UNSIGNED!" },
+        { "ALTER TABLE t ADD IF NOT EXISTS c INT, ADD IF NOT EXISTS c TEXT", Unchanged + ", c INT" },
+        { "RENAME TABLE IF EXISTS missing TO t", Unchanged },
+        { "ALTER TABLE IF EXISTS missing RENAME TO t", Unchanged },
+        { "RENAME TABLE missing TO t", "unknown" },
         { "ALTER TABLE t CHANGE missing c INT", "unknown" },
     };
 
