@@ -11,7 +11,14 @@ internal sealed class ConnectJsonReader
 {
     private const int MaxCachedNameBytes = 64;
 
+    /// <summary>Bounds the cost of learning shapes from objects that never repeat one.</summary>
+    private const int MissesPerShape = 61;
+
     private readonly string?[] names = new string?[256];
+
+    /// <summary>The shapes of earlier objects, by their first name.</summary>
+    private readonly JsonObjectShape?[] shapes = new JsonObjectShape?[256];
+    private uint misses;
 
     public bool ReplaceNullWithDefault { get; init; } = true;
 
@@ -44,6 +51,25 @@ internal sealed class ConnectJsonReader
     /// <summary>Reads the value that starts at the current token, and leaves the reader on its last token.</summary>
     public object? Read(ref Utf8JsonReader reader, ConnectSchema? schema)
     {
+        if (schema is null)
+        {
+            switch (reader.TokenType)
+            {
+                case JsonTokenType.String:
+                    return JacksonInput.ReadString(ref reader);
+                case JsonTokenType.Number when reader.TryGetInt64(out var integer):
+                    return integer;
+            }
+        }
+
+        return ReadAny(ref reader, schema);
+    }
+
+    private static byte SlotOf(ReadOnlySpan<byte> name) =>
+        name.IsEmpty ? default : (byte)((name[0] * 31) + (name[name.Length / 2] * 7) + name[^1] + (name.Length * 61));
+
+    private object? ReadAny(ref Utf8JsonReader reader, ConnectSchema? schema)
+    {
         var token = reader.TokenType;
         if (token == JsonTokenType.Null)
         {
@@ -65,8 +91,7 @@ internal sealed class ConnectJsonReader
             // Kafka parses through a decimal, which has no negative zero.
             (ConnectType.Float64, JsonTokenType.Number) => reader.GetDouble() is not 0 and var number ? number : 0d,
             (ConnectType.Float32, JsonTokenType.Number) => reader.GetSingle() is not 0 and var number ? number : 0f,
-            (ConnectType.Int64, JsonTokenType.Number) when KeepsLargeIntegers && schema is null =>
-                reader.TryGetInt64(out var integer) ? integer : JacksonInput.ReadDecimal(ref reader),
+            (ConnectType.Int64, JsonTokenType.Number) when KeepsLargeIntegers && schema is null => JacksonInput.ReadDecimal(ref reader),
             ( <= ConnectType.Int64, JsonTokenType.Number) => JavaNumbers.FromInteger(ReadInteger(ref reader), type),
             ( <= ConnectType.Float64, _) => Skip(ref reader, JavaNumbers.FromInteger(0, type)),
             (ConnectType.Boolean, _) => Skip(ref reader, ConnectValues.Box(token == JsonTokenType.True)),
@@ -128,12 +153,39 @@ internal sealed class ConnectJsonReader
 
     private ConnectMap ReadMap(ref Utf8JsonReader reader, ConnectSchema? values)
     {
-        var map = new ConnectMap(reader.CurrentDepth == 0 ? 8 : 0);
-        while (Next(ref reader))
+        var hasMore = Next(ref reader);
+        var slot = (byte)(SlotOf(reader.ValueSpan) + reader.CurrentDepth);
+        var (expected, places) = (hasMore ? shapes[slot] : null) ?? JsonObjectShape.Empty;
+        var (map, count) = (new ConnectMap(expected.Length), 0);
+        var entries = map.Fill();
+        for (; hasMore && count < expected.Length && !reader.ValueIsEscaped && Ascii.Equals(reader.ValueSpan, expected[count]); count++)
+        {
+            Next(ref reader);
+            entries[places[count]] = new(expected[count], Read(ref reader, values));
+            hasMore = Next(ref reader);
+        }
+
+        if (!hasMore && count == expected.Length)
+        {
+            return map;
+        }
+
+        map = new(Math.Max(count, 8));
+        for (var i = 0; i < count; i++)
+        {
+            map[expected[i]] = entries[places[i]].Value;
+        }
+
+        for (; hasMore; hasMore = Next(ref reader))
         {
             var name = ReadName(ref reader);
             Next(ref reader);
             map[name] = Read(ref reader, values);
+        }
+
+        if (misses++ % MissesPerShape == 0)
+        {
+            shapes[slot] = JsonObjectShape.Of(map);
         }
 
         return JavaHashOrder.Apply(map);
@@ -214,7 +266,7 @@ internal sealed class ConnectJsonReader
             return JacksonInput.ReadString(ref reader);
         }
 
-        ref var slot = ref names[(byte)((bytes[0] * 31) + (bytes[bytes.Length / 2] * 7) + bytes[^1] + (bytes.Length * 61))];
+        ref var slot = ref names[SlotOf(bytes)];
         return Ascii.Equals(bytes, slot) ? slot! : slot = JacksonInput.ReadString(ref reader);
     }
 }

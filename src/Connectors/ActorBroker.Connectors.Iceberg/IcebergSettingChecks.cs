@@ -64,7 +64,7 @@ internal static class IcebergSettingChecks
         {
             var setting = $"{Tables}.write-props.{name}";
             context.WarnAboutSetting(
-                setting, $"The setting {setting} is ignored. The sink uses the format, the codec and its level, the file size and metrics.");
+                setting, $"The setting {setting} is ignored. Only the format, the compression, the file size and metrics apply.");
         }
     }
 

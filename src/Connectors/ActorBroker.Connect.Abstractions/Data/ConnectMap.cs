@@ -69,6 +69,9 @@ public sealed class ConnectMap(int capacity = 4) : IReadOnlyCollection<KeyValueP
     public override int GetHashCode() =>
         this.Aggregate(0, (hash, entry) => hash ^ ConnectValueComparer.Instance.GetHashCode(new[] { entry.Key, entry.Value }));
 
+    /// <summary>Extends an empty map to its capacity, and returns the entries. The caller must give them distinct keys.</summary>
+    internal Span<KeyValuePair<object?, object?>> Fill() => entries.AsSpan(0, Count = entries.Length);
+
     /// <summary>Reorders the entries by one rank each.</summary>
     internal void Sort(Span<long> ranks)
     {

@@ -51,6 +51,7 @@ internal sealed class ColumnBuffer(LeafColumn column)
 
     public void AddInt32(int value) => BinaryPrimitives.WriteInt32LittleEndian(Reserve(sizeof(int)), value);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void AddInt64(long value) => BinaryPrimitives.WriteInt64LittleEndian(Reserve(sizeof(long)), value);
 
     public void AddBytes(ReadOnlySpan<byte> value)
@@ -75,7 +76,15 @@ internal sealed class ColumnBuffer(LeafColumn column)
             AddLevels(other.definitions[i], other.repetitions[i]);
         }
 
-        other.Values.CopyTo(Reserve(other.length));
+        if (other.length == sizeof(long))
+        {
+            AddInt64(BinaryPrimitives.ReadInt64LittleEndian(other.values));
+        }
+        else
+        {
+            other.Values.CopyTo(Reserve(other.length));
+        }
+
         return other.length + other.Count;
     }
 

@@ -58,7 +58,7 @@ internal sealed class ColumnChunk(LeafColumn column, PageCodec codec)
         Bytes += header.Length + page.Length;
         uncompressedBytes += header.Length + scratch.WrittenCount;
         (Count, Nulls) = (Count + Open.Count, Nulls + Open.Nulls);
-        UpdateBounds(Open.Values);
+        UpdateBounds(column.Physical == PhysicalType.Int64 ? ExtremesOf(Open.Values) : Open.Values);
         Open.Clear();
     }
 
@@ -88,6 +88,19 @@ internal sealed class ColumnChunk(LeafColumn column, PageCodec codec)
                 [12] = statistics,
             },
         };
+    }
+
+    /// <summary>Returns the least and the greatest of some longs.</summary>
+    private static byte[] ExtremesOf(ReadOnlySpan<byte> values)
+    {
+        var (min, max) = (long.MaxValue, long.MinValue);
+        for (var i = 0; i < values.Length; i += sizeof(long))
+        {
+            var value = BinaryPrimitives.ReadInt64LittleEndian(values[i..]);
+            (min, max) = (Math.Min(min, value), Math.Max(max, value));
+        }
+
+        return values.IsEmpty ? [] : [.. SingleValue.Of(min), .. SingleValue.Of(max)];
     }
 
     /// <summary>Parquet requires a zero bound to cover both zeros.</summary>

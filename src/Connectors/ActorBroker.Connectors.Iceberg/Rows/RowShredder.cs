@@ -88,7 +88,24 @@ internal sealed class RowShredder
         };
     }
 
+    /// <summary>Writes the commonest values directly, and leaves the others to <see cref="WriteAny"/>.</summary>
     private void Write(ShredNode node, ConnectSchema? schema, object? value, byte repetition)
+    {
+        switch (node.Kind)
+        {
+            case IcebergKind.String when value is string text: node.Columns[0].AddText(text); break;
+            case IcebergKind.Long when value is long number: node.Columns[0].AddInt64(number); break;
+            case IcebergKind.Int when value is int number: node.Columns[0].AddInt32(number); break;
+            case IcebergKind.Double when value is double number: node.Columns[0].AddInt64(BitConverter.DoubleToInt64Bits(number)); break;
+            default:
+                WriteAny(node, schema, value, repetition);
+                return;
+        }
+
+        node.Columns[0].AddLevels(node.Definition, repetition);
+    }
+
+    private void WriteAny(ShredNode node, ConnectSchema? schema, object? value, byte repetition)
     {
         if (value is null && (!node.Field.IsRequired || (value = schema?.Default) is null))
         {
@@ -110,7 +127,7 @@ internal sealed class RowShredder
                 node.AddEmpty(node.Definition, repetition);
                 break;
             case (IcebergKind.List, IReadOnlyList<object?> items):
-                for (var i = 0; i < items.Count; i++)
+                for (int i = 0, count = items.Count; i < count; i++)
                 {
                     Write(node.Children[0], schema?.ValueSchema, items[i], i == 0 ? repetition : node.Repetition);
                 }
@@ -169,7 +186,8 @@ internal sealed class RowShredder
             var entries = ((ConnectMap)value).Entries;
             for (var i = 0; i < entries.Length; i++)
             {
-                Assign(node, i, ColumnValues.NameOf(entries[i].Key), new(schema?.ValueSchema, entries[i].Value));
+                var (key, member) = entries[i];
+                Assign(node, i, key as string ?? ColumnValues.NameOf(key), new(schema?.ValueSchema, member));
             }
         }
 
@@ -203,6 +221,8 @@ internal sealed class RowShredder
     {
         // Consecutive records usually have the same name objects in the same order.
         private readonly (string? Name, int Index)[] recent = new (string?, int)[Children.Length * 2];
+
+        public IcebergKind Kind { get; } = Field.Type.Kind;
 
         public Dictionary<string, int>? Positions { get; init; }
 

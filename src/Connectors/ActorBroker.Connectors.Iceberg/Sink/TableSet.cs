@@ -12,6 +12,7 @@ internal sealed class TableSet(Lakehouse lake)
     private const int MaxTables = 1000;
 
     private readonly Dictionary<TableName, TableWriter> writers = [];
+    private TableWriter? last;
     private long uncountedBytes;
     private long checkAtBytes;
 
@@ -20,7 +21,7 @@ internal sealed class TableSet(Lakehouse lake)
 
     public CommitAudit Audit { get; } = new(lake);
 
-    public TableWriter? Find(TableName name) => writers.GetValueOrDefault(name);
+    public TableWriter? Find(TableName name) => last?.Name == name ? last : last = writers.GetValueOrDefault(name);
 
     public async Task<TableWriter> OpenAsync(TableName name, CancellationToken cancellationToken)
     {
@@ -91,7 +92,7 @@ internal sealed class TableSet(Lakehouse lake)
     private void Clear()
     {
         writers.Clear();
-        (IsFull, uncountedBytes, lake.Scratch) = (false, 0, new());
+        (IsFull, last, uncountedBytes, lake.Scratch) = (false, null, 0, new());
     }
 
     private async Task FreeMemoryAsync(CancellationToken cancellationToken)

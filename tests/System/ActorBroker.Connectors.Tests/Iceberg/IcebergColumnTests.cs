@@ -90,7 +90,8 @@ public sealed class IcebergColumnTests : IDisposable
         var after = ConnectSchema.Struct(new("w", ConnectSchema.Float64), new("on", ConnectSchema.Date));
         await using var sink = lake.Sink(Evolve);
         await sink.WriteAsync(new[] { before, after, before }.Select(static part => Row(
-            ("l", ConnectSchema.Array(part), Array.Empty<object?>()), ("m", ConnectSchema.Map(ConnectSchema.String, part).Optional(), null))));
+            ("l", ConnectSchema.Array(part), Array.Empty<object?>()),
+            ("m", ConnectSchema.Map(ConnectSchema.String, part).Optional(), null))));
         Assert.Equal("l:<element:<on:date w:double!>!>! m:<key:string! value:<on:date w:double!>!>", lake.Columns());
     }
 
