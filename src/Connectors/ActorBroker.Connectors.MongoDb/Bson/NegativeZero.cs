@@ -4,7 +4,7 @@ using MongoDB.Bson;
 
 namespace ActorBroker.Connectors.MongoDb.Bson;
 
-/// <summary>The driver turns -0.0 into 0.0 when it builds a document, so another number stands for it until the document is built.</summary>
+/// <summary>The driver turns -0.0 into 0.0 when it builds a document, so another number replaces it until then.</summary>
 internal static partial class NegativeZero
 {
     public const double Marker = -1.2345678E-310;

@@ -20,6 +20,9 @@ internal sealed class MongoWriteSender(MongoConnection connection)
 {
     private const int BulkWriteWireVersion = 25;
 
+    // The driver would replace an id that is all zeros. In a bulkWrite, it leaves the id of a RawBsonDocument as it is.
+    private static readonly MongoCollectionSettings KeepsIds = new() { AssignIdOnInsert = false };
+
     private bool? hasBulkWrite;
 
     /// <summary>Sends at least the first write.</summary>
@@ -50,7 +53,7 @@ internal sealed class MongoWriteSender(MongoConnection connection)
         var run = writes.TakeWhile(write => write.Name == first.Name && KindOf(write) == KindOf(first)).ToList();
         try
         {
-            await connection.Client.GetDatabase(first.Name.Database).GetCollection<BsonDocument>(first.Name.Collection)
+            await connection.Client.GetDatabase(first.Name.Database).GetCollection<BsonDocument>(first.Name.Collection, KeepsIds)
                 .BulkWriteAsync(run.Select(static write => write.Model), new() { IsOrdered = true }, cancellationToken);
             return new(run.Count);
         }
@@ -69,7 +72,7 @@ internal sealed class MongoWriteSender(MongoConnection connection)
         var name = new CollectionNamespace(write.Name.Database, write.Name.Collection);
         return write.Model switch
         {
-            InsertOneModel<BsonDocument> insert => new BulkWriteInsertOneModel<BsonDocument>(name, insert.Document),
+            InsertOneModel<BsonDocument> insert => new BulkWriteInsertOneModel<RawBsonDocument>(name, (RawBsonDocument)insert.Document),
             ReplaceOneModel<BsonDocument> replace =>
                 new BulkWriteReplaceOneModel<BsonDocument>(name, replace.Filter, replace.Replacement, isUpsert: replace.IsUpsert),
             UpdateOneModel<BsonDocument> update =>

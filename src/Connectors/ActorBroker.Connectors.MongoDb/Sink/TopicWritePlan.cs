@@ -13,6 +13,7 @@ internal sealed class TopicWritePlan
     private const string IdAdder = "DocumentIdAdder";
 
     private readonly TimeProvider time;
+    private readonly PositionIds positions;
     private readonly UnavailableValue placeholder;
     private readonly NamespaceMapping namespaces;
     private readonly ChangeHandlers? handler;
@@ -24,7 +25,7 @@ internal sealed class TopicWritePlan
     /// <exception cref="PluginSettingsException">The settings are invalid.</exception>
     public TopicWritePlan(MongoSinkOptions options, PositionIds positions, PluginContext context, Func<string, string>? collectionOf = null)
     {
-        (Options, time, placeholder) = (options, context.Time, new(options.Placeholder));
+        (Options, time, placeholder, this.positions) = (options, context.Time, new(options.Placeholder), positions);
         namespaces = new(options, collectionOf ?? (topic => options.Collection.Length > 0 ? options.Collection : topic));
         model = MongoSinkOptions.SimpleName(options.WriteModel);
         MongoSourceSettings.Require(
@@ -94,7 +95,8 @@ internal sealed class TopicWritePlan
         Array.ForEach(afterId, step => step(record));
         if (model == "InsertOneDefaultStrategy" || (model == "DefaultWriteModelStrategy" && IsTimeSeries))
         {
-            return Insert(value, record);
+            // A post-processor can have removed the id.
+            return Insert(value.Contains(Id) ? value : value.Add(Id, positions.ObjectIdOf(record.Record)), record);
         }
 
         if (model == "DeleteOneDefaultStrategy")

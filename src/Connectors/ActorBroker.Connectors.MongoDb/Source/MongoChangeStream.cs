@@ -40,9 +40,10 @@ internal sealed class MongoChangeStream(MongoCapture capture)
                 change = default;
                 for (var isFirst = true; await next; isFirst = false)
                 {
-                    // The next events are fetched while these are converted and delivered.
+                    // The next events are fetched while these are converted and delivered, unless these fill the buffer.
                     var (events, token) = (cursor.Current, ChangeCursorFactory.TokenOf(cursor));
-                    next = cursor.MoveNextAsync(reading.Token);
+                    var isLarge = events.Sum(static each => (long)each.Bytes.Length) > capture.Settings.MaxBatchBytes;
+                    next = isLarge ? next : cursor.MoveNextAsync(reading.Token);
                     foreach (var fragment in events)
                     {
                         if (!change.Add(fragment))
@@ -68,6 +69,7 @@ internal sealed class MongoChangeStream(MongoCapture capture)
                         yield return TakeBatch();
                     }
 
+                    next = isLarge ? cursor.MoveNextAsync(reading.Token) : next;
                     await foreach (var chunk in incremental.ReadUntilAsync(next, cancellationToken))
                     {
                         yield return chunk;
@@ -236,7 +238,7 @@ internal sealed class MongoChangeStream(MongoCapture capture)
 
     private SourceBatch TakeBatch()
     {
-        (yieldedToken, yieldedAt) = (offset.Token, time.GetTimestamp());
+        (yieldedToken, yieldedAt) = (new(offset.Token.Bytes.ToArray()), time.GetTimestamp());
         return capture.TakeBatch();
     }
 }

@@ -185,7 +185,7 @@ internal sealed class MongoSnapshot(MongoCapture capture)
         {
             Sort = new BsonDocument("_id", -1),
             Limit = 1,
-            Projection = new WholeDocument(),
+            Projection = new RawProjection(ById),
         };
         BsonDocument all = [];
         using var cursor = await collection.WithReadConcern(ReadConcern.Majority).FindAsync(session, all, find, cancellationToken);
@@ -199,7 +199,7 @@ internal sealed class MongoSnapshot(MongoCapture capture)
         var find = new FindOptions<BsonDocument, RawDocument>
         {
             BatchSize = options.SnapshotFetchSize > 0 ? options.SnapshotFetchSize : options.MaxBatchSize,
-            Projection = new WholeDocument(),
+            Projection = new RawProjection(null),
         };
         if (isOrdered)
         {
@@ -211,9 +211,10 @@ internal sealed class MongoSnapshot(MongoCapture capture)
         return collection.WithReadConcern(ReadConcern.Majority).FindAsync(session, filter, find, cancellationToken);
     }
 
-    private sealed class WholeDocument : ProjectionDefinition<BsonDocument, RawDocument>
+    /// <param name="fields">Null for the whole document.</param>
+    private sealed class RawProjection(BsonDocument? fields) : ProjectionDefinition<BsonDocument, RawDocument>
     {
         public override RenderedProjectionDefinition<RawDocument> Render(RenderArgs<BsonDocument> args) =>
-            new(null, RawDocument.Serializer);
+            new(fields, RawDocument.Serializer);
     }
 }

@@ -14,6 +14,7 @@ public sealed class MongoSinkTests(SharedMongo mongo) : MongoTestBase(mongo)
     private const string Chain = "post.processor.chain=" + Package + "processor.";
     private const string Handler = "change.data.capture.handler=" + Package + "cdc.";
     private const string Partial = "document.id.strategy.partial.value.projection.";
+    private const string ZeroId = "ObjectId('000000000000000000000000')";
     private const string Unavailable = "'__debezium_unavailable_value'";
 
     public static TheoryData<SinkCheck> Checks => new(Enum.GetValues<SinkCheck>());
@@ -72,6 +73,9 @@ public sealed class MongoSinkTests(SharedMongo mongo) : MongoTestBase(mongo)
         + "d: {$binary: 'Bw==', $type: '00'}, e: NumberLong(2), f: -Infinity}",
         "{_id: 1, a: NumberLong(4294967296), b: {$date: 1000}, c: HexData(129, '07'), d: HexData(0, '07'), "
         + "e: NumberLong(2), f: -Infinity}")]
+    [InlineData(Model + "InsertOneDefaultStrategy", "|{_id: " + ZeroId + "}", "{_id: " + ZeroId + "}")]
+    [InlineData(Model + "InsertOneDefaultStrategy;" + Ids + "ProvidedInKeyStrategy;delete.on.null.values=true",
+        "{_id: 1}|;{_id: " + ZeroId + "}|{a: 1}", "{_id: " + ZeroId + ", a: 1}", "{_id: 1}")]
     [InlineData(Handler + "mongodb.ChangeStreamHandler", "|{operationType: 'delete', documentKey: {_id: 1}}", "", "{_id: 1}")]
     public async Task Records_become_documents(string settings, string records, string expected, string? existing = null)
     {
@@ -84,6 +88,7 @@ public sealed class MongoSinkTests(SharedMongo mongo) : MongoTestBase(mongo)
     [Theory]
     [InlineData("")]
     [InlineData(Model + "InsertOneDefaultStrategy;" + Ids + "UuidStrategy")]
+    [InlineData(Model + "InsertOneDefaultStrategy;" + Chain + "BlockListValueProjector;value.projection.list=_id")]
     public async Task Records_that_are_delivered_again_get_the_same_ids(string settings)
     {
         await using var sink = new SinkHarness(() => PluginHarness.Create<MongoSinkConnector>(SinkSettings(settings)));
