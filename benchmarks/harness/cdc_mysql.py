@@ -33,13 +33,14 @@ class MySqlOrders:
     @contextlib.contextmanager
     def serve(self) -> Iterator[None]:
         with tempfile.TemporaryDirectory(prefix="connect-cdc-") as folder:
-            common = [str(MYSQLD), "--no-defaults", f"--user={getpass.getuser()}", f"--datadir={folder}/data", f"--log-error={folder}/log"]
+            log = Path(folder, "log.err")
+            common = [str(MYSQLD), "--no-defaults", f"--user={getpass.getuser()}", f"--datadir={folder}/data", f"--log-error={log}"]
             subprocess.run([*common, "--initialize-insecure"], check=True)
             with subprocess.Popen([*common, "--bind-address=127.0.0.1", f"--port={self.port}", f"--socket={folder}/s", "--mysqlx=OFF",
                                    "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--sync-binlog=0",
                                    "--innodb-flush-log-at-trx-commit=0"]) as server:
                 try:
-                    while server.poll() is None and "ready for connections" not in Path(folder, "log").read_text():
+                    while server.poll() is None and "ready for connections" not in log.read_text():
                         time.sleep(0.2)
                     self.sql(TABLE)
                     self.write_backlog(lambda _: None)
@@ -61,8 +62,9 @@ class MySqlOrders:
         earlier = self.readers()
         run_until(lambda: bool(self.readers() - earlier))
         rows = self.transaction_rows
-        self.sql("".join(f"BEGIN; {insert(self.half + n, rows)} UPDATE shop.orders SET status = 'shipped' WHERE id BETWEEN {n} AND "
-                         f"{n + rows - 1}; COMMIT;" for n in range(1, self.half + 1, rows)))
+        changes = "".join(f"BEGIN; {insert(self.half + n, rows)} UPDATE shop.orders SET status = 'shipped' WHERE id BETWEEN {n} AND "
+                          f"{n + rows - 1}; COMMIT;" for n in range(1, self.half + 1, rows))
+        self.sql(f"DELIMITER //\n{changes}//")  # One request, without a round trip for each statement.
 
     def readers(self) -> set[str]:
         return set(self.sql("SELECT id FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'").split())
