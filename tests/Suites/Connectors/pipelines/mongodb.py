@@ -1,6 +1,7 @@
 """Copies a collection of a three-member replica set through exactly-once CDC and the MongoDB sink. The writes start before the snapshot.
 
-Checks that the collections end equal, and that a read-committed consumer sees each document in the snapshot once and each change once."""
+Checks that the collections end equal, that changes were made during the snapshot, and that a read-committed consumer sees each document in
+the snapshot once and each change once."""
 import contextlib
 import json
 import random
@@ -14,7 +15,7 @@ import mongo_wire
 from fault_pipeline import Cluster, Pipeline, Report, restart
 from fault_servers import TIMEOUT_SECONDS, Process, new_port, wait_for
 
-DOCUMENTS = 3000
+DOCUMENTS = 1000
 MARKER = -1
 TOPIC = "mongo.shop.carts"
 SINK = "com.mongodb.kafka.connect."
@@ -23,7 +24,9 @@ SINK = "com.mongodb.kafka.connect."
 class Member(Process):
     def __init__(self, cluster: Cluster, name: str) -> None:
         self.port = new_port()
-        super().__init__(cluster.directory, name, mongo_wire.mongod_command(cluster.directory / name, self.port))
+        command = [*mongo_wire.mongod_command(cluster.directory / name, self.port), "--setParameter", "enableTestCommands=1"]
+        # Linux shares the CPU between sessions. Each node has one, so members without their own would starve on a busy machine.
+        super().__init__(cluster.directory, name, command, start_new_session=True)
 
     def is_ready(self) -> bool:
         return bool(mongo_wire.run(self.port, "admin", {"ping": 1}))
@@ -55,6 +58,10 @@ class MongoPipeline(Pipeline):
         settings = {"electionTimeoutMillis": 4000, "heartbeatIntervalMillis": 500}
         mongo_wire.run(self.members[0].port, "admin", {"replSetInitiate": {"_id": "rs", "members": members, "settings": settings}})
         self.run({"insert": "carts", "documents": [{"_id": key, "version": 0} for key in range(DOCUMENTS)]})
+        # Each batch of the snapshot takes a second, so that the load overlaps with it.
+        delay = {"failCommands": ["getMore"], "namespace": "shop.carts", "blockConnection": True, "blockTimeMS": 1000}
+        for member in self.members:
+            mongo_wire.run(member.port, "admin", {"configureFailPoint": "failCommand", "mode": "alwaysOn", "data": delay})
         self.load.start()
 
     def write(self) -> None:
@@ -66,7 +73,7 @@ class MongoPipeline(Pipeline):
                 updates = [{"q": {"_id": random.randrange(next_key)}, "u": {"$inc": {"version": 1}}} for _ in range(8)]
                 self.run({"update": "carts", "updates": updates})
                 self.run({"insert": "carts", "documents": [{"_id": next_key, "version": 0}]})
-                if next_key % 5 == 0:
+                if next_key % 2 == 0:
                     self.run({"delete": "carts", "deletes": [{"q": {"_id": random.randrange(next_key)}, "limit": 1}]})
 
     def connectors(self) -> dict[str, dict[str, str]]:
@@ -80,7 +87,6 @@ class MongoPipeline(Pipeline):
             "mongo-sink": {
                 "connector.class": SINK + "MongoSinkConnector", "connection.uri": uri, "database": "copy", "collection": "carts",
                 "change.data.capture.handler": SINK + "sink.cdc.debezium.mongodb.ChangeStreamHandler", "topics": TOPIC,
-                "consumer.override.isolation.level": "read_committed",
             },
         }
 
@@ -123,14 +129,17 @@ class MongoPipeline(Pipeline):
         output = subprocess.check_output(["kcat", "-Ceq", "-b", self.cluster.bootstrap, "-t", TOPIC, "-X", "isolation.level=read_committed",
                                           "-f", r"%k\t%s\n"], timeout=TIMEOUT_SECONDS)
         once: Counter[tuple[int, str]] = Counter()
-        versions = defaultdict(list)
+        versions, times = defaultdict(list), defaultdict(list)
         for line in output.splitlines():
             key, change = (json.loads(part or "{}").get("payload") for part in line.split(b"\t"))
             if change and int(key["id"]) != MARKER:
+                times[change["op"] == "r"].append(change["ts_ms"] if change["op"] == "r" else change["source"]["ts_ms"])
                 if change["op"] == "u":
                     versions[int(key["id"])].append(json.loads(change["updateDescription"]["updatedFields"])["version"])
                 else:
                     once[int(key["id"]), change["op"]] += 1
+        overlap = sum(times[True][0] < time < times[True][-1] for time in times[False])
+        report(f"carts: {overlap} changes were made during the snapshot", [] if overlap else ["none"])
         report(f"carts: {once.total()} reads, inserts and deletes are consumed once", [each for each, count in once.items() if count > 1])
         report(f"carts: {sum(map(len, versions.values()))} updates are consumed once and in order",
                [key for key, seen in versions.items() if seen != list(range(seen[0], seen[-1] + 1))])
