@@ -10,7 +10,7 @@ internal readonly record struct AddressedWrite(MongoName Name, WriteModel<BsonDo
 
 /// <param name="Applied">The number of writes that MongoDB has acknowledged, from the first.</param>
 /// <param name="Rejection">Why MongoDB rejected the next write, or null if that write was not sent.</param>
-internal readonly record struct WriteOutcome(int Applied, WriteError? Rejection = null);
+internal readonly record struct MongoWriteOutcome(int Applied, WriteError? Rejection = null);
 
 /// <summary>
 /// Sends writes in order. The commands <c>insert</c>, <c>update</c> and <c>delete</c> hold one kind of write for one collection, and
@@ -27,7 +27,7 @@ internal sealed class MongoWriteSender(MongoConnection connection)
 
     /// <summary>Sends at least the first write.</summary>
     /// <exception cref="MongoException">The request failed, and no single write is the cause. Any of the writes may be applied.</exception>
-    public async Task<WriteOutcome> SendAsync(AddressedWrite[] writes, CancellationToken cancellationToken)
+    public async Task<MongoWriteOutcome> SendAsync(AddressedWrite[] writes, CancellationToken cancellationToken)
     {
         var first = writes[0];
         if (Array.Exists(writes, write => write.Name != first.Name || KindOf(write) != KindOf(first))
