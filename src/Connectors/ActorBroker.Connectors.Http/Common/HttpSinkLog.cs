@@ -14,4 +14,8 @@ internal static partial class HttpSinkLog
 
     [LoggerMessage(7602, LogLevel.Warning, "Retrying a request to the search cluster: {Reason}")]
     public static partial void RetryingSearchRequest(this ILogger logger, string reason);
+
+    [LoggerMessage(7603, LogLevel.Warning, "The document for offset {Offset} of {Partition} is new, and lacks a large value that the "
+        + "source did not send. Set REPLICA IDENTITY FULL on the source table, and update the row")]
+    public static partial void IncompleteDocumentCreated(this ILogger logger, long offset, SinkPartition partition);
 }

@@ -213,6 +213,11 @@ internal sealed partial class ElasticsearchSinkConnector : SinkConnector<Elastic
     private bool TryAccept(BulkResult result)
     {
         var action = result.Action;
+        if (action.IsPartial && result.Status == (int)HttpStatusCode.Created)
+        {
+            Context.Logger.IncompleteDocumentCreated(action.Source.Offset, action.Source.Origin);
+        }
+
         if (result.ErrorType is null && action.IsPartial && conflicts.TryGetValue(action.Address, out var earlier))
         {
             conflicts[action.Address] = earlier.FollowedBy(action);

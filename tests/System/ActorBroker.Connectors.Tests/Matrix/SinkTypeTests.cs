@@ -150,6 +150,19 @@ public sealed class SinkTypeTests(OpenSearchFixture search, MatrixServers server
         }
     }
 
+    [Fact]
+    public async Task A_new_document_without_its_large_value_is_reported()
+    {
+        var lines = new System.Collections.Concurrent.ConcurrentQueue<string>();
+        await using var sink = new SinkHarness(() => PluginHarness.Create<ElasticsearchSinkConnector>(
+            SinkGroup.Settings($"connection.url={search.Server.Url}", "connection.timeout.ms=60000"),
+            new() { Logger = new Postgres.CdcTestBase.QueueLogger(lines) }));
+        var change = Record(Parsed($$"""{"text":"{{Placeholder}}","n":1}"""));
+        await sink.WriteAsync(change, change);
+        await sink.CommitAsync();
+        Assert.Single(lines, static line => line.Contains("lacks a large value"));
+    }
+
     [Theory]
     [InlineData("POST", $"{{\"text\":\"{Placeholder}\"}}")]
     [InlineData("PATCH", "{}")]

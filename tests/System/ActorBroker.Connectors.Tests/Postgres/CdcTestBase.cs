@@ -154,7 +154,7 @@ public abstract class CdcTestBase(CdcServer server) : IAsyncLifetime
         connection = await ConnectAsync();
     }
 
-    private sealed class QueueLogger(ConcurrentQueue<string> lines) : ILogger
+    internal sealed class QueueLogger(ConcurrentQueue<string> lines) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
