@@ -21,6 +21,22 @@ public sealed class JmsSourceTests(QueueServers servers)
 
     private string Queue => usesRabbit ? $"/amq/queue/{name}" : name;
 
+    public static TheoryData<SourceCheck> Checks =>
+        Conformance.ConformanceCases.SourceChecks(SourceCheck.ExactlyOnce, SourceCheck.BadRecord, SourceCheck.Outage);
+
+    [Theory]
+    [MemberData(nameof(Checks))]
+    public async Task Passes_the_conformance_kit(SourceCheck check)
+    {
+        await SendAsync(Queue);
+        Assert.True(await new SourceConformance<ActiveMqSourceConnector>
+        {
+            Settings = Settings("batch.size=3", "activemq.username=guest", "activemq.password=guest"),
+            Append = ids => SendAsync(Queue, [.. ids.Select(static id => new Message($"{id}") { Header = new() { Durable = true } })]),
+            IdOf = static record => int.Parse((string)((ConnectStruct)record.Value.Value!)["text"]!),
+        }.RunAsync(check));
+    }
+
     [Fact]
     public async Task A_message_becomes_the_JMS_key_and_value()
     {

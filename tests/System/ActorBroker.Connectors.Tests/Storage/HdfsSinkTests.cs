@@ -1,5 +1,8 @@
 using System.IO.Pipelines;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Testing;
+using ActorBroker.Connectors.Storage.Hdfs;
+using ActorBroker.Connectors.Tests.Conformance;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -13,6 +16,24 @@ public sealed class HdfsSinkTests(HdfsFixture hdfs) : IClassFixture<HdfsFixture>
     private const string Format = "format.class=io.confluent.connect.hdfs.";
 
     private StoreScenarios Scenarios => new(settings => Site($"{Guid.NewGuid():N}", settings));
+
+    public static TheoryData<SinkCheck> Checks => ConformanceCases.SinkChecks(SinkCheck.Outage);
+
+    [HdfsTheory]
+    [MemberData(nameof(Checks))]
+    public async Task PassesTheConformanceKit(SinkCheck check)
+    {
+        var root = $"{Guid.NewGuid():N}";
+        Assert.True(await new SinkConformance<HdfsSinkConnector>
+        {
+            Settings = Settings([.. Connection(root), "flush.size=8", "rotate.schedule.interval.ms=200", "timezone=UTC"]),
+            Guarantee = SinkGuarantee.ExactlyOnce,
+            Tombstones = TombstoneEffect.Report,
+            Spoil = static record => record with { Value = default },
+            ReadRows = async () =>
+                (await hdfs.ReadAllAsync($"{root}/topics/conformance")).Values.SelectMany(Lines).Select(ConformanceCases.ParseRow),
+        }.RunAsync(check));
+    }
 
     [HdfsTheory]
     [InlineData(SinkFault.Kill)]
