@@ -35,6 +35,9 @@ internal sealed class SqlQueryResult(
 
     public IReadOnlyList<SqlSourceColumn> Columns => columns;
 
+    /// <summary>Gets the column headings for people, such as <c>COUNT(*)</c> for KSQL_COL_0. Null means the column names.</summary>
+    public IReadOnlyList<string>? Labels { get; init; }
+
     public SqlQueryProgress Progress => progress;
 
     /// <summary>Gets the plan, if the query runs as a topology.</summary>
