@@ -1,6 +1,9 @@
 import { expect, test } from "vitest";
-import { findAxes, toCsv, toSeries } from "../src/sql/results";
-import { paddingOf, splitScript } from "../src/sql/script";
+import { describeEntity } from "../src/sql/entities";
+import { identifier } from "../src/sql/keywords";
+import { linesOf, relationsOf } from "../src/sql/relations";
+import { findAxes, readable, toCsv, toSeries } from "../src/sql/results";
+import { isQuery, paddingOf, splitScript } from "../src/sql/script";
 
 test("a script is split outside strings, names and comments", () => {
     const script = "\ufeff-- a;\r\nselect 'it''s;', `a;` /* ; */ from t;;\n  show topics -- ;";
@@ -22,3 +25,40 @@ test("a chart has the latest value of each key and window", () => {
     expect(toSeries(rows, findAxes(columns, query!.code)!, 2)).toEqual({ names: ["7", "8"], data: [[1, 2], [1, 2], [5, null]], total: 2 });
     expect(findAxes(columns, "SELECT * FROM S")).toBeNull();
 });
+
+test("standard SQL's statements are queries", () => {
+    const queries = "with a as (select 1) from a; from t; values (1); (select 1) union (select 2); pivot t on a; unpivot t on a; summarize t";
+    expect(splitScript(queries).map(isQuery)).toEqual(Array(7).fill(true));
+    expect(splitScript("insert into t values (1); explain from t; fromage; show topics").some(isQuery)).toBe(false);
+});
+
+test.each([
+    ["BIGINT", true, "1700000000123", "2023-11-14T22:13:20.123"],
+    ["BIGINT", true, "-1", "-1"],
+    ["BIGINT", false, "1700000000123", "1700000000123"],
+    ["DOUBLE", false, "-1.2345678E7", "-12345678.0"],
+    ["DOUBLE", false, "1.23456789012E10", "12345678901.2"],
+    ["DOUBLE", false, "1.0E-7", "0.0000001"],
+    ["STRING", false, "1.0E7", "1.0E7"],
+    ["MAP<STRING, DOUBLE>", false, '{"\\"1.0E7":2.5E10}', '{"\\"1.0E7":25000000000.0}'],
+])("a %s cell is readable (time: %s): %s", (type, isTime, text, expected) =>
+    expect(readable(text, { name: "", type, isTime })).toBe(expected));
+
+test("names are quoted where a dialect needs it", () => {
+    expect(["CITY", "city", "ORDER", "TO", 'A"B', "1ST"].map(identifier)).toEqual(["CITY", '"city"', '"ORDER"', '"TO"', '"A""B"', '"1ST"']);
+    const sources = [{ name: "ORDERS", type: "STREAM", columns: [] }];
+    expect(relationsOf({ keywords: [], functions: [], sources, topics: ["ORDERS", "_audit", "a.b", "orders", "trips"] })
+        .map(({ sql }) => sql)).toEqual(["ORDERS", '"a.b"', '"orders"', "trips", "_audit"]);
+});
+
+test("a search finds names, and the columns that are known", () => {
+    const columns = [{ name: "CITY", type: "STRING" }, { name: "N", type: "BIGINT" }];
+    const relations = relationsOf({ keywords: [], functions: [], sources: [{ name: "S", type: "TABLE", columns }], topics: ["city", "t"] });
+    const find = (search: string, open: string[] = []) =>
+        linesOf(relations, search, new Map(open.map((id) => [id, true])), new Map([["topic t", columns]]))
+            .map(({ relation, column }) => (column ?? relation).name).join(" ");
+    expect([find(""), find("", ["topic t"]), find("cit")]).toEqual(["S city t", "S city t CITY N", "S CITY city t CITY"]);
+});
+
+test("EXPLAIN shows the engine", () =>
+    expect(describeEntity({ "@type": "queryDescription", queryDescription: { engine: "DuckDB" } }).text).toContain("engine: DuckDB"));

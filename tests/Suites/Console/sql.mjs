@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { barriers, open, overflow } from "./browser.mjs";
 import { root } from "./cluster.mjs";
@@ -7,11 +8,14 @@ export async function sql({ browser, base, cluster, check, eventually, get }) {
     const { page, complaints, close } = await open(browser, base);
     const editor = page.getByRole("textbox", { name: "SQL statements" });
     const click = (name, within = page) => within.getByRole("button", { name, exact: true }).click();
-    const run = async (text) => {
+    const type = async (text) => {
         // When Chromium replaces highlighted text itself, it tries to add an inline style, which the page's policy blocks.
         await editor.press("Control+a");
         await editor.press("Backspace");
         await editor.fill(text);
+    };
+    const run = async (text) => {
+        await type(text);
         await editor.press("Control+Enter");
     };
     const inspect = async (view) => {
@@ -31,6 +35,25 @@ export async function sql({ browser, base, cluster, check, eventually, get }) {
     await click("Run");
     const rome = await page.getByRole("row", { name: "Rome" }).textContent();
     check("SQL results keep markup as text, and every digit", rome === "<b>Rome</b>900719925474099310", rome);
+
+    await type("SELECT MAX(ROWTIME), SUM(seen) * 1e0,");
+    await page.getByRole("searchbox", { name: "Search topics and columns" }).fill("visi");
+    await page.keyboard.press("ArrowDown");
+    await page.keyboard.press("ArrowRight");
+    await page.getByRole("treeitem", { name: "CITY STRING" }).click();
+    await page.keyboard.type(" FROM ");
+    await page.getByRole("tree").press("ArrowLeft");
+    await page.keyboard.press("Enter");
+    await page.keyboard.type(" GROUP BY 3");
+    await click("Run");
+    const oslo = await page.getByRole("row", { name: "Oslo" }).textContent();
+    const headings = await page.getByRole("columnheader").allTextContents();
+    check("names come from the topic browser, and results are readable",
+        headings[0] === "MAX(ROWTIME)" && /^\d{4}-\d\d-\d\dT[\d:.]{12}\d{14}\.0Oslo$/.test(oslo), `${headings} ${oslo}`);
+    const [download] = await Promise.all([page.waitForEvent("download"), click("Download Parquet")]);
+    const file = readFileSync(await download.path(), "latin1");
+    check("a result is downloaded as Parquet", /^PAR1.*Oslo.*PAR1$/s.test(file), download.suggestedFilename());
+    await inspect("browser");
 
     await run("SELECT id / 0 FROM visits LIMIT 1;");
     await page.getByText(/First error: .*Division by zero/).waitFor();

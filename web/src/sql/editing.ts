@@ -1,15 +1,11 @@
 import { acceptCompletion, autocompletion, type Completion, type CompletionContext } from "@codemirror/autocomplete";
 import { bracketMatching, StreamLanguage, syntaxTree } from "@codemirror/language";
 import type { Extension } from "@codemirror/state";
-import { EditorView, keymap, lineNumbers } from "@codemirror/view";
+import { EditorView, keymap, lineNumbers, ViewPlugin } from "@codemirror/view";
 import { type Vocabulary, topicColumns } from "../api/sql";
+import { highlighted, identifier, standardKeywords, topicIdentifier } from "./keywords";
 import type { ResultColumn } from "./results";
-import { quoteName, splitScript, unquote } from "./script";
-
-const highlighted = new Set(`ALTER AND AS ASC BETWEEN BY CASE CAST CHANGES CREATE DEFINE DESC DESCRIBE DISTINCT DROP ELSE EMIT END EXPLAIN
-    FALSE FINAL FROM FULL GROUP HAVING HOPPING IN INNER INSERT INTO IS JOIN KEY LEFT LIKE LIMIT NOT NULL ON OR ORDER OUTER PARTITION PAUSE
-    PRIMARY PRINT RESUME RIGHT SELECT SESSION SET SHOW STREAM TABLE TERMINATE THEN TRUE TUMBLING VALUES WHEN WHERE WINDOW WITH WITHIN`
-    .split(/\s+/));
+import { splitScript, unquote } from "./script";
 
 const language = StreamLanguage.define<{ closer: string }>({
     startState: () => ({ closer: "" }),
@@ -35,14 +31,28 @@ const language = StreamLanguage.define<{ closer: string }>({
 });
 
 const appearance = EditorView.theme({
-    ".cm-content, .cm-gutter": { minHeight: "130px" },
+    ".cm-content, .cm-gutter": { minHeight: "190px" },
     ".cm-scroller": { fontFamily: "var(--mono)" },
     ".cm-tooltip": { backgroundColor: "var(--surface)", color: "var(--text)", border: "1px solid var(--line-strong)" },
     ".cm-tooltip-autocomplete ul li[aria-selected]": { backgroundColor: "var(--accent)", color: "var(--on-accent)" },
 });
 
-/** Returns SQL highlighting and completion for an editor. Ctrl+Enter calls `run` with the selected range, if any. */
-export function sqlEditing(vocabulary: () => Vocabulary | null, run: (range?: { from: number; to: number }) => void): Extension {
+/** Replaces the selection with a name, which spaces separate from the adjacent words. */
+function insertName(view: EditorView, name: string): void {
+    const { from, to } = view.state.selection.main;
+    const gap = (neighbor: string) => (/[\p{L}\p{N}_"'`*]/u.test(neighbor) ? " " : "");
+    const text = gap(view.state.sliceDoc(Math.max(0, from - 1), from)) + name + gap(view.state.sliceDoc(to, to + 1));
+    view.dispatch(view.state.replaceSelection(text), { scrollIntoView: true });
+    view.focus();
+}
+
+/**
+ * Returns SQL highlighting and completion for an editor, and a function that inserts a name into it.
+ * Ctrl+Enter calls `run` with the selected range, if any.
+ */
+export function sqlEditing(vocabulary: () => Vocabulary | null, run: (range?: { from: number; to: number }) => void):
+    { extension: Extension; insert: (name: string) => void } {
+    let editor: EditorView | undefined;
     const sampled = new Map<string, Promise<ResultColumn[]>>();
     const sample = (topic: string) => {
         const columns = sampled.get(topic) ?? topicColumns(topic).catch(() => []);
@@ -56,12 +66,12 @@ export function sqlEditing(vocabulary: () => Vocabulary | null, run: (range?: { 
             return null;
         }
 
-        const named = (label: string, detail: string, plain = /^[A-Z_][A-Z\d_]*$/): Completion =>
-            ({ label, detail, boost: 2, apply: plain.test(label) && !highlighted.has(label.toUpperCase()) ? label : quoteName(label) });
+        const named = (label: string, detail: string, apply = identifier(label)): Completion => ({ label, detail, boost: 2, apply });
         if (context.matchBefore(/\b(FROM|JOIN|INTO|PRINT|DESCRIBE)\s+[\w.-]*/i)) {
+            const declared = new Set(known.sources.map(({ name }) => name));
             const options = [
                 ...known.sources.map(({ name, type }) => named(name, type.toLowerCase())),
-                ...known.topics.map((name) => named(name, "topic", /^[a-z_]\w*$/i)),
+                ...known.topics.map((name) => named(name, "topic", topicIdentifier(name, declared))),
             ];
             return { from: context.matchBefore(/[\w.-]*/)!.from, options, validFor: /^[\w.-]*$/ };
         }
@@ -78,7 +88,7 @@ export function sqlEditing(vocabulary: () => Vocabulary | null, run: (range?: { 
                 ?? (known.topics.includes(name) ? sample(name) : [])));
         const options = [
             ...columns.flat().map(({ name, type }) => named(name, type)),
-            ...known.keywords.map((label) => ({ label, boost: 1 })),
+            ...[...new Set([...known.keywords, ...standardKeywords])].map((label) => ({ label, boost: 1 })),
             ...known.functions.map((label) => ({ label, detail: "function", apply: `${label}(` })),
         ];
         return { from: word.from, options, validFor: /^\w*$/ };
@@ -88,8 +98,13 @@ export function sqlEditing(vocabulary: () => Vocabulary | null, run: (range?: { 
         run(selection.main.empty ? undefined : selection.main);
         return true;
     };
-    return [
+    const extension = [
         language, appearance, lineNumbers(), bracketMatching(), autocompletion({ override: [complete], icons: false }),
         keymap.of([{ key: "Mod-Enter", run: runSelection }, { key: "Tab", run: acceptCompletion }]),
+        ViewPlugin.define((view) => {
+            editor = view;
+            return {};
+        }),
     ];
+    return { extension, insert: (name) => editor && insertName(editor, name) };
 }

@@ -1,4 +1,4 @@
-export interface ResultColumn { name: string; type: string; isKey?: boolean }
+export interface ResultColumn { name: string; type: string; isKey?: boolean; label?: string; isTime?: boolean }
 
 /** A row. Cells are text, so that no BIGINT or DECIMAL loses digits. */
 export interface Row { id: number; cells: (string | null)[]; deleted?: boolean }
@@ -9,6 +9,25 @@ export const isNumeric = (column: ResultColumn): boolean => /^(INT|BIGINT|DOUBLE
 
 export const cellText = (value: unknown): string | null =>
     (value === null || value === undefined ? null : typeof value === "string" ? value : JSON.stringify(value));
+
+const maxTimeMs = Date.parse("9999-12-31T23:59:59.999Z");
+
+/** Returns a cell as people read it: milliseconds since 1970 like a TIMESTAMP, and numbers without exponents, also nested ones. */
+export function readable(text: string, { type, isTime }: ResultColumn): string {
+    if (isTime && /^\d+$/.test(text) && Number(text) <= maxTimeMs) {
+        return new Date(Number(text)).toISOString().slice(0, -1);
+    }
+
+    // A column of numbers can also hold text, after a sampled type was widened. The first branch passes over nested strings.
+    const isJson = /^(ARRAY|MAP|STRUCT)/.test(type) || (isNumeric({ name: "", type }) && /^-?\d\.\d+E-?\d+$/.test(text));
+    return !isJson ? text : text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|(\d)\.(\d+)E(-?\d{1,3})\b/g,
+        (whole, first?: string, rest?: string, exponent?: string) => (first ? shiftPoint(first + rest!, Number(exponent) + 1) : whole));
+}
+
+function shiftPoint(digits: string, point: number): string {
+    const fraction = ("0".repeat(Math.max(0, -point)) + digits.slice(Math.max(0, point))).replace(/0+$/, "");
+    return `${point > 0 ? digits.slice(0, point).padEnd(point, "0") : "0"}.${fraction || "0"}`;
+}
 
 /** Returns CSV in which text that a spreadsheet would run as a formula starts with an apostrophe. */
 export function toCsv({ columns, rows }: Grid): string {

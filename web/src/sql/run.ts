@@ -3,12 +3,14 @@ import { asProblem } from "../api/hooks";
 import { columnsOf, execute, type Progress, type SqlError, type SqlSession, streamQuery } from "../api/sql";
 import { describeEntity } from "./entities";
 import { cellText, type Grid, type Row } from "./results";
-import { paddingOf, splitScript, type Statement, unquote } from "./script";
+import { isQuery, paddingOf, splitScript, type Statement, unquote } from "./script";
 
 /** What a statement has produced so far. */
 export interface Outcome {
     id: number;
     statement: Statement;
+    /** The properties and variables with which it ran. */
+    settings: SqlSession;
     state: "Running" | "Done" | "Stopped" | "Failed";
     /** Whether the query continues until it is stopped. */
     live: boolean;
@@ -32,7 +34,9 @@ export async function runScript(script: string, settings: SqlSession, abort: Abo
     show([]);
     for (const statement of splitScript(script)) {
         const live = /^PRINT |^SELECT .* EMIT (CHANGES|FINAL)/.test(statement.code);
-        const outcome: Outcome = { id: ++lastId, statement, state: "Running", live, received: 0, elapsedMs: 0 };
+        const outcome: Outcome = {
+            id: ++lastId, statement, settings: structuredClone(settings), state: "Running", live, received: 0, elapsedMs: 0,
+        };
         const padding = paddingOf(script, statement.offset);
         const publish = () => show([...finished, { ...outcome, grid: outcome.grid && { ...outcome.grid, rows: [...outcome.grid.rows] } }]);
         const [started, timer] = [performance.now(), setInterval(publish, redrawMs)];
@@ -67,8 +71,8 @@ function errorOf(error: unknown): SqlError {
 
 async function runStatement(sql: string, settings: SqlSession, abort: AbortSignal, outcome: Outcome): Promise<void> {
     const { code } = outcome.statement;
-    const isCopy = /^INSERT .* SELECT /.test(code) && !code.includes(" EMIT CHANGES");
-    if (isCopy || /^(SELECT|PRINT)\b/.test(code)) {
+    const isCopy = /^INSERT .* (SELECT|FROM|PIVOT|UNPIVOT|SUMMARIZE) /.test(code) && !code.includes(" EMIT CHANGES");
+    if (isCopy || isQuery(outcome.statement)) {
         try {
             return await readRows(sql, settings, abort, outcome);
         } catch (error) {

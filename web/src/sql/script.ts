@@ -29,6 +29,9 @@ export function splitScript(script: string): Statement[] {
     return statements;
 }
 
+/** Returns whether a statement only reads rows. `code` has a space after each token. */
+export const isQuery = ({ code }: Statement): boolean => /^(SELECT|PRINT|WITH|FROM|VALUES|PIVOT|UNPIVOT|SUMMARIZE|\()( |$)/.test(code);
+
 /** Returns the white space that puts a statement on its line and column, so that errors refer to the whole script. */
 export function paddingOf(script: string, offset: number): string {
     const lines = script.slice(0, offset).split("\n");

@@ -5,10 +5,12 @@ import { useApi } from "../api/hooks";
 import type { SqlSession, Vocabulary } from "../api/sql";
 import { parts } from "../router";
 import { sqlEditing } from "../sql/editing";
+import { relationsOf } from "../sql/relations";
 import { type Outcome, runScript } from "../sql/run";
-import { quoteName } from "../sql/script";
+import { isQuery } from "../sql/script";
 import { Editor } from "../ui/Editor";
 import { Page, Tabs } from "../ui/parts";
+import { SqlBrowser } from "./SqlBrowser";
 import { SqlQueries } from "./SqlQueries";
 import { SqlResult } from "./SqlResult";
 
@@ -47,7 +49,7 @@ function Workbench({ hidden }: { hidden: boolean }): JSX.Element | null {
     };
     const run = async (range = { from: 0, to: text.length }) => {
         // A second Ctrl+Enter may replace a query, but would repeat part of an INSERT.
-        if (outcomes.some(({ state, statement }) => state === "Running" && !/^(SELECT|PRINT)\b/.test(statement.code))) {
+        if (outcomes.some(({ state, statement }) => state === "Running" && !isQuery(statement))) {
             return;
         }
 
@@ -68,28 +70,32 @@ function Workbench({ hidden }: { hidden: boolean }): JSX.Element | null {
     };
     const latest = useRef({ vocabulary, run });
     latest.current = { vocabulary, run };
-    const extension = useMemo(() => sqlEditing(() => latest.current.vocabulary.data, (range) => void latest.current.run(range)), []);
+    const editing = useMemo(() => sqlEditing(() => latest.current.vocabulary.data, (range) => void latest.current.run(range)), []);
 
     const running = outcomes.at(-1)?.state === "Running";
     const position = edited ? undefined : outcomes.at(-1)?.error?.position;
-    const topic = vocabulary.data?.topics.find((name) => !name.startsWith("_"));
-    const examples = [...topic ? [`SELECT * FROM ${quoteName(topic)} LIMIT 20;`] : [], "SHOW TOPICS;", "SHOW FUNCTIONS;"];
+    const topic = useMemo(() => vocabulary.data && relationsOf(vocabulary.data)
+        .find(({ kind, name }) => kind === "topic" && !name.startsWith("_")), [vocabulary.data]);
+    const examples = [...topic ? [`SELECT * FROM ${topic.sql} LIMIT 20;`] : [], "SHOW TOPICS;", "SHOW FUNCTIONS;"];
     return hidden ? null : (
         <>
-            <Editor label="SQL statements" language="text" text={text} onChange={edit} extension={extension}
-                placeholder="SELECT country, COUNT(*) FROM orders GROUP BY country;"
-                wrongAt={position?.offset ?? null} wrongTo={position && position.offset + position.length} />
-            <div class="sql-bar">
-                <button type="button" class="primary" disabled={running || text.trim() === ""} onClick={() => void run()}>Run</button>
-                <button type="button" disabled={!running} onClick={() => active.current?.abort()}>Stop</button>
-                <label class="check">
-                    Continuous queries start at
-                    <select value={start} disabled={running} onChange={(event) => setStart(event.currentTarget.value)}>
-                        <option value="earliest">the beginning</option>
-                        <option value="latest">the end</option>
-                    </select>
-                </label>
-                <span class="muted"><kbd>Ctrl+Enter</kbd> runs the selection, or everything. <kbd>Ctrl+Space</kbd> completes.</span>
+            <div class="sql-workbench">
+                <Editor label="SQL statements" language="text" text={text} onChange={edit} extension={editing.extension}
+                    placeholder="SELECT country, COUNT(*) FROM orders GROUP BY country;"
+                    wrongAt={position?.offset ?? null} wrongTo={position && position.offset + position.length} />
+                <div class="sql-bar">
+                    <button type="button" class="primary" disabled={running || text.trim() === ""} onClick={() => void run()}>Run</button>
+                    <button type="button" disabled={!running} onClick={() => active.current?.abort()}>Stop</button>
+                    <label class="check">
+                        Continuous queries start at
+                        <select value={start} disabled={running} onChange={(event) => setStart(event.currentTarget.value)}>
+                            <option value="earliest">the beginning</option>
+                            <option value="latest">the end</option>
+                        </select>
+                    </label>
+                    <span class="muted"><kbd>Ctrl+Enter</kbd> runs the selection, or everything. <kbd>Ctrl+Space</kbd> completes.</span>
+                </div>
+                <SqlBrowser vocabulary={vocabulary} insert={editing.insert} />
             </div>
             {outcomes.map((outcome) => <SqlResult key={outcome.id} outcome={outcome} />)}
             {outcomes.length === 0 && text === "" && (

@@ -10,7 +10,8 @@ import { theme } from "../ui/theme";
 export function SqlChart({ grid: { columns, rows }, axes }: { grid: Grid; axes: Axes }): JSX.Element {
     const [value, setValue] = useState(axes.values.at(-1)!);
     const { names, data, total } = useMemo(() => toSeries(rows, axes, value), [rows, value]);
-    const labels = names.map((name) => visible(name || columns[value]!.name));
+    const titleOf = (index: number) => columns[index]!.label ?? columns[index]!.name;
+    const labels = names.map((name) => visible(name || titleOf(value)));
     const place = useRef<HTMLDivElement>(null);
     const plot = useRef<uPlot | null>(null);
 
@@ -32,7 +33,7 @@ export function SqlChart({ grid: { columns, rows }, axes }: { grid: Grid; axes: 
             <figcaption>
                 <select class="chart-title" aria-label="Charted column" value={value}
                     onChange={(event) => setValue(Number(event.currentTarget.value))}>
-                    {axes.values.map((index) => <option key={index} value={index}>{columns[index]!.name}</option>)}
+                    {axes.values.map((index) => <option key={index} value={index}>{titleOf(index)}</option>)}
                 </select>
                 {labels.map((label, index) => <span key={index} class={`line line-${index}`}>{label}</span>)}
                 {total > names.length && <span>The largest {names.length} of {count(total)} keys</span>}

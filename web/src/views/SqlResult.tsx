@@ -1,11 +1,12 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { findAxes, type Grid, isNumeric, type Row, toCsv } from "../sql/results";
+import { findAxes, type Grid, isNumeric, readable, type Row } from "../sql/results";
 import type { Outcome } from "../sql/run";
 import { count, duration, plural, visible } from "../ui/format";
 import { Dialog, Meter } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
 import { SqlChart } from "./SqlChart";
+import { SqlDownloads } from "./SqlDownloads";
 
 /** The result of one statement, while it runs and afterwards. */
 export function SqlResult({ outcome }: { outcome: Outcome }): JSX.Element {
@@ -16,7 +17,7 @@ export function SqlResult({ outcome }: { outcome: Outcome }): JSX.Element {
             <div class="sql-bar">
                 <span class="muted figures" role="status" aria-busy={state === "Running"}>{summarize(outcome)}</span>
                 {state === "Running" && progress?.total ? <Meter used={progress.records} total={progress.total} label="Scanned" /> : null}
-                {grid && <button type="button" class="small" onClick={() => download(grid)}>Download CSV</button>}
+                {grid && <SqlDownloads outcome={outcome} grid={grid} />}
             </div>
             {error && <pre class="failure" role="alert" tabIndex={0}>{visible(error.message)}</pre>}
             {progress?.firstError && <p class="failure text">First error: {visible(progress.firstError)}</p>}
@@ -40,26 +41,20 @@ function summarize({ state, grid, live, received, progress, elapsedMs }: Outcome
     ].filter(Boolean).join(" · ");
 }
 
-function download(grid: Grid): void {
-    const link = document.createElement("a");
-    link.href = URL.createObjectURL(new Blob(["\ufeff", toCsv(grid)], { type: "text/csv" }));
-    link.download = "result.csv";
-    link.click();
-    URL.revokeObjectURL(link.href);
-}
-
 function Rows({ grid, newestFirst }: { grid: Grid; newestFirst: boolean }): JSX.Element {
     const [picked, setPicked] = useState<Row | null>(null);
-    const show = ({ cells, deleted }: Row, index: number, maxLength?: number) => {
-        const text = cells[index] ?? null;
-        return text === null ? <span class="muted">{deleted ? "deleted" : "NULL"}</span> : visible(text.slice(0, maxLength));
+    const textOf = ({ cells }: Row, index: number) => (cells[index] ?? null) && readable(cells[index]!, grid.columns[index]!);
+    const show = (row: Row, index: number, maxLength?: number) => {
+        const text = textOf(row, index);
+        return text === null ? <span class="muted">{row.deleted ? "deleted" : "NULL"}</span> : visible(text.slice(0, maxLength));
     };
     const sample = grid.rows.slice(0, 100);
+    const labels = grid.columns.map(({ name, label }) => visible(label ?? name));
     const columns = grid.columns.map((column, index): Column<Row> => ({
         id: String(index),
-        head: visible(column.name),
-        number: isNumeric(column),
-        width: 2 + 0.6 * Math.min(50, Math.max(6, column.name.length, ...sample.map(({ cells }) => cells[index]?.length ?? 0))),
+        head: labels[index]!,
+        number: isNumeric(column) && !column.isTime,
+        width: 2 + 0.6 * Math.min(50, Math.max(6, labels[index]!.length, ...sample.map((row) => textOf(row, index)?.length ?? 0))),
         cell: (row) => (index === 0 ? <button type="button" class="link">{show(row, 0, 500) || "\"\""}</button> : show(row, index, 500)),
     }));
     return (
@@ -69,8 +64,8 @@ function Rows({ grid, newestFirst }: { grid: Grid; newestFirst: boolean }): JSX.
             {picked && (
                 <Dialog title="Row" wide onClose={() => setPicked(null)}>
                     <dl class="pairs">
-                        {grid.columns.map(({ name, type }, index) => (
-                            <><dt title={type}>{visible(name)}</dt><dd class="text">{show(picked, index)}</dd></>
+                        {grid.columns.map(({ type }, index) => (
+                            <><dt title={type}>{labels[index]}</dt><dd class="text">{show(picked, index)}</dd></>
                         ))}
                     </dl>
                 </Dialog>
