@@ -6,7 +6,7 @@ namespace ActorBroker.Streams;
 /// Holds stores in RocksDB, one database for each task, under <see cref="StreamsOptions.StateDirectory"/>. State can
 /// exceed memory, and a restart restores only the end of each changelog.
 /// </summary>
-public sealed class RocksDbStoreEngine : StoreEngine
+public sealed class RocksDbStoreEngine : StoreEngine, IDiskStoreEngine
 {
     private const long MinBudgetBytes = 8 << 20;
     private const long DefaultBudgetBytes = 128 << 20;
@@ -42,7 +42,13 @@ public sealed class RocksDbStoreEngine : StoreEngine
     /// <summary>Gets the memory that counts against <see cref="MemoryBudgetBytes"/>.</summary>
     public static long MemoryUsedBytes => (long)Blocks.GetUsage();
 
-    internal override ITaskStorage Open(string directory) => new RocksDbTaskStorage(Options, Memtables, directory);
+    private Action<long>? Resized { get; init; }
+
+    void IDiskStoreEngine.LimitMemory(long bytes) => MemoryBudgetBytes = Math.Max(bytes, MinBudgetBytes);
+
+    StoreEngine IDiskStoreEngine.Observe(Action<long> resized) => new RocksDbStoreEngine { Resized = resized };
+
+    internal override ITaskStorage Open(string directory) => new RocksDbTaskStorage(Options, Memtables, directory) { Resized = Resized };
 
     private static DbOptions CreateOptions()
     {

@@ -35,6 +35,7 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
     private RocksDb? database;
     private WriteBatch? batch;
     private long commits;
+    private long reportedBytes;
 
     /// <summary>Damage that a read found. The next commit reports it too, because a query cannot rebuild the state.</summary>
     private volatile RocksDbException? damage;
@@ -61,6 +62,9 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
     }
 
     public bool IsPersistent => true;
+
+    /// <summary>Gets the receiver of changes in the size of the table files and memtables.</summary>
+    public Action<long>? Resized { get; init; }
 
     private RocksDb Database => database ?? throw new ObjectDisposedException(directory);
 
@@ -174,8 +178,12 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
                 writes.Put(KeyOf(MarkersTable, StoreBytes.OfTime(commits + 1)), []);
                 Database.Write(writes);
                 commits++;
-                var size = Database.GetProperty("rocksdb.cur-size-active-mem-table");
-                memtables.Report(Flush, long.Parse(size, CultureInfo.InvariantCulture));
+                memtables.Report(Flush, SizeOf("rocksdb.cur-size-active-mem-table"));
+            }
+
+            if (Resized is not null)
+            {
+                ReportSize(SizeOf("rocksdb.live-sst-files-size") + SizeOf("rocksdb.cur-size-all-mem-tables"));
             }
         }
         catch (RocksDbException error)
@@ -187,6 +195,7 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
     public void Dispose()
     {
         memtables.Remove(Flush);
+        ReportSize(0);
         lock (closing)
         {
             batch?.Dispose();
@@ -204,6 +213,14 @@ internal sealed class RocksDbTaskStorage : ITaskStorage
 
     private static ReadOnlySpan<byte> KeyOf(int table, ReadOnlySpan<byte> key) =>
         (keyBuffer ??= new()).Restart().AddInt32(table).AddBytes(key).WrittenSpan;
+
+    private long SizeOf(string property) => long.Parse(Database.GetProperty(property), CultureInfo.InvariantCulture);
+
+    private void ReportSize(long bytes)
+    {
+        Resized?.Invoke(bytes - reportedBytes);
+        reportedBytes = bytes;
+    }
 
     private void Flush()
     {

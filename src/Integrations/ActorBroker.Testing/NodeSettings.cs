@@ -60,6 +60,7 @@ internal static class NodeSettings
                 ? loaded.Cluster with { Cookie = Guid.NewGuid().ToString("N") }
                 : loaded.Cluster,
             Network = loaded.Network with { CheckAdvertised = false },
+            Sql = wanted.DataDirectory is null && loaded.Sql.StateDir is null ? loaded.Sql with { StateInMemory = true } : loaded.Sql,
             Storage = loaded.Storage with { Scrub = loaded.Storage.Scrub with { Enabled = false } },
         };
     }

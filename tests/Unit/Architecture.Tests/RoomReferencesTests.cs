@@ -65,14 +65,17 @@ public sealed class RoomReferencesTests
             "Platform", "Services.Runtime", "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",
             "Http", "Network", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
         ],
-        ["Sql.Language"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Sql.Abstractions"] = [],
+        ["Sql.Language"] = ["Sql.Abstractions", "Connect.Abstractions", "Connect.Data"],
         ["Sql.Engine"] =
         [
             "Sql.Language", "Connect.Abstractions", "Connect.Data", "Connect.Serdes",
             "Streams", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
         ],
+        ["Sql.Analytics"] = ["Sql.Language", "Sql.Engine", "Streams", "Client", "Client.Serdes", "Model"],
         ["Sql"] =
         [
+            "Sql.Abstractions",
             "Services.Runtime", "Sql.Language", "Sql.Engine", "Http", "Connect", "Connect.Abstractions", "Connect.Data", "Connect.Serdes",
             "Streams", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
         ],
@@ -93,8 +96,8 @@ public sealed class RoomReferencesTests
         ["Testing.Xunit"] = ["Testing"],
         ["Testing.Xunit3"] = ["Testing"],
         [""] = ["Platform", "Backup", "Backup.Remote", "Balancing", "Tiering.S3", "Hocon", "Sql", "Sql.Engine", "Sql.Language", "Streams",
-            "Connect", "Connectors.Postgres", "Connectors.Jdbc", "Connectors.Queues", "Connectors.Storage",
-            "Connectors.Debezium", "Connectors.MySql", "Connectors.MongoDb", "Connectors.Iceberg", "Connectors.Datagen",
+            "Streams.RocksDb", "Connect", "Connectors.Postgres", "Connectors.Jdbc", "Connectors.Queues", "Connectors.Storage",
+            "Connectors.Debezium", "Connectors.MySql", "Connectors.MongoDb", "Connectors.Iceberg", "Connectors.Datagen", "Sql.Analytics",
             "Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Files", "Connectors.Http",
             "Client.Serdes", "Schemas", "Configuration", "Migration", "Node", "Network", "Client", "Services", "Diagnosis", "Model", "Records", "Protocol", "Storage", "Metadata", "Server"],
     };

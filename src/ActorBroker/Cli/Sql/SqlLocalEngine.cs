@@ -5,6 +5,7 @@ using ActorBroker.Client;
 using ActorBroker.Sql.Api;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Export;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
@@ -41,8 +42,8 @@ internal sealed class SqlLocalEngine(ClientOptions cluster, CommandCodecs codecs
         var entity = statement switch
         {
             DescribeSourceStatement describe => new("columns", new { columns = await ColumnsAsync(describe.Name, cancellation) }),
-            DescribeFunctionStatement describe => SqlListings.DescribeFunction(describe.Name),
-            ShowStatement { Target: ShowTarget.Functions } => SqlListings.ListFunctions(),
+            DescribeFunctionStatement describe => SqlListings.DescribeFunction(SqlFunctionRegistry.Default, describe.Name),
+            ShowStatement { Target: ShowTarget.Functions } => SqlListings.ListFunctions(SqlFunctionRegistry.Default),
             _ => new SqlEntity("kafka_topics", new
             {
                 topics = (await Admin.ListTopicsAsync(statement is ShowStatement { Target: ShowTarget.AllTopics }, cancellation))
@@ -73,6 +74,17 @@ internal sealed class SqlLocalEngine(ClientOptions cluster, CommandCodecs codecs
         },
     };
 
+    private async Task ExportAsync(SqlQueryResult result, SqlOutput output, CancellationToken cancellation)
+    {
+        await using var file = SqlParquetExport.Of(result, limits.Time);
+        await foreach (var piece in file.ReadAsync(cancellation).SelectMany(static pieces => pieces))
+        {
+            output.Piece((byte[])piece.Values[0]!, (long)piece.Values[1]!);
+        }
+
+        output.CompleteExport();
+    }
+
     private async Task QueryAsync(
         SqlStatement statement, IReadOnlyDictionary<string, string> properties, SqlOutput output, CancellationToken cancellation)
     {
@@ -85,7 +97,13 @@ internal sealed class SqlLocalEngine(ClientOptions cluster, CommandCodecs codecs
         };
         await using var result = await SqlQueries.OpenAsync(statement, context, cancellation);
         output.Progress = () => new(result.Progress.Records, result.Progress.Total, result.Progress.Skipped);
-        output.Header([.. result.Columns.Select(static column => column.Name)]);
+        if (output.Export is not null)
+        {
+            await ExportAsync(result, output, cancellation);
+            return;
+        }
+
+        output.Header([.. result.Columns.Select(static column => column.Name)], result.Labels, result.TimeColumns);
         var cells = new SqlCell[result.Columns.Count];
         await foreach (var batch in result.ReadAsync(cancellation))
         {

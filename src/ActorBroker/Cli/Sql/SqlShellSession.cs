@@ -4,6 +4,8 @@ using ActorBroker.Client;
 using ActorBroker.Connect;
 using ActorBroker.Sql.Api;
 using ActorBroker.Sql.Commands;
+using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
 
@@ -18,6 +20,9 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
     private long? sequenceNumber;
 
     public SqlOutputFormat Format { get; init; }
+
+    /// <summary>Gets the file for the result of the script's only query, if it is not printed.</summary>
+    public SqlExportFile? Export { get; init; }
 
     public SqlLocalEngine Local => local;
 
@@ -34,7 +39,7 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
             {
                 var statement = SqlParser.ParseStatement(span, local.Limits, Variables);
                 var isContinuous = statement is PrintStatement or SelectStatement { Emit: not SqlEmit.None };
-                using var output = new SqlOutput(context, Format, isContinuous);
+                using var output = new SqlOutput(context, Format, isContinuous) { Export = ExportFor(statement) };
                 await output.FollowAsync(
                     token => ExecuteAsync(statement, span, output, token), statement is PrintStatement or SelectStatement, cancellation);
             }
@@ -68,6 +73,11 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
         : new([.. (await local.Admin.ListTopicsAsync(cancellation: cancellation)).Select(static topic => topic.Name)], []);
 
     public void Dispose() => service?.Dispose();
+
+    private SqlExportFile? ExportFor(SqlStatement statement) =>
+        statement is InsertSelectStatement || !SqlQueries.IsTransient(statement, SqlCatalog.Empty) ? null
+        : Export is { IsComplete: true } ? throw new SqlException("--parquet writes one query, but this is the second.", statement.Span)
+        : Export;
 
     private async Task ExecuteAsync(SqlStatement statement, SqlSpan span, SqlOutput output, CancellationToken cancellation)
     {
@@ -142,7 +152,8 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
         return names is not []
             && await GetVocabularyAsync(cancellation) is var known
             && known.Topics.Contains(names[0].Written, StringComparer.OrdinalIgnoreCase)
-            && !names.Any(known.Declares);
+            && !names.Any(known.Declares)
+            && !known.NamesUserFunction(statement);
     }
 
     private async Task SendAsync(SqlStatement statement, SqlSpan span, SqlOutput output, CancellationToken cancellation)

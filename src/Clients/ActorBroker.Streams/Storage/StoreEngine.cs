@@ -16,6 +16,16 @@ public abstract class StoreEngine
     internal abstract ITaskStorage Open(string directory);
 }
 
+/// <summary>An engine with files. A host that cannot reference its native library loads it by name and uses this interface.</summary>
+internal interface IDiskStoreEngine
+{
+    /// <summary>Sets the memory that all stores of the process share, raised to the engine's minimum.</summary>
+    void LimitMemory(long bytes);
+
+    /// <summary>Creates an engine that reports the change in a task's size, in bytes, after each commit and when it closes.</summary>
+    StoreEngine Observe(Action<long> resized);
+}
+
 internal readonly record struct TableRow(byte[] Key, byte[] Value);
 
 /// <summary>A task's committed data: ordered tables of bytes, and named numbers. Only reads may run concurrently.</summary>

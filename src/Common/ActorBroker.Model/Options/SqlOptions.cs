@@ -67,10 +67,23 @@ internal sealed record SqlOptions
     public long MaxQueryMemoryBytes { get; init; } = 256 << 20;
 
     /// <summary>
-    /// The memory for the state of all persistent queries on a node. Above it, a growing query fails if it has more than an equal share.
+    /// The memory for the state of all persistent queries on a node. With RocksDB, it limits the caches. With state-in-memory, a growing
+    /// query fails above it if it has more than an equal share.
     /// </summary>
     [NodeSetting("state-budget", Min = 1024)]
     public long StateBudgetBytes { get; init; } = 1 << 30;
+
+    /// <summary>The directory for the RocksDB stores of persistent queries; empty means sql-state in the first data directory.</summary>
+    [NodeSetting("state-dir")]
+    public string? StateDir { get; init; }
+
+    /// <summary>Whether persistent queries hold their state in memory instead of RocksDB, as they do if RocksDB is unavailable.</summary>
+    [NodeSetting("state-in-memory")]
+    public bool StateInMemory { get; init; }
+
+    /// <summary>Directories with user-defined functions that are written in C#.</summary>
+    [NodeSetting("plugin-path")]
+    public IReadOnlyList<string> PluginPath { get; init; } = [];
 
     /// <summary>The memory for all push, pull and ad-hoc queries on a node, with the same rule as state-budget.</summary>
     [NodeSetting("transient-budget", Min = 1024)]

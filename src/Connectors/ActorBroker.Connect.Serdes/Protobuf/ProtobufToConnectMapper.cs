@@ -20,6 +20,9 @@ internal sealed class ProtobufToConnectMapper(ProtobufConverterOptions options, 
     /// <summary>Gets the top-level fields to decode, by their position in the Connect schema. The others are null.</summary>
     public bool[]? WantedFields { get; init; }
 
+    /// <summary>Gets whether wrappers are read as their values, even though the fields without a wrapper stay optional.</summary>
+    public bool UnwrapsFields { get; init; }
+
     public ProtobufMapping MapRoot(ProtobufType type, int? version) =>
         options.UnwrapsRoot && IsWrapper(type) ? MapWrapper(type, null) : MapMessage(type, schema => schema with { Version = version });
 
@@ -149,7 +152,7 @@ internal sealed class ProtobufToConnectMapper(ProtobufConverterOptions options, 
         var connectType = metadata.GetValueOrDefault("connect.type");
         if (field is { Kind: FieldKind.Message, Type: { } type })
         {
-            var leaf = options.WrapperForNullables && IsWrapper(type)
+            var leaf = (options.WrapperForNullables || UnwrapsFields) && IsWrapper(type)
                 ? MapWrapper(type, connectType)
                 : ProtobufScalarMapping.Logical(type, metadata);
             var mapping = leaf is null ? MapMessage(type, annotate) : leaf with { Schema = annotate(leaf.Schema) };

@@ -58,7 +58,9 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
     protected override ConnectWorker OpenWorker()
     {
         var options = Context.Options.Connect;
-        string[] excluded = [.. Context.Options.Storage.DataDirs, .. options.PluginPath];
+        var sql = Context.Options.Sql;
+        string[] sqlState = sql.StateDir is { } directory ? [directory] : [];
+        string[] excluded = [.. Context.Options.Storage.DataDirs, .. options.PluginPath, .. sql.PluginPath, .. sqlState];
         var files = new PathPolicy("connect.allowed-paths", options.AllowedPaths) { Excluded = excluded };
         var host = new WorkerHost(options, AccessOf(Context.Self), files, ProvidersOf(options, excluded), Context.Time)
         {

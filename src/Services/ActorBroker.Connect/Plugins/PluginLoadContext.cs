@@ -4,12 +4,12 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connect.Plugins;
 
-/// <summary>Gives a plug-in its own versions of its dependencies. Only the assemblies of the connector API come from the worker.</summary>
-internal sealed class PluginLoadContext(string directory, IEnumerable<string> assemblies) : AssemblyLoadContext(directory)
+/// <summary>Gives a plug-in its own versions of its dependencies. Only the assemblies of its API come from the node.</summary>
+internal sealed class PluginLoadContext(string directory, IEnumerable<string> assemblies, Assembly api) : AssemblyLoadContext(directory)
 {
     /// <summary>The logging abstractions expose types of the third, so it cannot be loaded twice either.</summary>
-    private static readonly Assembly[] Shared =
-        [typeof(Plugin).Assembly, typeof(ILogger).Assembly, typeof(Microsoft.Extensions.DependencyInjection.IServiceCollection).Assembly];
+    private readonly Assembly[] shared =
+        [api, typeof(ILogger).Assembly, typeof(Microsoft.Extensions.DependencyInjection.IServiceCollection).Assembly];
 
     private readonly AssemblyDependencyResolver[] resolvers =
     [
@@ -18,7 +18,7 @@ internal sealed class PluginLoadContext(string directory, IEnumerable<string> as
     ];
 
     protected override Assembly? Load(AssemblyName assemblyName) =>
-        Array.Find(Shared, shared => shared.GetName().Name == assemblyName.Name)
+        Array.Find(shared, assembly => assembly.GetName().Name == assemblyName.Name)
         ?? (Find(resolver => resolver.ResolveAssemblyToPath(assemblyName)) is { } path ? LoadFromAssemblyPath(path) : null);
 
     protected override nint LoadUnmanagedDll(string unmanagedDllName) =>

@@ -1,7 +1,4 @@
 using System.Reflection;
-using System.Reflection.Metadata;
-using System.Reflection.PortableExecutable;
-using System.Runtime.Loader;
 
 namespace ActorBroker.Connect.Plugins;
 
@@ -9,64 +6,23 @@ namespace ActorBroker.Connect.Plugins;
 /// <param name="report">Takes a path and what is wrong with it.</param>
 internal sealed class PluginPathScanner(Action<string, string> report)
 {
-    private static readonly AssemblyName Api = typeof(Plugin).Assembly.GetName();
-
     public List<PluginEntry> Found { get; } = [];
 
-    /// <summary>Scans a directory and each of its subdirectories, with a load context for each.</summary>
-    public void Scan(string root) => Guard(root, () =>
+    /// <inheritdoc cref="PluginAssemblyScanner.Scan"/>
+    public void Scan(string root) =>
+        new PluginAssemblyScanner(typeof(Plugin).Assembly, "plugin.path", (type, _) => Inspect(type), report).Scan(root);
+
+    private void Inspect(Type type)
     {
-        root = Path.GetFullPath(root);
-        foreach (var directory in Directory.GetDirectories(root).Order(StringComparer.Ordinal).Prepend(root))
+        if (!type.IsSubclassOf(typeof(Plugin)) || type.IsAbstract || type.ContainsGenericParameters)
         {
-            Guard(directory, () => ScanDirectory(directory));
-        }
-    });
-
-    private void ScanDirectory(string directory)
-    {
-        var paths = new List<string>();
-        foreach (var path in Directory.GetFiles(directory, "*.dll").Order(StringComparer.Ordinal))
-        {
-            Guard(path, () => paths.AddRange(UsesApi(path) ? [path] : []));
+            return;
         }
 
-        if (paths.Count > 0)
+        var attribute = type.GetCustomAttribute<PluginAttribute>();
+        if (type.IsVisible || attribute is not null)
         {
-            var context = new PluginLoadContext(directory, paths);
-            paths.ForEach(path => Guard(path, () => ScanAssembly(path, context)));
-        }
-        else if (Directory.EnumerateFiles(directory, "*.jar").Any())
-        {
-            report(directory, "It holds a Java plug-in. Only built-in and .NET plug-ins can run in this worker.");
-        }
-    }
-
-    private static bool UsesApi(string path)
-    {
-        using var image = new PEReader(File.OpenRead(path));
-        var name = Path.GetFileNameWithoutExtension(path);
-        if (!image.HasMetadata || BuiltInPlugins.Assemblies.Contains(name) || name == typeof(PluginEntry).Assembly.GetName().Name)
-        {
-            return false;
-        }
-
-        var metadata = image.GetMetadataReader();
-        return metadata.AssemblyReferences.Any(handle => metadata.GetString(metadata.GetAssemblyReference(handle).Name) == Api.Name);
-    }
-
-    private void ScanAssembly(string path, PluginLoadContext context)
-    {
-        // A test that hosts the worker shares its connector's static state with it.
-        var assembly = AssemblyLoadContext.Default.Assemblies.FirstOrDefault(loaded => !loaded.IsDynamic && loaded.Location == path)
-            ?? context.LoadFromAssemblyPath(path);
-        foreach (var type in assembly.GetTypes().Where(static type => type.IsSubclassOf(typeof(Plugin))))
-        {
-            var attribute = type.GetCustomAttribute<PluginAttribute>();
-            if (!type.IsAbstract && !type.ContainsGenericParameters && (type.IsVisible || attribute is not null))
-            {
-                Guard(path, () => Add(type, attribute is null ? [type.FullName!] : [attribute.Name, .. attribute.Aliases]));
-            }
+            Add(type, attribute is null ? [type.FullName!] : [attribute.Name, .. attribute.Aliases]);
         }
     }
 
@@ -80,24 +36,5 @@ internal sealed class PluginPathScanner(Action<string, string> report)
         // An invalid options class fails here, instead of in a request.
         OptionsDefinition.OfPlugin(type);
         Found.Add(new(names, PluginEntry.KindOf(type), PluginEntry.VersionOf(type.Assembly), () => type) { IsExternal = true });
-    }
-
-    private void Guard(string path, Action action)
-    {
-        try
-        {
-            action();
-        }
-        catch (Exception error)
-        {
-            report(path, error switch
-            {
-                DirectoryNotFoundException => "It is not a directory. Correct plugin.path.",
-                BadImageFormatException => "It is not a valid assembly. Copy it again.",
-                ReflectionTypeLoadException { LoaderExceptions: [{ } first, ..] } =>
-                    $"{first.Message.Trim()} Copy the whole output of dotnet publish, built for {Api.Name} {Api.Version} or earlier.",
-                _ => error.GetBaseException().Message,
-            });
-        }
     }
 }

@@ -18,6 +18,16 @@ internal sealed record SqlCatalog
     /// <summary>Gets the number of commands applied. It makes query ids unique.</summary>
     public long Revision { get; private init; }
 
+    /// <summary>Gets the stream that exists whenever no command has taken its name.</summary>
+    public SqlSource? BuiltIn { get; private init; }
+
+    /// <summary>Gets the number of streams, tables and types that commands have defined.</summary>
+    public int EntryCount => Sources.Values.Count(static source => !source.IsBuiltIn) + Types.Count;
+
+    /// <summary>Returns the catalogue before the first command.</summary>
+    public static SqlCatalog Create(SqlSource? builtIn) =>
+        builtIn is null ? Empty : new() { BuiltIn = builtIn, Sources = Empty.Sources.Add(builtIn.Name, builtIn) };
+
     public SqlSource GetSource(string name, SqlSpan span) => Sources.GetValueOrDefault(name)
         ?? throw new SqlException($"There is no stream or table named {name}.{Advise(name)}", span);
 
@@ -36,6 +46,7 @@ internal sealed record SqlCatalog
     public SqlCatalog Apply(SqlCommand command)
     {
         var sources = command.DroppedSource is { } dropped ? Sources.Remove(dropped) : Sources;
+        sources = BuiltIn is null || sources.ContainsKey(BuiltIn.Name) ? sources : sources.Add(BuiltIn.Name, BuiltIn);
         var queries = Queries.RemoveRange(command.Terminated).ToBuilder();
         if (command.Query is { } query)
         {
@@ -53,6 +64,7 @@ internal sealed record SqlCatalog
             Types = command.TypeName is not { } name ? Types : command.Type is { } type ? Types.SetItem(name, type) : Types.Remove(name),
             Queries = queries.ToImmutable(),
             Revision = Revision + 1,
+            BuiltIn = BuiltIn,
         };
     }
 

@@ -18,6 +18,14 @@ internal enum SqlJoinMethod
 internal sealed record SqlQueryPlan(
     IReadOnlyList<SqlPlanInput> Inputs, IReadOnlyList<SqlPlanField> Row, IReadOnlyList<SqlPlanOutput> Outputs, bool IsTable)
 {
+    public const int CurrentSemantics = 2;
+
+    /// <summary>Gets the rules that its results follow. Release 0.4.0 stored no number, and its rules are 1.</summary>
+    public int Semantics { get; init; } = 1;
+
+    [JsonIgnore]
+    public bool IsLegacy => Semantics < 2;
+
     /// <summary>Gets the joins. Join n adds input n + 1.</summary>
     public IReadOnlyList<SqlJoinStep> Joins { get; init; } = [];
 

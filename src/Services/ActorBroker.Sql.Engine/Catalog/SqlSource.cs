@@ -48,18 +48,26 @@ internal sealed record SqlSource(
     /// <summary>Gets the statement that created it.</summary>
     public string Text { get; init; } = "";
 
+    /// <summary>Gets whether its columns were inferred from JSON records. A fraction in an integer column is then an error.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasSampledTypes { get; init; }
+
     /// <summary>Gets whether it stands for a topic in a push query, with types that were guessed from samples.</summary>
     [JsonIgnore]
     public bool IsSampled { get; init; }
+
+    /// <summary>Gets whether the node declares it, without a command.</summary>
+    [JsonIgnore]
+    public bool IsBuiltIn { get; init; }
 
     [JsonIgnore]
     public string Kind => IsTable ? "TABLE" : "STREAM";
 
     [JsonIgnore]
-    public SqlRecordPart KeyPart => new(Topic, true, KeyFormat, FieldsOf(SqlColumnRole.Key)) { IsSampled = IsSampled };
+    public SqlRecordPart KeyPart => PartOf(SqlColumnRole.Key, KeyFormat);
 
     [JsonIgnore]
-    public SqlRecordPart ValuePart => new(Topic, false, ValueFormat, FieldsOf(SqlColumnRole.Value)) { IsSampled = IsSampled };
+    public SqlRecordPart ValuePart => PartOf(SqlColumnRole.Value, ValueFormat);
 
     /// <summary>Gets the layout of a row: the columns, the pseudo columns and any window bounds.</summary>
     [JsonIgnore]
@@ -75,6 +83,9 @@ internal sealed record SqlSource(
     public int TimestampSlot => Columns.ToList().FindIndex(column => column.Name == TimestampColumn);
 
     public int[] SlotsOf(SqlColumnRole role) => [.. Enumerable.Range(0, Columns.Count).Where(slot => Columns[slot].Role == role)];
+
+    private SqlRecordPart PartOf(SqlColumnRole role, SqlFormat format) =>
+        new(Topic, role == SqlColumnRole.Key, format, FieldsOf(role)) { IsSampled = IsSampled, IsExact = HasSampledTypes };
 
     private SqlField[] FieldsOf(SqlColumnRole role) =>
         [.. SlotsOf(role).Select(slot => new SqlField(Columns[slot].Name, Columns[slot].Type))];

@@ -36,6 +36,10 @@ internal sealed record SqlFormat(SqlFormatKind Kind)
     /// <summary>Gets how Protobuf represents NULL: <c>OPTIONAL</c> or <c>WRAPPER</c>. By default, NULL is read back as zero.</summary>
     public string? ProtobufNullable { get; init => field = value?.ToUpperInvariant(); }
 
+    /// <summary>Gets whether a field with one of Protobuf's wrapper types is a nullable scalar instead of a STRUCT.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool UnwrapsPrimitives { get; init; }
+
     [JsonIgnore]
     public string Name => Names[(int)Kind];
 
@@ -64,6 +68,13 @@ internal sealed record SqlFormat(SqlFormatKind Kind)
 
     /// <summary>Returns whether a single column is serialized as a bare value.</summary>
     public bool Unwraps(bool isKey) => !IsProtobuf && !(WrapSingleValue ?? !isKey);
+
+    /// <summary>Returns the format of a new stream or table. It unwraps primitives unless a column has the shape of a wrapper.</summary>
+    public SqlFormat ForColumns(IEnumerable<SqlField> columns) => this with
+    {
+        UnwrapsPrimitives = Kind == SqlFormatKind.Protobuf && !columns.SelectMany(static column => Flatten(column.Type))
+            .Any(static type => type.Fields is [{ Name: "VALUE" or "value", Type.IsNested: false }]),
+    };
 
     /// <summary>Checks that the format has these options and can represent these columns.</summary>
     public void Validate(IReadOnlyList<SqlField> columns, bool isKey, SqlSpan span)

@@ -9,10 +9,11 @@ internal sealed class SqlProtobufCodec : SqlSchemaCodec
 {
     private readonly ProtobufConverterOptions options;
     private readonly ProtobufType message;
+    private readonly bool unwrapsPrimitives;
 
     public SqlProtobufCodec(ProtobufSchema file, SqlFormat format, int[]? messageIndexes)
     {
-        options = OptionsOf(format);
+        (options, unwrapsPrimitives) = (OptionsOf(format), format.UnwrapsPrimitives);
         MessageIndexes = messageIndexes ?? file.FindMessage(format.SchemaFullName)!;
         message = file.At(MessageIndexes);
     }
@@ -51,5 +52,7 @@ internal sealed class SqlProtobufCodec : SqlSchemaCodec
     };
 
     private ProtobufMapping Map(bool[]? wanted) => WorkBudget.Run(
-        "Protobuf schema", budget => new ProtobufToConnectMapper(options, budget) { WantedFields = wanted }.MapRoot(message, null));
+        "Protobuf schema",
+        budget => new ProtobufToConnectMapper(options, budget) { WantedFields = wanted, UnwrapsFields = unwrapsPrimitives }
+            .MapRoot(message, null));
 }

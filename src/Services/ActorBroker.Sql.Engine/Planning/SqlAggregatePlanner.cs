@@ -37,13 +37,13 @@ internal sealed class SqlAggregatePlanner
             AddField(new SqlColumnReference(SqlQueryScope.Computed, bound.Name), bound.Name, bound.Type);
         }
 
-        Compiler = SqlPlanCompiler.Over(row, scope.Limits);
+        Compiler = SqlPlanCompiler.Over(row, scope.Limits, scope.Functions, scope.IsLegacy);
     }
 
     public SqlExpressionCompiler Compiler { get; }
 
-    public static IEnumerable<SqlCall> CallsIn(SqlExpression? expression) =>
-        expression?.DescendantsAndSelf().OfType<SqlCall>().Where(static call => SqlFunctionRegistry.Default.IsAggregate(call.Name)) ?? [];
+    public static IEnumerable<SqlCall> CallsIn(SqlExpression? expression, SqlFunctionRegistry functions) =>
+        expression?.DescendantsAndSelf().OfType<SqlCall>().Where(call => functions.IsAggregate(call.Name)) ?? [];
 
     public SqlExpression Rewrite(SqlExpression bound) => bound.Rewrite(node => node switch
     {

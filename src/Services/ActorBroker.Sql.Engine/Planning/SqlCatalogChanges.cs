@@ -13,6 +13,12 @@ internal sealed class SqlCatalogChanges(SqlCatalog catalog, SqlLimits limits)
     public SqlCommand Drop(DropSourceStatement drop)
     {
         var (id, name, span) = (IdOf(drop.Kind, drop.Name, "drop"), drop.Name.Value, drop.Name.Span);
+        if (catalog.Sources.GetValueOrDefault(name) is { IsBuiltIn: true })
+        {
+            var message = $"{name} is built in, so it cannot be dropped.";
+            return drop.IfExists ? new(id, message) : throw new SqlException(message, span);
+        }
+
         if (drop.IfExists && !catalog.Sources.ContainsKey(name))
         {
             return new(id, $"{drop.Kind} {name} does not exist.");
@@ -30,7 +36,8 @@ internal sealed class SqlCatalogChanges(SqlCatalog catalog, SqlLimits limits)
             throw new SqlException($"{name} is read-only, so its topic cannot be deleted. Remove DELETE TOPIC.", span);
         }
 
-        if (drop.DeleteTopic && catalog.Sources.Values.FirstOrDefault(other => other.Topic == source.Topic && other != source) is { } user)
+        var others = catalog.Sources.Values.Where(other => !other.IsBuiltIn && other != source);
+        if (drop.DeleteTopic && others.FirstOrDefault(other => other.Topic == source.Topic) is { } user)
         {
             throw new SqlException($"{user.Name} also uses topic '{source.Topic}'. Drop it first, or remove DELETE TOPIC.", span);
         }
@@ -126,7 +133,7 @@ internal sealed class SqlCatalogChanges(SqlCatalog catalog, SqlLimits limits)
     {
         if (source.IsReadOnly)
         {
-            throw new SqlException($"{source.Name} is read-only. Drop it and create it again.", span);
+            throw new SqlException($"{source.Name} is read-only.{(source.IsBuiltIn ? "" : " Drop it and create it again.")}", span);
         }
 
         if (catalog.CreatorOf(source.Name) is not null)

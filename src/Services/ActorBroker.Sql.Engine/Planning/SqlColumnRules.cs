@@ -9,9 +9,11 @@ namespace ActorBroker.Sql.Engine.Planning;
 /// <summary>Checks the columns of a stream or table.</summary>
 internal static class SqlColumnRules
 {
+    public static bool IsReserved(string name) => SqlSource.PseudoColumns.Concat(SqlSource.WindowBounds).Any(field => field.Name == name);
+
     public static void CheckName(string name, SqlSpan span)
     {
-        if (SqlSource.PseudoColumns.Concat(SqlSource.WindowBounds).Any(field => field.Name == name))
+        if (IsReserved(name))
         {
             throw new SqlException($"{name} is reserved for a pseudo column. Use another name or an alias.", span);
         }

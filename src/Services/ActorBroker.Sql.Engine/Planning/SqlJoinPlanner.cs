@@ -43,7 +43,8 @@ internal sealed class SqlJoinPlanner(SqlQueryScope scope, IReadOnlyList<int> par
         if (!isForeign)
         {
             keyInput = encoding;
-            keySlot = Rekey(join.Kind == SqlJoinKind.Full ? [] : [.. isLeftKey && Steps.Count > 0 ? Keys[0] : [], .. written], type);
+            SqlExpression[] candidates = [.. isLeftKey && Steps.Count > 0 ? Keys[0] : [], .. scope.IsLegacy ? written : [left, right]];
+            keySlot = Rekey(join.Kind == SqlJoinKind.Full ? [] : candidates, type);
         }
 
         Steps.Add(new(
@@ -123,7 +124,8 @@ internal sealed class SqlJoinPlanner(SqlQueryScope scope, IReadOnlyList<int> par
     private (int? KeyInput, bool MovesLeft, bool MovesRight) Align(JoinClause join, bool isLeftKey, bool isRightKey)
     {
         var right = Right.Source;
-        var matchesRight = isLeftKey && keyInput is { } input && scope.Sources[input].Source.KeyFormat == right.KeyFormat;
+        var matchesRight = isLeftKey && keyInput is { } input
+            && scope.Sources[input].Source.KeyFormat with { UnwrapsPrimitives = right.KeyFormat.UnwrapsPrimitives } == right.KeyFormat;
         if (first.Window is not null || right.Window is not null)
         {
             if (first.Window is null || right.Window is null || (first.Window.SizeMs is null) != (right.Window.SizeMs is null))

@@ -3,6 +3,7 @@ using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Engine.Topologies;
 using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Sql.Language.Syntax;
 
 namespace ActorBroker.Sql.Engine.Planning;
@@ -18,12 +19,17 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
 
     public RecordCodec? Registry { get; init; }
 
+    public SqlFunctionRegistry Functions { get; init; } = SqlFunctionRegistry.Default;
+
     public string DefaultKeyFormat { get; init; } = "KAFKA";
 
     public string? DefaultValueFormat { get; init; }
 
     /// <summary>Gets the source of suggestions for a misspelt topic.</summary>
     public Func<CancellationToken, Task<IEnumerable<string>>>? ListTopics { get; init; }
+
+    /// <summary>Gets the source of the columns of a JSON stream or table that lists none.</summary>
+    public Func<SqlTopicSpec, CancellationToken, Task<SqlTopicSample>>? SampleTopic { get; init; }
 
     public async Task<SqlCommand> PlanAsync(SqlStatement statement, string text, CancellationToken cancellation)
     {
@@ -59,7 +65,7 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
         {
             if (SqlCommand.FromJson(command.ToJson()).Query is { } query)
             {
-                SqlTopology.Build(query.Plan, new(limits) { Registry = Registry });
+                SqlTopology.Build(query.Plan, new(limits) { Registry = Registry, Functions = Functions });
             }
         }
         catch (FormatException error)
@@ -70,7 +76,8 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
 
     private SqlCommand? SkipExisting(CreateStatement create)
     {
-        if (!catalog.Sources.TryGetValue(create.Name.Value, out var old) || (create.OrReplace && !create.IfNotExists))
+        if (catalog.Sources.GetValueOrDefault(create.Name.Value) is not { IsBuiltIn: false } old
+            || (create.OrReplace && !create.IfNotExists))
         {
             return null;
         }
@@ -82,7 +89,20 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
     }
 
     private SqlSource? ReplacedBy(CreateStatement create) =>
-        catalog.Sources.ContainsKey(create.Name.Value) ? changes.Get(create.Kind, create.Name) : null;
+        catalog.Sources.GetValueOrDefault(create.Name.Value) is { IsBuiltIn: false } ? changes.Get(create.Kind, create.Name) : null;
+
+    /// <summary>Decides how Protobuf's wrappers are read. A replacement keeps the decision, and with it the columns.</summary>
+    private SqlSource WithWrappers(SqlSource source) => catalog.Sources.GetValueOrDefault(source.Name) is { IsBuiltIn: false } old
+        ? source with
+        {
+            KeyFormat = source.KeyFormat with { UnwrapsPrimitives = old.KeyFormat.UnwrapsPrimitives },
+            ValueFormat = source.ValueFormat with { UnwrapsPrimitives = old.ValueFormat.UnwrapsPrimitives },
+        }
+        : source with
+        {
+            KeyFormat = source.KeyFormat.ForColumns(source.KeyPart.Columns),
+            ValueFormat = source.ValueFormat.ForColumns(source.ValuePart.Columns),
+        };
 
     private async Task<SqlCommand> CreateAsync(CreateSourceStatement create, string text, CancellationToken cancellation)
     {
@@ -96,7 +116,7 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
             SqlColumnRules.Add(columns, column, declared.IsTable, types);
         }
 
-        declared = declared with { Columns = [.. columns], Window = with.Window(), IsReadOnly = create.IsSource };
+        declared = WithWrappers(declared with { Columns = [.. columns], Window = with.Window(), IsReadOnly = create.IsSource });
         var existing = await describeTopic(declared.Topic, cancellation).ConfigureAwait(false);
         if (existing is null && with.Text("PARTITIONS") is null)
         {
@@ -105,6 +125,13 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
                 $"Topic '{declared.Topic}' does not exist.{SqlSuggestions.DidYouMean(declared.Topic, topics)} "
                 + "To create it, add PARTITIONS to the WITH clause.",
                 with.SpanOf("KAFKA_TOPIC"));
+        }
+
+        if (SampleTopic is not null && SqlSampledColumns.AppliesTo(declared))
+        {
+            var sample = existing is null ? null : await SampleTopic(existing, cancellation).ConfigureAwait(false);
+            declared = SqlSampledColumns.Apply(declared, sample, with);
+            columns.AddRange(declared.Columns);
         }
 
         var keysToRegister = await InferAsync(declared.KeyPart, columns, with.Span, cancellation).ConfigureAwait(false);
@@ -184,18 +211,20 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
     private async Task<SqlCommand> CreateAsync(CreateAsSelectStatement create, string text, CancellationToken cancellation)
     {
         var with = new SqlWithClause(create.Properties, SqlWithClause.SinkProperties, create.Name.Span);
-        var plan = await AnalyzeAsync(create.Query, isPersistent: true, cancellation).ConfigureAwait(false);
+        var running = catalog.CreatorOf(create.Name.Value);
+        var isLegacy = running is { Plan.IsLegacy: true };
+        var plan = await AnalyzeAsync(create.Query, isPersistent: true, cancellation, isLegacy).ConfigureAwait(false);
         var (first, old) = (plan.Inputs[0].Source, ReplacedBy(create));
         var gainsKey = first.KeyFormat.Kind == SqlFormatKind.None && plan.Outputs[0].KeyIndex is not null;
         var topic = SqlTopicRules.NameOf(with, old?.Topic ?? create.Name.Value);
-        var sink = Define(create, text, with, topic, (gainsKey ? null : first.KeyFormat, first.ValueFormat)) with
+        var keyFormat = plan.PartitionBy is [] ? old?.KeyFormat ?? new(SqlFormatKind.None) : gainsKey ? null : first.KeyFormat;
+        var sink = WithWrappers(Define(create, text, with, topic, (keyFormat, first.ValueFormat)) with
         {
             Columns = plan.Columns,
             Window = SqlSinkRules.WindowOf(plan),
-        };
+        });
         plan = SqlSinkRules.Attach(plan, sink, with.Span);
         SqlColumnRules.Check(sink, with);
-        var running = catalog.CreatorOf(sink.Name);
         if (old is not null)
         {
             SqlReplacementRules.Check(old, sink, with.Span);
@@ -237,9 +266,10 @@ internal sealed class SqlPlanner(SqlCatalog catalog, SqlLimits limits, Func<stri
         };
     }
 
-    private async Task<SqlQueryPlan> AnalyzeAsync(SelectStatement query, bool isPersistent, CancellationToken cancellation)
+    private async Task<SqlQueryPlan> AnalyzeAsync(
+        SelectStatement query, bool isPersistent, CancellationToken cancellation, bool isLegacy = false)
     {
-        var scope = new SqlQueryScope(query, catalog, limits);
+        var scope = new SqlQueryScope(query, catalog, limits) { Functions = Functions, IsLegacy = isLegacy };
         var partitionCounts = new List<int>();
         foreach (var input in scope.Sources)
         {

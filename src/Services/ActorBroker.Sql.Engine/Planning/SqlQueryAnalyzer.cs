@@ -1,6 +1,5 @@
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
-using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Language.Types;
 
@@ -41,6 +40,7 @@ internal sealed class SqlQueryAnalyzer(SelectStatement query, SqlQueryScope scop
         var isStored = groups is not null || (first.IsTable && (isPersistent || where is not null));
         return new(scope.ToInputs(), scope.Row, outputs, groups is not null || first.IsTable)
         {
+            Semantics = scope.IsLegacy ? 1 : SqlQueryPlan.CurrentSemantics,
             Joins = joins.Steps,
             Where = where,
             TableFunctions = [.. tableFunctions.Keys.Select(SqlFormatter.FormatForStorage)],
@@ -51,8 +51,7 @@ internal sealed class SqlQueryAnalyzer(SelectStatement query, SqlQueryScope scop
         };
     }
 
-    private static bool IsTableFunction(SqlExpression node) =>
-        node is SqlCall call && SqlFunctionRegistry.Default.IsTableFunction(call.Name);
+    private bool IsTableFunction(SqlExpression node) => node is SqlCall call && scope.Functions.IsTableFunction(call.Name);
 
     private void CheckClauses()
     {
@@ -136,10 +135,10 @@ internal sealed class SqlQueryAnalyzer(SelectStatement query, SqlQueryScope scop
             .Select(BindSelected)
             .Append(having)
             .ToArray();
-        var calls = expressions.SelectMany(SqlAggregatePlanner.CallsIn).Distinct().ToArray();
+        var calls = expressions.SelectMany(expression => SqlAggregatePlanner.CallsIn(expression, scope.Functions)).Distinct().ToArray();
         var window = query.Window is null ? null : SqlWindowRules.Plan(query.Window, query.Emit == SqlEmit.Final);
         var written = expressions.SelectMany(static expression => expression?.DescendantsAndSelf().OfType<SqlCall>() ?? []);
-        if (written.FirstOrDefault(static call => SqlFunctionRegistry.Default.Find(call.Name) is null) is { } unknown)
+        if (written.FirstOrDefault(call => scope.Functions.Find(call.Name) is null) is { } unknown)
         {
             // This throws with a suggestion. A misspelt aggregate would otherwise look like a mistake in GROUP BY.
             scope.Compiler.Compile(unknown);

@@ -2,6 +2,7 @@ using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Topologies;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Expressions;
+using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Language.Types;
 
@@ -56,6 +57,11 @@ internal sealed class SqlQueryScope
 
     public SqlLimits Limits { get; }
 
+    public SqlFunctionRegistry Functions { get; init; } = SqlFunctionRegistry.Default;
+
+    /// <summary>Gets whether the query replaces a plan of release 0.4.0, and so follows its rules.</summary>
+    public bool IsLegacy { get; init; }
+
     public List<SqlScopeSource> Sources { get; } = [];
 
     public List<SqlPlanField> Row { get; } = [];
@@ -63,7 +69,7 @@ internal sealed class SqlQueryScope
     /// <summary>Gets or sets the key of a join that has no key column.</summary>
     public SqlColumnReference? SyntheticKey { get; set; }
 
-    public SqlExpressionCompiler Compiler => compiler ??= SqlPlanCompiler.Over(Row, Limits);
+    public SqlExpressionCompiler Compiler => compiler ??= SqlPlanCompiler.Over(Row, Limits, Functions, IsLegacy);
 
     public static bool IsWindowBound(string name) => SqlSource.WindowBounds.Any(bound => bound.Name == name);
 

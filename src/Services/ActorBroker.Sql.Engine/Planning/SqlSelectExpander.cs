@@ -61,8 +61,14 @@ internal sealed class SqlSelectExpander(SqlQueryScope scope, bool isPersistent)
         }
 
         var keys = newKeys ?? (scope.SyntheticKey is { } synthetic ? [synthetic] : []);
-        return keys.Select(key => columns.Find(column => column.Bound == key) ?? Single(key, null, star.Span)).Union(columns);
+        return keys.Select(key => columns.Find(column => column.Bound == key) ?? ImplicitKey(key, star.Span)).Union(columns);
     }
+
+    /// <summary>A stored column cannot have the name of a pseudo column, so such a key is named like an expression.</summary>
+    private SqlExpandedColumn ImplicitKey(SqlExpression key, SqlSpan span) =>
+        Single(key, null, span) is var column && isPersistent && SqlColumnRules.IsReserved(column.Name)
+            ? column with { Name = Reserve(_ => $"KSQL_COL_{nextNumber++}") }
+            : column;
 
     private static string[] NamesOf(SqlSource source, bool keysLast, bool withBounds)
     {

@@ -1,5 +1,7 @@
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Expressions;
+using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Planning;
@@ -38,18 +40,39 @@ internal static class SqlSinkRules
             $"A persistent query cannot read the windowed table {windowed.Name}. Create a stream on its topic with WINDOW_TYPE.",
         _ when sink.SlotsOf(SqlColumnRole.Header) is not [] => $"{sink.Name} has header columns, which a query cannot write.",
         { ValuePart.Columns: [] } => "The result has no value column. Select one, or copy a key column with AS_VALUE.",
-        _ when plan.Outputs.Count != sink.Columns.Count || !plan.Columns.Zip(sink.Columns).All(Fits) =>
+        _ when plan.Outputs.Count != sink.Columns.Count || !plan.Outputs.Zip(sink.Columns).All(Fits) =>
             $"The query returns ({SqlPlanText.Schema(plan.Columns)}), but {sink.Name} has ({SqlPlanText.Schema(sink.Columns)}). "
             + "Use AS, CAST and PARTITION BY to make them match.",
         _ when WindowOf(plan) != sink.Window => $"The keys of the result and of {sink.Name} must have the same window.",
         _ => null,
     };
 
-    private static bool Fits((SqlSourceColumn From, SqlSourceColumn To) pair)
+    private static bool Fits((SqlPlanOutput From, SqlSourceColumn To) pair)
     {
-        var (from, to) = (pair.From.Type, pair.To.Type);
-        var widens = (from.Kind, to.Kind, pair.To.Role) is (SqlTypeKind.Decimal, SqlTypeKind.Decimal, SqlColumnRole.Value)
+        var (from, to) = (pair.From.Column.Type, pair.To.Type);
+        var widens = (from.Kind, to.Kind) is (SqlTypeKind.Decimal, SqlTypeKind.Decimal)
             && from.Scale <= to.Scale && from.Precision - from.Scale <= to.Precision - to.Scale;
-        return (widens ? pair.From with { Type = to } : pair.From) == pair.To;
+        var converts = from != to && pair.To.Role == SqlColumnRole.Value && (widens || IsLiteralOf(pair.From.Expression, to));
+        return (converts ? pair.From.Column with { Type = to } : pair.From.Column) == pair.To;
+    }
+
+    /// <summary>Returns whether an expression is a literal that INSERT … VALUES would accept for the type.</summary>
+    private static bool IsLiteralOf(string expression, SqlType type)
+    {
+        var syntax = SqlParser.ParseExpression(expression);
+        if (syntax.DescendantsAndSelf().Any(static node => node is SqlColumnReference or SqlCall))
+        {
+            return false;
+        }
+
+        try
+        {
+            new SqlExpressionCompiler(static _ => null, SqlLimits.Default).CompileAs(syntax, type).Evaluate([]);
+            return true;
+        }
+        catch (Exception error) when (error is SqlException or SqlValueException)
+        {
+            return false;
+        }
     }
 }

@@ -9,11 +9,14 @@ namespace ActorBroker.Sql.Engine.Planning;
 /// <summary>The WITH properties of a statement. Unknown properties are rejected.</summary>
 internal sealed class SqlWithClause
 {
+    private const string AvroSchemaName = "VALUE_AVRO_SCHEMA_FULL_NAME";
+
     public static readonly string[] SinkProperties =
     [
         "KAFKA_TOPIC", "PARTITIONS", "REPLICAS", "RETENTION_MS", "FORMAT", "KEY_FORMAT", "VALUE_FORMAT", "KEY_DELIMITER",
         "VALUE_DELIMITER", "WRAP_SINGLE_VALUE", "TIMESTAMP", "TIMESTAMP_FORMAT", "KEY_SCHEMA_ID", "VALUE_SCHEMA_ID",
         "KEY_SCHEMA_FULL_NAME", "VALUE_SCHEMA_FULL_NAME", "KEY_PROTOBUF_NULLABLE_REPRESENTATION", "VALUE_PROTOBUF_NULLABLE_REPRESENTATION",
+        AvroSchemaName,
     ];
 
     public static readonly string[] SourceProperties = [.. SinkProperties, "WINDOW_TYPE", "WINDOW_SIZE"];
@@ -64,6 +67,12 @@ internal sealed class SqlWithClause
         var kind = Text(name) is { } text
             ? SqlFormat.Parse(text, SpanOf(name)).Kind
             : inherited?.Kind ?? throw Invalid(name, $"is required, as in WITH ({name}='JSON')");
+        var (fullName, avroName) = (Text($"{part}_SCHEMA_FULL_NAME"), isKey ? null : Text(AvroSchemaName));
+        if (avroName is not null && (fullName is not null || kind != SqlFormatKind.Avro))
+        {
+            throw Invalid(AvroSchemaName, "is another name for VALUE_SCHEMA_FULL_NAME in the AVRO format. Use only the latter");
+        }
+
         var defaults = inherited?.Kind == kind ? inherited : null;
         var delimiter = Text($"{part}_DELIMITER");
         return new(kind)
@@ -71,7 +80,7 @@ internal sealed class SqlWithClause
             Delimiter = delimiter is null ? defaults?.Delimiter : SqlFormat.ParseDelimiter(delimiter, SpanOf($"{part}_DELIMITER")),
             WrapSingleValue = isKey ? null : Flag("WRAP_SINGLE_VALUE"),
             SchemaId = (int?)Number($"{part}_SCHEMA_ID", 0, int.MaxValue),
-            SchemaFullName = Text($"{part}_SCHEMA_FULL_NAME"),
+            SchemaFullName = fullName ?? avroName,
             ProtobufNullable = Text($"{part}_PROTOBUF_NULLABLE_REPRESENTATION") ?? defaults?.ProtobufNullable,
         };
     }

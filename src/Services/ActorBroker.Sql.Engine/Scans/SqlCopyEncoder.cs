@@ -35,7 +35,7 @@ internal sealed class SqlCopyEncoder
     {
         (this.scan, source, this.target) = (scan, scan.Source, target);
         var (query, items) = scan.SelectList;
-        hasRecords = !source.Source.IsTable && !SqlSelectList.IsGrouped(query);
+        hasRecords = !source.Source.IsTable && !SqlSelectList.IsGrouped(query, scan.Context.Functions);
         if (items.FirstOrDefault(static item => item.Name == "ROWTIME") is { } time)
         {
             timeSlot = TypesOf([time])[0].Kind is SqlTypeKind.Int or SqlTypeKind.BigInt or SqlTypeKind.Timestamp
@@ -58,19 +58,10 @@ internal sealed class SqlCopyEncoder
 
     private bool IsWidened => !ReferenceEquals(scan.Source, source);
 
-    /// <summary>Returns the encoder to use. Before sampled types become a schema, a dry run finds those that must be wider.</summary>
-    public async Task<SqlCopyEncoder> SettleTypesAsync(CancellationToken cancellation)
-    {
-        if (!source.Value.IsSampled || target.Declared is not null
-            || Schemas.TrueForAll(static part => part.IsKey || part.Format.Kind == SqlFormatKind.Json))
-        {
-            return this;
-        }
-
-        await Rows.ReadAsync(cancellation).LongCountAsync(cancellation);
-        scan.Progress.Rewind();
-        return new(scan, target);
-    }
+    /// <summary>Returns the encoder to use. Before sampled types become a schema, they are inferred from all records.</summary>
+    public async Task<SqlCopyEncoder> SettleTypesAsync(CancellationToken cancellation) =>
+        scan.HasExactColumns || Schemas.TrueForAll(static part => part.IsKey) ? this
+        : new(await scan.WithExactColumnsAsync(cancellation), target);
 
     public ProducerRecord Encode(object?[] row)
     {
@@ -100,6 +91,16 @@ internal sealed class SqlCopyEncoder
 
     private static RecordHeader ToHeader(SqlStruct header) =>
         new((string)header.Values[0]!, SqlRowInserter.ToMemory((byte[]?)header.Values[1]));
+
+    /// <summary>DuckDB's sum of integers is exact, even if it does not fit its BIGINT column.</summary>
+    private static bool ExceedsType(object? value, SqlType type) => value switch
+    {
+        SqlDecimal => type.Kind != SqlTypeKind.Decimal,
+        object?[] items => Array.Exists(items, item => ExceedsType(item, type.Element)),
+        SqlMap map => map.Values.Any(item => ExceedsType(item, type.Value)),
+        SqlStruct fields => fields.Values.Zip(fields.Type.Fields).Any(static field => ExceedsType(field.First, field.Second.Type)),
+        _ => false,
+    };
 
     private static bool IsUnchanged(SqlSelectedColumn item) => (item.Expression as SqlColumnReference)?.Name == item.Name;
 
@@ -258,7 +259,9 @@ internal sealed class SqlCopyEncoder
 
             var (slot, column) = (Compute(item), part.Columns[index]);
             var isSameType = type == column.Type;
-            readers[index] = row => isSameType && (acceptsWider || !IsWidened) ? row[slot] : Convert(row[slot], type, column);
+            readers[index] = row => isSameType && (acceptsWider || !(IsWidened || ExceedsType(row[slot], type)))
+                ? row[slot]
+                : Convert(row[slot], type, column);
         }
 
         Schemas.Add(part);

@@ -24,7 +24,11 @@ internal sealed class SqlPushQuery(SqlQueryPlan plan, List<SqlOffsetRange> range
             }
         }
 
-        var planner = new SqlPlanner(catalog, context.Limits, context.Topics.DescribeAsync) { Registry = context.Registry };
+        var planner = new SqlPlanner(catalog, context.Limits, context.Topics.DescribeAsync)
+        {
+            Registry = context.Registry,
+            Functions = context.Functions,
+        };
         var plan = await planner.PlanPushAsync(query, cancellation);
 
         // A table that a stream joins must be complete, and must come first when timestamps are equal.
@@ -38,7 +42,11 @@ internal sealed class SqlPushQuery(SqlQueryPlan plan, List<SqlOffsetRange> range
 
         var push = new SqlPushQuery(plan, ranges, context);
         var rows = push.RunAsync(CancellationToken.None);
-        return new(SqlQueryKind.Push, plan.Columns, push.progress, context.Time, rows) { Plan = plan, Limit = query.Limit };
+        var headings = SqlHeadings.Of(query, plan);
+        return new(SqlQueryKind.Push, plan.Columns, push.progress, context.Time, rows)
+        {
+            Plan = plan, Limit = query.Limit, Labels = headings.Labels, TimeColumns = headings.TimeColumns,
+        };
     }
 
     /// <summary>A stream finds its columns by name, so it cannot have those that were renamed to avoid a conflict.</summary>

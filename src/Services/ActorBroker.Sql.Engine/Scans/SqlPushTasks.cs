@@ -31,8 +31,10 @@ internal sealed class SqlPushTasks(SqlQueryContext context, SqlQueryProgress pro
 
     public void Open(SqlQueryPlan plan, Dictionary<string, int> sourcePartitions)
     {
-        var topology = SqlTopology.Build(plan, new(context.Limits) { Registry = context.Registry, OnError = progress.Report, OnRow = Emit })
-            .Topology;
+        var topology = SqlTopology.Build(plan, new(context.Limits)
+        {
+            Registry = context.Registry, Functions = context.Functions, OnError = progress.Report, OnRow = Emit,
+        }).Topology;
         var options = new StreamsOptions { ApplicationId = ApplicationId, OnError = Handle, IdleTimeout = context.IdleTimeout };
         var environment = new TaskEnvironment(
             topology,

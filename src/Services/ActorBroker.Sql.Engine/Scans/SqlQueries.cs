@@ -10,7 +10,7 @@ internal static class SqlQueries
     /// <summary>Returns whether the statement is a SELECT, a PRINT or a one-off INSERT INTO … SELECT.</summary>
     public static bool IsTransient(SqlStatement statement, SqlCatalog catalog) => statement switch
     {
-        SelectStatement or PrintStatement => true,
+        SelectStatement or PrintStatement or StandardStatement => true,
 
         // Between two streams, ksqlDB's INSERT is persistent even without EMIT CHANGES.
         InsertSelectStatement { Query: { Emit: SqlEmit.None } query } insert =>
@@ -20,14 +20,27 @@ internal static class SqlQueries
     };
 
     /// <summary>Validates a statement and fixes the offsets that it reads. Nothing is written until the result is read.</summary>
-    public static Task<SqlQueryResult> OpenAsync(SqlStatement statement, SqlQueryContext context, CancellationToken cancellation) =>
-        statement switch
+    public static Task<SqlQueryResult> OpenAsync(SqlStatement statement, SqlQueryContext context, CancellationToken cancellation)
+    {
+        context = context with { Inferences = [] };
+        return statement switch
         {
-            SelectStatement query => SelectAsync(query, context, cancellation),
+            SelectStatement query => SqlEngineChoice.OpenAsync(
+                query, context, chosen => SelectAsync(query, chosen, cancellation), error => StandardAsync(new(query.Span, error), query)),
+            InsertSelectStatement { Query: { Emit: SqlEmit.None } query } insert => SqlEngineChoice.OpenAsync(
+                query,
+                context,
+                chosen => SqlCopy.OpenAsync(insert, chosen, cancellation),
+                error => StandardAsync(new(query.Span, error) { Target = insert.Target, Properties = insert.Properties }, query)),
+            StandardStatement standard => StandardAsync(standard, null),
             PrintStatement print => SqlPrint.OpenAsync(print, context, cancellation),
-            InsertSelectStatement { Query.Emit: SqlEmit.None } insert => SqlCopy.OpenAsync(insert, context, cancellation),
             _ => throw new SqlException("Expected SELECT, PRINT, or INSERT INTO … SELECT without EMIT.", statement.Span),
         };
+
+        Task<SqlQueryResult> StandardAsync(StandardStatement standard, SelectStatement? parsed) => standard.Target is null
+            ? SqlEngineChoice.OpenStandardAsync(standard.Query, parsed, standard.DialectError, context, cancellation)
+            : SqlCopy.OpenAsync(standard, parsed, context, cancellation);
+    }
 
     private static async Task<SqlQueryResult> SelectAsync(SelectStatement query, SqlQueryContext context, CancellationToken cancellation)
     {
@@ -37,7 +50,7 @@ internal static class SqlQueries
         }
 
         var followsTopic = query is { Emit: SqlEmit.Changes, Joins: [], PartitionBy: [] }
-            && !context.Catalog.Sources.ContainsKey(query.From.Name.Value) && !SqlSelectList.IsGrouped(query);
+            && !context.Catalog.Sources.ContainsKey(query.From.Name.Value) && !SqlSelectList.IsGrouped(query, context.Functions);
         if (query.Emit != SqlEmit.None && !followsTopic)
         {
             return await SqlPushQuery.OpenAsync(query, context, cancellation);

@@ -3,6 +3,7 @@ using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Expressions;
+using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Sql.Language.Syntax;
 
 namespace ActorBroker.Sql.Engine.Scans;
@@ -16,6 +17,8 @@ internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog,
 {
     public RecordCodec? Registry { get; init; }
 
+    public SqlFunctionRegistry Functions { get; init; } = SqlFunctionRegistry.Default;
+
     /// <summary>Gets whether push queries start at the earliest offsets.</summary>
     public bool FromBeginning { get; init; }
 
@@ -28,6 +31,18 @@ internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog,
     /// <summary>Gets the receiver of changes in the query's memory, in bytes. It may throw for a positive change.</summary>
     public Action<long>? OnResize { get; init; }
 
+    /// <summary>Gets whether a topic's columns are inferred from all records that the query reads, however many they are.</summary>
+    public bool InfersFromAllRecords { get; init; }
+
+    /// <summary>Gets the engine for standard SQL, or null if it is turned off.</summary>
+    public ISqlAnalytics? Analytics { get; init; } = ISqlAnalytics.Default;
+
+    /// <summary>Gets what one statement has learned about its topics. Both engines share it.</summary>
+    public Dictionary<string, SqlTopicInference> Inferences { get; init; } = [];
+
+    /// <summary>Gets whether expressions follow standard SQL where that differs from ksqlDB.</summary>
+    public bool IsStandard { get; init; }
+
     public TimeProvider Time => Limits.Time;
 
     public SqlTableReader? Tables { get; init; }
@@ -37,6 +52,14 @@ internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog,
     /// <summary>Gets a compiler for expressions that read no column.</summary>
     public SqlExpressionCompiler Constants => CreateCompiler(static _ => null);
 
-    public SqlExpressionCompiler CreateCompiler(Func<SqlExpression, SqlSlot?> resolve, bool ignoreFieldCase = false) =>
-        new(resolve, Limits) { FindType = name => Catalog.Types.GetValueOrDefault(name), IgnoreFieldCase = ignoreFieldCase };
+    public SqlExpressionCompiler CreateCompiler(Func<SqlExpression, SqlSlot?> resolve, bool ignoreFieldCase = false) => new(resolve, Limits)
+    {
+        Functions = Functions,
+        FindType = name => Catalog.Types.GetValueOrDefault(name),
+        IgnoreFieldCase = ignoreFieldCase,
+        IsStandard = IsStandard,
+    };
+
+    public SqlTopicInference InferenceOf(string topic) =>
+        Inferences.GetValueOrDefault(topic) ?? (Inferences[topic] = new(this) { DetectsCsv = true });
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
 using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Expressions;
 using ActorBroker.Sql.Language.Syntax;
@@ -13,17 +14,19 @@ internal sealed class SqlScan
 {
     private readonly SelectStatement query;
     private readonly SqlOffsetRange[] ranges;
-    private readonly Action<SqlValueException> onError;
     private SqlCompiledExpression? condition;
+    private SqlScanPipeline? running;
 
-    // Set when reading stops at a number that the sampled types cannot hold.
-    private SqlScanSource? wider;
+    // Set when reading stops at a record that may need other columns than the sample did.
+    private ConsumeResult? unusual;
 
-    private SqlScan(SelectStatement query, SqlScanSource source, SqlOffsetRange[] ranges, SqlQueryContext context)
+    private SqlScan(
+        SelectStatement query, SqlScanSource source, SqlOffsetRange[] ranges, SqlQueryContext context, SqlQueryResult? input = null)
     {
         (this.query, Source, this.ranges, Context) = (query, source, ranges, context);
-        Progress = new(context.OnError) { Total = IsPush || source.Source.IsTable ? null : ranges.Sum(static range => range.Length) };
-        onError = Progress.Report;
+        Input = input;
+        Progress = input?.Progress
+            ?? new(context.OnError) { Total = IsPush || source.Source.IsTable ? null : ranges.Sum(static range => range.Length) };
         SelectList = SqlSelectList.Expand(query, source, context);
         condition = CompileCondition();
     }
@@ -35,10 +38,16 @@ internal sealed class SqlScan
 
     public SqlSelectList SelectList { get; }
 
-    public SqlQueryProgress Progress { get; }
+    public SqlQueryProgress Progress { get; private init; }
 
     /// <summary>Gets or sets whether malformed records are skipped even if the query reads only their raw value.</summary>
     public bool RequiresValidValues { get; set; }
+
+    /// <summary>Gets whether every record that the query reads has contributed to the columns.</summary>
+    public bool HasExactColumns => !IsPush && Source.Inference?.Covers(ranges) != false;
+
+    /// <summary>Gets the rows of another engine, which take the place of a table's.</summary>
+    private SqlQueryResult? Input { get; }
 
     private bool IsPush => query.Emit != SqlEmit.None;
 
@@ -63,19 +72,58 @@ internal sealed class SqlScan
         var wanted = isPush
             ? SqlTopicTail.StartAt(all, context.FromBeginning)
             : await scanner.PruneAsync(all, query.Where, declared?.TimestampColumn is null, cancellation);
-        var source = declared is null
-            ? await new SqlTopicInference(context).InferAsync(name.Value, all, wanted, cancellation)
-            : new(declared);
-        return new(query, source, wanted, context);
+        if (declared is not null)
+        {
+            return new(query, new(declared), wanted, context);
+        }
+
+        var inference = context.InferenceOf(topic.Name);
+        var source = isPush
+            ? await inference.InferAsync(name.Value, all, wanted, cancellation)
+            : await inference.InferAsync(all, wanted, SqlStandardParser.WordsOf(query.Span), context.InfersFromAllRecords, cancellation);
+        return new(query, source, wanted, context with { IsStandard = !isPush });
+    }
+
+    /// <summary>Returns a scan that selects every column of another engine's result.</summary>
+    public static SqlScan Over(SqlQueryResult input, SqlSpan span, SqlQueryContext context)
+    {
+        var columns = input.Columns.Select(static column =>
+            column with { Role = column.Name is "ROWKEY" or "ROWKEY_BYTES" ? SqlColumnRole.Key : SqlColumnRole.Value });
+        var table = new SqlSource("", true, "", [.. columns], new(SqlFormatKind.Kafka), new(SqlFormatKind.Json));
+        var items = input.Columns.Select(column => new SelectExpression(new SqlColumnReference(null, column.Name) { Span = span }, null));
+        return new(new([.. items], new(new(""), null)) { Span = span }, new(table), [], context, input);
+    }
+
+    /// <summary>Returns the same scan with the columns of all of its records.</summary>
+    public async Task<SqlScan> WithExactColumnsAsync(CancellationToken cancellation) =>
+        new(query, await Source.Inference!.CompleteAsync(ranges, cancellation), ranges, Context) { Progress = Progress };
+
+    /// <summary>Releases what a failed run holds, before another engine takes over.</summary>
+    public void Abandon()
+    {
+        running?.ReleaseMemory();
+        running = null;
+        Progress.Reset();
     }
 
     /// <summary>Returns the query's result with a select list, and with some slots of the source's row appended.</summary>
     public SqlQueryResult Select(SqlSelectList list, int[] carried, SqlLimit? maxRows)
     {
         var pipeline = new SqlScanPipeline(list, this, carried);
-        var rows = Source.Source.IsTable ? pipeline.RunAsync(ReadTableAsync()) : RunAsync(pipeline, () => new(list, this, carried));
+        var rows = Source.Source.IsTable ? pipeline.RunAsync(ReadTableAsync()) : RunAsync(pipeline, list, carried);
+        if (Context.IsStandard && ReferenceEquals(list, SelectList) && SqlEngineChoice.MayBeStandard(query)
+            && (pipeline.IsBlocking || query.Distinct))
+        {
+            rows = SqlEngineChoice.SpillAsync(rows, this, pipeline.Columns);
+        }
+
+        var headings = new SqlHeadings(
+            query, pipeline.Columns, [.. list.Items.Select(static item => item.Expression)],
+            isWindowed: query.Window is not null || Source.Source.Window is not null);
         return new(IsPush ? SqlQueryKind.Push : SqlQueryKind.Pull, pipeline.Columns, Progress, Context.Time, rows)
         {
+            Labels = headings.Labels,
+            TimeColumns = headings.TimeColumns,
             Limit = query.Limit,
             MaxRows = IsPush ? null : maxRows,
         };
@@ -85,7 +133,8 @@ internal sealed class SqlScan
     {
         var problem = context.Catalog.MaterializerOf(table.Name) is null
             ? $"No query materialises {table.Name}. Add EMIT CHANGES, or use CREATE SOURCE TABLE or CREATE TABLE AS SELECT."
-            : SqlSelectList.IsGrouped(query) ? "A pull query on a table cannot aggregate or use WINDOW. Add EMIT CHANGES."
+            : SqlSelectList.IsGrouped(query, context.Functions)
+                ? "A pull query on a table cannot aggregate or use WINDOW. Add EMIT CHANGES."
             : context.Tables is null ? $"Only a node's SQL service can read table {table.Name}."
             : null;
         if (problem is not null)
@@ -99,39 +148,31 @@ internal sealed class SqlScan
 
     /// <summary>After a type is widened, a query that groups or sorts starts again. Any other continues at the same record.</summary>
     private async IAsyncEnumerable<IEnumerable<SqlResultRow>> RunAsync(
-        SqlScanPipeline pipeline, Func<SqlScanPipeline> compile, [EnumeratorCancellation] CancellationToken cancellation = default)
+        SqlScanPipeline pipeline, SqlSelectList list, int[] carried, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         var positions = new long[ranges.Select(static range => range.Partition.Partition + 1).DefaultIfEmpty().Max()];
-        while (true)
+        var selectsAll = list.Items.Any(static item => item.IsImplicit)
+            || (ReferenceEquals(list, SelectList) && query.Items.Any(static item => item is SelectAllFields));
+        for (ConsumeResult? examined = null; ; (examined, unusual) = (unusual, null))
         {
-            var chunks = pipeline.RunAsync(ReadTopicAsync(pipeline.Scope, positions, cancellation), cancellation);
-            await foreach (var chunk in chunks)
+            running = pipeline;
+            await foreach (var chunk in pipeline.RunAsync(ReadTopicAsync(pipeline.Scope, positions, selectsAll, examined), cancellation))
             {
                 yield return chunk;
-                if (wider is not null)
+                if (unusual is not null)
                 {
                     break;
                 }
             }
 
-            if (wider is null)
+            if (unusual is null)
             {
                 yield break;
             }
 
-            (Source, wider, var previous) = (wider, null, pipeline);
-            try
-            {
-                (condition, pipeline) = (CompileCondition(), compile());
-            }
-            catch (SqlException error) when (Progress.Current is { } record)
-            {
-                throw new SqlException(
-                    $"A number in {record.Partition} at offset {record.Offset} is not a BIGINT. {error.Message}", error.Span, error);
-            }
-
-            pipeline.Replace(previous);
-            if (pipeline.IsBlocking)
+            var previous = pipeline;
+            pipeline = Widen(pipeline, await Source.Inference!.DescribeAsync(cancellation), list, carried, selectsAll);
+            if (pipeline != previous && pipeline.IsBlocking)
             {
                 Array.Clear(positions);
                 Progress.Rewind();
@@ -139,8 +180,66 @@ internal sealed class SqlScan
         }
     }
 
+    /// <summary>Returns the pipeline for the columns that the unusual record needs, which may be the same one.</summary>
+    private SqlScanPipeline Widen(SqlScanPipeline pipeline, SqlScanSource inferred, SqlSelectList list, int[] carried, bool selectsAll)
+    {
+        var (before, cause) = ((Source, condition), unusual!);
+        if (selectsAll && !IsPush)
+        {
+            var names = SqlSelectList.Expand(query, inferred, Context).Items.Select(static item => item.Name);
+            SqlColumnDrift.CheckNames(SelectList.Items.Select(static item => item.Name), names, cause);
+        }
+
+        var wider = Source.WithTypesOf(inferred);
+        var changed = pipeline.Scope.Reads.Concat(condition?.Columns ?? []).Where(slot => wider.Fields[slot] != Source.Fields[slot]);
+        if (changed.ToList() is not [var first, ..])
+        {
+            return pipeline;
+        }
+
+        try
+        {
+            Source = wider;
+            var next = Compile();
+            SqlColumnDrift.Check(pipeline.Columns, next.Columns, cause);
+            next.Replace(pipeline);
+            return next;
+        }
+        catch (SqlException) when (IsPush)
+        {
+            // A query without an end outlives one odd record, which is reported as skipped.
+            (Source, condition) = before;
+            return pipeline;
+        }
+
+        SqlScanPipeline Compile()
+        {
+            try
+            {
+                condition = CompileCondition();
+                return new(list, this, carried);
+            }
+            catch (SqlException error)
+            {
+                var (name, type) = wider.Fields[first];
+                throw SqlColumnDrift.Failure(cause, $"The column {name} is {type}. {error.Message}", error);
+            }
+        }
+    }
+
     private async IAsyncEnumerable<IEnumerable<object?[]>> ReadTableAsync([EnumeratorCancellation] CancellationToken cancellation = default)
     {
+        if (Input is not null)
+        {
+            await foreach (var batch in Input.ReadAsync(cancellation))
+            {
+                yield return batch.Select(static row => row.Values);
+            }
+
+            yield break;
+        }
+
+        Action<SqlValueException> onError = Progress.Report;
         var lookup = SqlTableLookup.For(Source.Source, query.Where, Context);
         var rows = Context.Tables!(Context.Catalog.MaterializerOf(Source.Source.Name)!, lookup, cancellation);
         await foreach (var chunk in rows.Chunk(100))
@@ -155,8 +254,13 @@ internal sealed class SqlScan
     }
 
     /// <param name="positions">The next offset of each partition, which this method advances.</param>
+    /// <param name="examined">The record at which the previous call stopped.</param>
     private async IAsyncEnumerable<IEnumerable<object?[]>> ReadTopicAsync(
-        SqlScanScope scope, long[] positions, [EnumeratorCancellation] CancellationToken cancellation = default)
+        SqlScanScope scope,
+        long[] positions,
+        bool selectsAll,
+        ConsumeResult? examined,
+        [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         // The condition's columns are decoded first, and the others only for records that match. A query on the raw
         // value must see malformed records, since that is how they are found and repaired.
@@ -168,6 +272,11 @@ internal sealed class SqlScan
         var rest = new SqlRecordDecoder(Source, scope.Reads.Except(tested), validates: !testsValue && !isRaw, Context.Registry);
         var row = new object?[scope.Width];
         Action<FormatException> onMalformed = WidenOrReport;
+        Action<SqlValueException> onError = Progress.Report;
+
+        // A decoder notices a value of another kind, but not a property that it does not know.
+        var watchesFields = !IsPush && !HasExactColumns
+            && (selectsAll || scope.Reads.Any(slot => slot < Source.TimeSlot && Source.Fields[slot].Type.IsNested));
         var unread = Array.ConvertAll(ranges, range => range with { Start = Math.Max(range.Start, positions[range.Partition.Partition]) });
         await foreach (var records in IsPush
             ? new SqlTopicTail(Context, unread).ReadAsync(cancellation)
@@ -180,11 +289,17 @@ internal sealed class SqlScan
 
         void WidenOrReport(FormatException error)
         {
-            wider = Progress.Current is { } record ? Source.Widen(record) : null;
-            if (wider is null)
+            if (Progress.Current is not { } record || !IsUnusual(record))
             {
                 Progress.Report(error);
             }
+        }
+
+        bool IsUnusual(ConsumeResult record)
+        {
+            var isExamined = record.Offset == examined?.Offset && record.Partition == examined.Partition;
+            unusual = !isExamined && Source.Inference?.Observe(record) == true ? record : null;
+            return unusual is not null;
         }
 
         IEnumerable<object?[]> Filter(List<ConsumeResult> records)
@@ -195,7 +310,7 @@ internal sealed class SqlScan
                 Progress.Current = record;
                 var matches = first.TryRead(record, row, onMalformed) && condition?.Test(row, onError) != false
                     && rest.TryRead(record, row, onMalformed);
-                if (wider is not null)
+                if (unusual is not null || (matches && watchesFields && IsUnusual(record)))
                 {
                     yield break;
                 }

@@ -55,7 +55,7 @@ internal sealed class SqlScanGroups
             return new(key, keys[key].Type);
         }
 
-        if (SqlSelectList.IsAggregate(node))
+        if (SqlSelectList.IsAggregate(node, scope.Functions))
         {
             aggregates.TryAdd(canonical, scope.Compiler.CompileAggregate((SqlCall)node), out var index);
             return new(keys.Length + index, aggregates[canonical].Type);

@@ -26,7 +26,7 @@ internal sealed class SqlScanPipeline
     {
         var (query, source) = (list.Query, scan.Source);
         (Scope, memory, onError) = (new(source, scan.Context), new(scan.Context.Limits, scan.Context.OnResize), scan.Progress.Report);
-        groups = SqlSelectList.IsGrouped(query) ? new(query, Scope, memory) : null;
+        groups = SqlSelectList.IsGrouped(query, Scope.Functions) ? new(query, Scope, memory) : null;
         var compiler = groups is null ? Scope.Compiler : Scope.CreateCompiler(groups.Resolve);
         List<SqlCompiledExpression> compiled = [.. list.Items.Select(item => compiler.Compile(item.Expression))];
         Columns = [.. list.Items.Zip(compiled, (item, output) => Describe(item, output.Type, source))];
@@ -64,6 +64,8 @@ internal sealed class SqlScanPipeline
 
     /// <summary>Gets whether no row is returned until the input ends.</summary>
     public bool IsBlocking => groups is not null || sorter is not null;
+
+    public void ReleaseMemory() => memory.ReleaseAll();
 
     /// <summary>Takes over from the pipeline of the same query with narrower types. DISTINCT remembers the rows that it returned.</summary>
     public void Replace(SqlScanPipeline previous)

@@ -14,6 +14,8 @@ internal sealed class SqlScanScope(SqlScanSource scan, SqlQueryContext context)
     /// <summary>Gets the source's slots that compiled expressions read.</summary>
     public HashSet<int> Reads { get; } = [];
 
+    public SqlFunctionRegistry Functions => context.Functions;
+
     public int Width => scan.Fields.Count + tableFunctions.Count;
 
     public SqlExpressionCompiler Compiler => CreateCompiler(Resolve);
@@ -22,7 +24,8 @@ internal sealed class SqlScanScope(SqlScanSource scan, SqlQueryContext context)
 
     /// <summary>Returns the type of an expression, which may contain aggregates.</summary>
     public SqlType TypeOf(SqlExpression expression) => CreateCompiler(node =>
-        SqlSelectList.IsAggregate(node) ? new(0, Compiler.CompileAggregate((SqlCall)node).Type) : Resolve(node)).Compile(expression).Type;
+        SqlSelectList.IsAggregate(node, Functions) ? new(0, Compiler.CompileAggregate((SqlCall)node).Type) : Resolve(node))
+        .Compile(expression).Type;
 
     /// <summary>Spells each column in one way, so that equivalent expressions are equal.</summary>
     public SqlExpression Canonicalize(SqlExpression expression) => expression.Rewrite(node =>
@@ -53,7 +56,7 @@ internal sealed class SqlScanScope(SqlScanSource scan, SqlQueryContext context)
 
     private SqlSlot? Resolve(SqlExpression node)
     {
-        if (node is not SqlCall call || !SqlFunctionRegistry.Default.IsTableFunction(call.Name))
+        if (node is not SqlCall call || !Functions.IsTableFunction(call.Name))
         {
             return ResolveColumn(node);
         }

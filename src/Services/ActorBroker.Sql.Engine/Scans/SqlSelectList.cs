@@ -13,10 +13,12 @@ internal sealed record SqlSelectedColumn(string Name, SqlExpression Expression, 
 /// <summary>A query whose wildcards are expanded, and whose clauses no longer refer to aliases or positions.</summary>
 internal sealed record SqlSelectList(SelectStatement Query, IReadOnlyList<SqlSelectedColumn> Items)
 {
-    public static bool IsGrouped(SelectStatement query) => query.GroupBy.Count > 0 || query.Having is not null || query.Window is not null
-        || ExpressionsOf(query).SelectMany(SqlExpressionWalker.DescendantsAndSelf).Any(IsAggregate);
+    public static bool IsGrouped(SelectStatement query, SqlFunctionRegistry functions) =>
+        query.GroupBy.Count > 0 || query.Having is not null || query.Window is not null
+        || ExpressionsOf(query).SelectMany(SqlExpressionWalker.DescendantsAndSelf).Any(node => IsAggregate(node, functions));
 
-    public static bool IsAggregate(SqlExpression node) => node is SqlCall call && SqlFunctionRegistry.Default.IsAggregate(call.Name);
+    public static bool IsAggregate(SqlExpression node, SqlFunctionRegistry functions) =>
+        node is SqlCall call && functions.IsAggregate(call.Name);
 
     public static SqlSelectList Expand(SelectStatement query, SqlScanSource scan, SqlQueryContext context)
     {
@@ -73,6 +75,8 @@ internal sealed record SqlSelectList(SelectStatement Query, IReadOnlyList<SqlSel
             {
                 SelectExpression one => [new(one.Alias ?? NameOf(one.Expression), one.Expression)],
                 SelectAllFields all => FieldsOf(all.Target).Select(access => new SqlSelectedColumn(NameOf(access), access)),
+                _ when scan.Value.Shape?.HasTooManyColumns == true =>
+                    throw new SqlException("The records have too many different properties for *. Name the columns.", item.Span),
                 _ => scan.AllNames.Select(name =>
                     new SqlSelectedColumn(name, new SqlColumnReference(null, name) { Span = item.Span }, true)),
             };

@@ -24,9 +24,9 @@ internal sealed class SqlAggregateOperator
         this.compiler = compiler;
         (step, readsTable, onError) = (plan.Aggregation!, plan.Inputs[0].Source.IsTable, options.OnError);
         argumentSlots = [.. step.Arguments.Select(field => plan.Row.ToList().IndexOf(field))];
-        calls = [.. step.Calls.Select(new SqlPlanCompiler(step.Arguments, options).Aggregate)];
-        keysOf = compiler.Values(step.Keys);
-        having = step.Having is null ? null : new SqlPlanCompiler(step.Row, options).Value(step.Having);
+        calls = [.. step.Calls.Zip(step.Row.Skip(step.Keys.Count), new SqlPlanCompiler(plan, step.Arguments, options).Aggregate)];
+        keysOf = compiler.Values(step.Keys, step.Row);
+        having = step.Having is null ? null : new SqlPlanCompiler(plan, step.Row, options).Value(step.Having);
         store = new(Name: plan.Store) { ValueSerde = SqlRowSerde.Instance };
     }
 
@@ -53,7 +53,7 @@ internal sealed class SqlAggregateOperator
         key.Values.CopyTo(row, 0);
         for (var i = 0; i < calls.Length; i++)
         {
-            row[key.Values.Length + i] = calls[i].Result(states[i]);
+            row[key.Values.Length + i] = calls[i].Result(states[i], onError);
         }
 
         if (step.Window is not null)

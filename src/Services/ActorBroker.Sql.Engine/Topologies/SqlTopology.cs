@@ -1,6 +1,7 @@
 using ActorBroker.Client.Serdes;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Streams;
 
 namespace ActorBroker.Sql.Engine.Topologies;
@@ -8,6 +9,8 @@ namespace ActorBroker.Sql.Engine.Topologies;
 internal sealed record SqlTopologyOptions(SqlLimits Limits)
 {
     public RecordCodec? Registry { get; init; }
+
+    public SqlFunctionRegistry Functions { get; init; } = SqlFunctionRegistry.Default;
 
     /// <summary>Gets the receiver of failed expressions, for the processing log.</summary>
     public Action<Exception>? OnError { get; init; }
@@ -19,5 +22,7 @@ internal sealed record SqlTopologyOptions(SqlLimits Limits)
 /// <summary>A plan compiled to Streams operators.</summary>
 internal sealed record SqlTopology(StreamTopology Topology, SqlMaterialization? Table)
 {
-    public static SqlTopology Build(SqlQueryPlan plan, SqlTopologyOptions options) => new SqlTopologyBuilder(plan, options).Build();
+    public static SqlTopology Build(SqlQueryPlan plan, SqlTopologyOptions options) => plan.Semantics <= SqlQueryPlan.CurrentSemantics
+        ? new SqlTopologyBuilder(plan, options).Build()
+        : throw new SqlException("A later release created this query, and this node would compute other results. Upgrade the node.");
 }

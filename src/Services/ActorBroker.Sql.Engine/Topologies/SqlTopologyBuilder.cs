@@ -7,7 +7,7 @@ namespace ActorBroker.Sql.Engine.Topologies;
 internal sealed class SqlTopologyBuilder(SqlQueryPlan plan, SqlTopologyOptions options)
 {
     private readonly StreamBuilder builder = new();
-    private readonly SqlPlanCompiler compiler = new(plan.Row, options);
+    private readonly SqlPlanCompiler compiler = new(plan, plan.Row, options);
 
     public SqlTopology Build()
     {
@@ -22,7 +22,7 @@ internal sealed class SqlTopologyBuilder(SqlQueryPlan plan, SqlTopologyOptions o
         if (plan.Aggregation is { } step)
         {
             var aggregation = new SqlAggregateOperator(plan, compiler, options);
-            var project = Projection(new(step.Row, options));
+            var project = Projection(new(plan, step.Row, options));
             rows = aggregation.Build(rows).SelectValues(project);
             table = new(plan, (key, state) => project(key, aggregation.Finish(key, state)));
         }
@@ -68,7 +68,7 @@ internal sealed class SqlTopologyBuilder(SqlQueryPlan plan, SqlTopologyOptions o
 
     private KStream<SqlKey, object?[]> Explode(KStream<SqlKey, object?[]> rows)
     {
-        var functions = plan.TableFunctions.Select(compiler.TableFunction).ToArray();
+        var functions = plan.TableFunctions.Zip(plan.Row.TakeLast(plan.TableFunctions.Count), compiler.TableFunction).ToArray();
         return functions is [] ? rows : rows.SelectManyValues((_, row) => row is null ? [] : Zip(row));
 
         IEnumerable<object?[]> Zip(object?[] row)
@@ -89,21 +89,25 @@ internal sealed class SqlTopologyBuilder(SqlQueryPlan plan, SqlTopologyOptions o
 
         var evaluate = compiler.Values(plan.PartitionBy);
         var keySlots = plan.Inputs[0].Source.SlotsOf(SqlColumnRole.Key);
-        var readsOnlyKey = plan.PartitionBy.SelectMany(compiler.ReadsOf).All(keySlots.Contains);
-        return rows.SelectKey((key, row) => NewKey(key, row)!);
+        var fromKey = plan.PartitionBy
+            .Select(text => compiler.ReadsOf(text).All(keySlots.Contains) ? compiler.Value(text) : null).ToArray();
+        return rows.SelectKey((key, row) => (row is null ? TombstoneKey(key) : SqlKey.Of(evaluate(row), key))!);
 
-        SqlKey? NewKey(SqlKey? key, object?[]? row)
+        // A record without a value has NULL in the key columns that come from the value.
+        SqlKey? TombstoneKey(SqlKey? key)
         {
-            if (row is null && key is not null && readsOnlyKey)
+            if (plan.IsLegacy && (key is null || fromKey.Contains(null)))
             {
-                row = new object?[plan.Row.Count];
-                for (var i = 0; i < keySlots.Length; i++)
-                {
-                    row[keySlots[i]] = key[i];
-                }
+                return null;
             }
 
-            return row is null ? null : SqlKey.Of(evaluate(row), key);
+            var row = new object?[plan.Row.Count];
+            for (var i = 0; i < keySlots.Length; i++)
+            {
+                row[keySlots[i]] = key?[i];
+            }
+
+            return SqlKey.Of(Array.ConvertAll(fromKey, column => column?.Invoke(row)), key);
         }
     }
 
@@ -111,7 +115,8 @@ internal sealed class SqlTopologyBuilder(SqlQueryPlan plan, SqlTopologyOptions o
     {
         // A stored key column is the record's key, even if the side of a join that it names is missing.
         var columns = plan.Outputs
-            .Select(output => (Key: plan.Sink is null ? null : output.KeyIndex, Evaluate: scope.Value(output.Expression)))
+            .Select(output =>
+                (Key: plan.Sink is null ? null : output.KeyIndex, Evaluate: scope.Value(output.Expression, output.Column.Type)))
             .ToArray();
         return (key, row) =>
         {

@@ -25,16 +25,18 @@ internal sealed class SqlBoundCall
     {
         this.binder = binder;
         this.call = call;
-        function = FindFunction(call, kind);
+        function = FindFunction(binder.Options.Functions, call, kind);
         var values = call.Arguments.Select(argument => argument is SqlLambda ? null : binder.Bind(argument)).ToArray();
-        match = SelectOverload([.. values.Select(value => value?.Type)]);
+        match = SelectOverload(values);
         arguments = [.. match.Parameters.Select((parameter, i) =>
             values[i] is { } value ? Convert(value, parameter.Pattern) : BindLambda((SqlLambda)call.Arguments[i], parameter.Pattern))];
         SqlType[] types = [.. arguments.Select(argument => argument.Type)];
         object?[] constants = [.. arguments.Select(argument => argument.Value)];
         site = new(function.Name, types, constants, binder.Options.Limits, call.Span)
         {
-            ReturnType = SqlTypePattern.Parse(match.Overload.ReturnTypeName).Resolve(types.FirstOrDefault(SqlType.Null), match.Variables),
+            ReturnType = match.Overload.Result.Resolve(types.FirstOrDefault(SqlType.Null), match.Variables),
+            IsStandard = binder.Options.IsStandard,
+            IsLegacy = binder.Options.IsLegacy,
         };
     }
 
@@ -50,7 +52,7 @@ internal sealed class SqlBoundCall
             throw new SqlException($"Invalid argument of {function.Name}: {error.Message}", call.Span, error);
         }
 
-        var isVolatile = function.IsVolatile && arguments.Length == 0;
+        var isVolatile = function.Origin is not null || (function.IsVolatile && arguments.Length == 0);
         binder.IsVolatile |= isVolatile;
         var operand = new SqlOperand(call, site.ReturnType, row => Invoke(body, row));
         return isVolatile ? operand : operand.Fold(arguments);
@@ -58,7 +60,7 @@ internal sealed class SqlBoundCall
 
     public SqlCompiledAggregate ToAggregate()
     {
-        var aggregation = match.Overload.CreateAggregation!(site);
+        var aggregation = SqlStandardAggregates.Adapt(match.Overload.CreateAggregation!(site), site);
         if (call.Distinct && (aggregation.Input is not null || arguments.Length == 0))
         {
             throw new SqlException($"DISTINCT requires {function.Name} to aggregate exactly one expression.", call.Span);
@@ -70,12 +72,12 @@ internal sealed class SqlBoundCall
         return new(site.ReturnType, call.Distinct ? aggregation.Distinct(site) : aggregation, binder.Finish(input));
     }
 
-    private static SqlFunction FindFunction(SqlCall call, SqlFunctionKind kind)
+    private static SqlFunction FindFunction(SqlFunctionRegistry functions, SqlCall call, SqlFunctionKind kind)
     {
-        var function = SqlFunctionRegistry.Default.Find(call.Name);
+        var function = functions.Find(call.Name);
         var error = function?.Kind switch
         {
-            null => $"Unknown function {call.Name}.{Suggest(call.Name)}",
+            null => $"Unknown function {call.Name}.{Suggest(functions, call.Name)}",
             not SqlFunctionKind.Aggregate when call.Distinct => $"DISTINCT requires an aggregate function, but {call.Name} is not one.",
             _ when function.Kind == kind => null,
             SqlFunctionKind.Aggregate =>
@@ -87,7 +89,7 @@ internal sealed class SqlBoundCall
         return error is null ? function! : throw new SqlException(error, call.Span);
     }
 
-    private static string Suggest(string name) => name switch
+    private static string Suggest(SqlFunctionRegistry functions, string name) => name switch
     {
         "UPPER" => " Did you mean UCASE?",
         "LOWER" => " Did you mean LCASE?",
@@ -95,7 +97,7 @@ internal sealed class SqlBoundCall
         "SUBSTR" => " Did you mean SUBSTRING?",
         "NOW" => " Did you mean UNIX_TIMESTAMP?",
         "UNNEST" => " Did you mean EXPLODE?",
-        _ => SqlSuggestions.DidYouMean(name, SqlFunctionRegistry.Default.All.Select(function => function.Name)) is { Length: > 0 } hint
+        _ => SqlSuggestions.DidYouMean(name, functions.All.Select(function => function.Name)) is { Length: > 0 } hint
             ? hint
             : " SHOW FUNCTIONS lists the functions.",
     };
@@ -113,12 +115,20 @@ internal sealed class SqlBoundCall
         _ => throw new SqlException("Expected a time unit: MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS.", unit.Span),
     };
 
-    private SqlOverloadMatch SelectOverload(SqlType?[] types) =>
-        function.Overloads.Select(overload => overload.Match(types)).OfType<SqlOverloadMatch>().MinBy(candidate => candidate.Cost)
-        ?? throw new SqlException(
-            $"{function.Name} does not accept ({string.Join(", ", types.Take(20).Select(type => type?.ToString() ?? "lambda"))}). "
-            + $"It accepts {string.Join(" or ", function.Overloads)}.",
-            call.Span);
+    /// <summary>Finds the closest overload. If none matches, a text literal may stand for a DATE, TIME or TIMESTAMP.</summary>
+    private SqlOverloadMatch SelectOverload(SqlOperand?[] values)
+    {
+        SqlType?[] types = [.. values.Select(value => value?.Type)];
+        return Closest(overload => overload.Match(types))
+            ?? Closest(overload => overload.MatchTimeLiterals(types, index => values[index]?.Syntax is SqlLiteral { Value: string }))
+            ?? throw new SqlException(
+                $"{function.Name} does not accept ({string.Join(", ", types.Take(20).Select(type => type?.ToString() ?? "lambda"))}). "
+                    + $"It accepts {string.Join(" or ", function.Overloads)}.",
+                call.Span);
+
+        SqlOverloadMatch? Closest(Func<SqlOverload, SqlOverloadMatch?> tryMatch) =>
+            function.Overloads.Select(tryMatch).OfType<SqlOverloadMatch>().MinBy(candidate => candidate.Cost);
+    }
 
     private SqlOperand Convert(SqlOperand value, SqlTypePattern pattern) => pattern.IsTimeUnit
         ? SqlOperand.Constant(value.Syntax, value.Type, ParseTimeUnit(value))

@@ -24,16 +24,39 @@ internal sealed class SqlCompiledAggregate(SqlType type, SqlAggregation aggregat
 
     public object? Merge(object? earlier, object? later) => aggregation.Merge(earlier, later);
 
-    public object? Result(object? state) => aggregation.Result(state);
+    public object? Result(object? state, Action<SqlValueException>? onError = null)
+    {
+        try
+        {
+            return aggregation.Result(state);
+        }
+        catch (SqlValueException error) when (aggregation.MayFail)
+        {
+            onError?.Invoke(error);
+            return null;
+        }
+    }
 
-    public SqlAccumulator CreateAccumulator() => new(aggregation.CreateBuffer(), input, aggregation.IncludesNulls);
+    public SqlAccumulator CreateAccumulator() => new(aggregation.CreateBuffer(), input, aggregation.IncludesNulls, aggregation.MayFail);
 
-    private object? Apply(Func<object?, object?, object?> step, object? state, object?[] row, Action<SqlValueException>? onError) =>
-        input.Evaluate(row, onError) is var value && (value is not null || aggregation.IncludesNulls) ? step(state, value) : state;
+    private object? Apply(Func<object?, object?, object?> step, object? state, object?[] row, Action<SqlValueException>? onError)
+    {
+        try
+        {
+            return input.Evaluate(row, onError) is var value && (value is not null || aggregation.IncludesNulls)
+                ? step(state, value)
+                : state;
+        }
+        catch (SqlValueException error) when (aggregation.MayFail)
+        {
+            onError?.Invoke(error);
+            return state;
+        }
+    }
 }
 
 /// <summary>Aggregates the rows of one group in memory.</summary>
-internal sealed class SqlAccumulator(ISqlAggregateBuffer buffer, SqlCompiledExpression input, bool includesNulls)
+internal sealed class SqlAccumulator(ISqlAggregateBuffer buffer, SqlCompiledExpression input, bool includesNulls, bool mayFail)
 {
     private const int Overhead = 72;
 
@@ -44,7 +67,14 @@ internal sealed class SqlAccumulator(ISqlAggregateBuffer buffer, SqlCompiledExpr
     {
         if (input.Evaluate(row, onError) is var value && (value is not null || includesNulls))
         {
-            buffer.Add(value);
+            try
+            {
+                buffer.Add(value);
+            }
+            catch (SqlValueException error) when (mayFail)
+            {
+                onError?.Invoke(error);
+            }
         }
     }
 

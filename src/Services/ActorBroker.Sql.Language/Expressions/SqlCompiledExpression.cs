@@ -12,6 +12,9 @@ internal sealed class SqlCompiledExpression(SqlOperand operand, IReadOnlyList<in
 
     public SqlType Type { get; } = operand.Type;
 
+    /// <summary>Gets whether parts of the expression can fail on their own. See <see cref="SqlFailureScope"/>.</summary>
+    public bool ConfinesFailures { get; init; }
+
     /// <summary>Gets the positions that the expression reads, in ascending order.</summary>
     public IReadOnlyList<int> Columns => columns;
 
@@ -26,7 +29,7 @@ internal sealed class SqlCompiledExpression(SqlOperand operand, IReadOnlyList<in
     {
         try
         {
-            return evaluate(row);
+            return ConfinesFailures ? SqlFailureScope.Evaluate(evaluate, row, onError) : evaluate(row);
         }
         catch (SqlValueException error)
         {

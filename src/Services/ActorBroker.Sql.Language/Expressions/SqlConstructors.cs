@@ -31,33 +31,45 @@ internal static class SqlConstructors
             ? SqlOperand.Constant(node, type, number.Fit(type))
             : throw new SqlException($"Expected a number of at most {SqlDecimal.MaxPrecision} digits.", node.Span);
 
-    public static SqlOperand Array(SqlArrayConstructor node, SqlOperand[] items, SqlLimits limits)
+    public static SqlOperand Array(SqlArrayConstructor node, SqlOperand[] items, SqlExpressionBinder binder)
     {
-        var (type, elements) = Unify(AdaptLiterals(items));
+        var (type, unified) = Unify(AdaptLiterals(items));
+        SqlOperand[] elements = [.. unified.Select(binder.Confine)];
+        var limits = binder.Options.Limits;
         return new SqlOperand(node, SqlType.Array(type), row => EvaluateAll(elements, row, limits)).Fold(elements);
     }
 
-    public static SqlOperand Map(SqlMapConstructor node, SqlOperand[] keys, SqlOperand[] values, SqlLimits limits)
+    public static SqlOperand Map(SqlMapConstructor node, SqlOperand[] keys, SqlOperand[] values, SqlExpressionBinder binder)
     {
         (var keyType, keys) = Unify(AdaptLiterals(keys));
         (var valueType, values) = Unify(AdaptLiterals(values));
-        SqlOperand[] operands = [.. keys, .. values];
-        return new SqlOperand(node, SqlType.Map(keyType, valueType), row =>
+        SqlOperand[] operands = [.. keys.Concat(values).Select(binder.Confine)];
+        var limits = binder.Options.Limits;
+        return binder.Confine(new SqlOperand(node, SqlType.Map(keyType, valueType), row =>
         {
             var (items, map) = (EvaluateAll(operands, row, limits), new SqlMap(keys.Length));
             for (var i = 0; i < keys.Length; i++)
             {
-                map[items[i] ?? throw new SqlValueException("A map key cannot be NULL.")] = items[keys.Length + i];
+                if (items[i] is { } key)
+                {
+                    map[key] = items[keys.Length + i];
+                }
+                else
+                {
+                    SqlFailureScope.Report(new("A map key cannot be NULL."));
+                }
             }
 
             return map;
-        }).Fold(operands);
+        }).Fold(operands));
     }
 
-    public static SqlOperand Struct(SqlStructConstructor node, SqlOperand[] values, SqlLimits limits)
+    public static SqlOperand Struct(SqlStructConstructor node, SqlOperand[] values, SqlExpressionBinder binder)
     {
         var type = SqlTypeResolver.Struct([.. node.Fields.Zip(values, (field, value) => new SqlField(field.Name, value.Type))], node.Span);
-        return new SqlOperand(node, type, row => new SqlStruct(type, EvaluateAll(values, row, limits))).Fold(values);
+        SqlOperand[] fields = [.. values.Select(binder.Confine)];
+        var limits = binder.Options.Limits;
+        return new SqlOperand(node, type, row => new SqlStruct(type, EvaluateAll(fields, row, limits))).Fold(fields);
     }
 
     /// <summary>Converts the operands to their common type.</summary>
@@ -73,6 +85,8 @@ internal static class SqlConstructors
         var type = items.Select(item => item.Type).FirstOrDefault(type => type != SqlType.Null, SqlType.Null);
         return [.. items.Select(item => (item.Value, type.Kind) switch
         {
+            (not null, _) when item.Syntax is SqlArrayConstructor or SqlMapConstructor or SqlStructConstructor =>
+                item.ConvertTo(AdaptMembers(item.Type, type)),
             _ when item.Syntax is not (SqlLiteral or SqlDecimalLiteral) => item,
             (string text, _) when type.IsNumeric => Number(item.Syntax, text),
             (string text, SqlTypeKind.Boolean) when SqlCasts.ParseBoolean(text) is { } flag => Literal(item.Syntax, flag),
@@ -80,6 +94,18 @@ internal static class SqlConstructors
             _ => item,
         })];
     }
+
+    /// <summary>Returns the type of a nested literal whose text and numbers are converted to the members of another type.</summary>
+    private static SqlType AdaptMembers(SqlType literal, SqlType wanted) => (literal.Kind, wanted.Kind) switch
+    {
+        (SqlTypeKind.Array, SqlTypeKind.Array) => SqlType.Array(AdaptMembers(literal.Element, wanted.Element)),
+        (SqlTypeKind.Map, SqlTypeKind.Map) => SqlType.Map(AdaptMembers(literal.Key, wanted.Key), AdaptMembers(literal.Value, wanted.Value)),
+        (SqlTypeKind.Struct, SqlTypeKind.Struct) => SqlType.Struct(literal.Fields.Select(field =>
+            wanted.IndexOfField(field.Name) is >= 0 and var i ? new(field.Name, AdaptMembers(field.Type, wanted.Fields[i].Type)) : field)),
+        (SqlTypeKind.String, _) when wanted.IsNumeric || wanted.IsTemporal => wanted,
+        (_, SqlTypeKind.String) when literal.IsNumeric || literal == SqlType.Boolean => wanted,
+        _ => literal,
+    };
 
     private static object?[] EvaluateAll(SqlOperand[] operands, object?[] row, SqlLimits limits)
     {

@@ -12,12 +12,21 @@ internal sealed class SqlExpressionBinder(SqlExpressionCompiler options, Func<Sq
     private readonly SortedSet<int> columns = [];
     private readonly Stack<Dictionary<string, SqlSlot>> scopes = [];
     private readonly SqlEvaluationBudget budget = new(options.Limits.QueryMemory);
+    private bool confinesFailures;
 
     public SqlExpressionCompiler Options => options;
 
     public bool IsVolatile { get; set; }
 
-    public SqlCompiledExpression Finish(SqlOperand operand) => new(budget.Start(operand), [.. columns], IsVolatile);
+    public SqlCompiledExpression Finish(SqlOperand operand) =>
+        new(budget.Start(operand), [.. columns], IsVolatile) { ConfinesFailures = confinesFailures && !options.IsLegacy };
+
+    /// <summary>Makes a failure of the operand yield NULL, so that the expression around it continues.</summary>
+    public SqlOperand Confine(SqlOperand operand)
+    {
+        confinesFailures |= !operand.IsFolded;
+        return operand.IsFolded ? operand : SqlFailureScope.Confine(operand);
+    }
 
     public SqlOperand Bind(SqlExpression expression)
     {
@@ -32,7 +41,7 @@ internal sealed class SqlExpressionBinder(SqlExpressionCompiler options, Func<Sq
             return Meter(new(expression, slot.Type, SqlLambdaFrames.Reader(scopes.Count, slot.Index)));
         }
 
-        var operand = BindNode(expression);
+        var operand = (options.IsStandard ? SqlStandardRules.Bind(expression, this) : null) ?? BindNode(expression);
         SqlTypeResolver.CheckSize(operand.Type, expression.Span);
         return Meter(operand);
     }
@@ -70,11 +79,11 @@ internal sealed class SqlExpressionBinder(SqlExpressionCompiler options, Func<Sq
         SqlCast node => BindCast(node),
         SqlSubscript node => SqlAccessors.Subscript(node, Bind(node.Target), Bind(node.Index)),
         SqlFieldAccess node => SqlAccessors.Field(node, Bind(node.Target), options.IgnoreFieldCase),
-        SqlArrayConstructor node => SqlConstructors.Array(node, BindAll(node.Items), options.Limits),
+        SqlArrayConstructor node => SqlConstructors.Array(node, BindAll(node.Items), this),
         SqlMapConstructor node => SqlConstructors.Map(
-            node, BindAll(node.Entries.Select(entry => entry.Key)), BindAll(node.Entries.Select(entry => entry.Value)), options.Limits),
-        SqlStructConstructor node => SqlConstructors.Struct(node, BindAll(node.Fields.Select(field => field.Value)), options.Limits),
-        SqlCall node => new SqlBoundCall(this, node, SqlFunctionKind.Scalar).ToOperand(),
+            node, BindAll(node.Entries.Select(entry => entry.Key)), BindAll(node.Entries.Select(entry => entry.Value)), this),
+        SqlStructConstructor node => SqlConstructors.Struct(node, BindAll(node.Fields.Select(field => field.Value)), this),
+        SqlCall node => Confine(new SqlBoundCall(this, node, SqlFunctionKind.Scalar).ToOperand()),
         _ => throw new SqlException("A lambda is allowed only as an argument of FILTER, REDUCE or TRANSFORM.", expression.Span),
     };
 
@@ -100,6 +109,7 @@ internal sealed class SqlExpressionBinder(SqlExpressionCompiler options, Func<Sq
             _ => "",
         };
         var cast = SqlCasts.Find(value.Type, type) ?? throw new SqlException($"Cannot cast {value.Type} to {type}.{hint}", node.Span);
+        cast = options.IsStandard ? SqlStandardRules.CheckCast(cast, type, node.Span) : cast;
         if (!value.Type.IsNested)
         {
             return value.Map(node, type, cast);

@@ -21,6 +21,15 @@ internal sealed class SqlExpressionCompiler(Func<SqlExpression, SqlSlot?> resolv
     /// <summary>Gets whether a STRUCT field is also found by a name in another case.</summary>
     public bool IgnoreFieldCase { get; init; }
 
+    /// <summary>Gets the built-in and user-defined functions.</summary>
+    public SqlFunctionRegistry Functions { get; init; } = SqlFunctionRegistry.Default;
+
+    /// <summary>Gets whether expressions have the results of release 0.4.0, which its stored plans retain.</summary>
+    public bool IsLegacy { get; init; }
+
+    /// <summary>Gets whether NULL, empty aggregates and overflow follow standard SQL rather than ksqlDB.</summary>
+    public bool IsStandard { get; init; }
+
     public SqlLimits Limits => limits;
 
     public SqlCompiledExpression Compile(SqlExpression expression) => Build(binder => binder.Bind(expression));

@@ -21,6 +21,9 @@ internal sealed record SqlAggregation(
 
     public Func<object?, object?> Result { get; init; } = state => state;
 
+    /// <summary>Gets whether a <see cref="SqlValueException"/> skips the input, or makes the result NULL.</summary>
+    public bool MayFail { get; init; }
+
     /// <summary>Gets the factory of a mutable state, for functions whose immutable state is expensive to copy.</summary>
     public Func<ISqlAggregateBuffer>? Buffer { get; init; }
 
@@ -36,6 +39,7 @@ internal sealed record SqlAggregation(
         (left, right) => call.Bounded(((object?[])left!).Union((object?[])right!, SqlValueComparer.Instance).ToArray()))
     {
         IncludesNulls = IncludesNulls,
+        MayFail = MayFail,
         Buffer = () => new DistinctBuffer(CreateBuffer()),
         Result = state =>
         {

@@ -11,6 +11,12 @@ internal sealed record SqlCallSite(string Name, SqlType[] Types, object?[] Const
     /// <summary>Gets or sets the result's type. A function sets it if its signature does not determine the type.</summary>
     public required SqlType ReturnType { get; set; }
 
+    /// <summary>Gets whether the call is in a plan of release 0.4.0, whose results must not change.</summary>
+    public bool IsLegacy { get; init; }
+
+    /// <summary>Gets whether the query follows standard SQL where that differs from ksqlDB.</summary>
+    public bool IsStandard { get; init; }
+
     /// <summary>Fails the query if a result of this size is not allowed. Call it before allocating the result.</summary>
     public void CheckSize(long bytes)
     {

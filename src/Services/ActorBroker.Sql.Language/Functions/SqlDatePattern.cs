@@ -31,9 +31,10 @@ internal sealed class SqlDatePattern(string pattern)
         return this;
     }
 
-    /// <summary>Parses the whole text and returns UTC. Missing fields are those of 1970-01-01T00:00.</summary>
+    /// <summary>Parses text and returns UTC. Missing fields are those of 1970-01-01T00:00.</summary>
     /// <param name="zone">The zone of a text that has no zone or offset.</param>
-    public DateTime Parse(string text, TimeZoneInfo zone) => SqlDateReader.Parse(fields, text, zone);
+    /// <param name="ignoresRest">Whether more text may follow the pattern.</param>
+    public DateTime Parse(string text, TimeZoneInfo zone, bool ignoresRest) => SqlDateReader.Parse(fields, text, zone, ignoresRest);
 
     public string Format(DateTime utc, TimeZoneInfo zone)
     {

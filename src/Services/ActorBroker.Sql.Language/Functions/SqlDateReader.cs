@@ -15,11 +15,11 @@ internal ref partial struct SqlDateReader
 
     private readonly long? this[char letter] => values[letter - 'A'];
 
-    public static DateTime Parse(ReadOnlySpan<SqlDateField> fields, string text, TimeZoneInfo zone)
+    public static DateTime Parse(ReadOnlySpan<SqlDateField> fields, string text, TimeZoneInfo zone, bool ignoresRest)
     {
         var reader = new SqlDateReader { rest = text, zone = zone };
         var index = 0;
-        return reader.ReadSection(fields, ref index) && reader.rest.IsEmpty
+        return reader.ReadSection(fields, ref index) && (ignoresRest || reader.rest.IsEmpty)
             ? SqlTimeZones.ToUtc(reader.ResolveDate() + reader.ResolveTime(), reader.offset ?? reader.zone)
             : throw new SqlValueException($"The text does not match the date pattern at position {text.Length - reader.rest.Length + 1}.");
     }

@@ -2,7 +2,10 @@ namespace ActorBroker.Sql.Language.Functions;
 
 internal enum SqlFunctionKind { Scalar, Aggregate, Table }
 
-/// <summary>A built-in function. <see cref="SqlFunctionParameter"/> describes how signatures are written.</summary>
+/// <summary>The assembly that declares a user-defined function.</summary>
+internal sealed record SqlFunctionOrigin(string File, string Version, string Author);
+
+/// <summary>A function. <see cref="SqlFunctionParameter"/> describes how signatures are written.</summary>
 internal sealed class SqlFunction(string name, SqlFunctionKind kind, string category, string description)
 {
     private readonly List<SqlOverload> overloads = [];
@@ -18,6 +21,11 @@ internal sealed class SqlFunction(string name, SqlFunctionKind kind, string cate
     public IReadOnlyList<SqlOverload> Overloads => overloads;
 
     public bool IsVolatile { get; private set; }
+
+    /// <summary>Gets where a user-defined function comes from; null for a built-in function.</summary>
+    public SqlFunctionOrigin? Origin { get; init; }
+
+    public void Add(SqlOverload overload) => overloads.Add(overload);
 
     /// <summary>Adds an overload. The result is NULL, without a call, if a parameter that does not accept NULL gets NULL.</summary>
     public SqlFunction Add(string parameters, string returnType, SqlFunctionBody body) => Bind(parameters, returnType, _ => body);

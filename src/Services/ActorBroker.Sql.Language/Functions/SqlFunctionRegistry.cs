@@ -1,6 +1,6 @@
 namespace ActorBroker.Sql.Language.Functions;
 
-/// <summary>The built-in functions, by case-insensitive name.</summary>
+/// <summary>Functions by case-insensitive name. A registry is read-only once it is in use.</summary>
 internal sealed class SqlFunctionRegistry
 {
     private readonly Dictionary<string, SqlFunction> functions = new(StringComparer.OrdinalIgnoreCase);
@@ -8,6 +8,18 @@ internal sealed class SqlFunctionRegistry
     public static SqlFunctionRegistry Default { get; } = CreateDefault();
 
     public IReadOnlyList<SqlFunction> All => [.. functions.Values.OrderBy(function => function.Name, StringComparer.Ordinal)];
+
+    /// <summary>Returns a registry that also has user-defined functions.</summary>
+    public SqlFunctionRegistry With(IEnumerable<SqlFunction> added)
+    {
+        var registry = new SqlFunctionRegistry();
+        foreach (var function in functions.Values.Concat(added))
+        {
+            registry.Register(function);
+        }
+
+        return registry;
+    }
 
     public SqlFunction? Find(string name) => functions.GetValueOrDefault(name);
 
@@ -34,6 +46,7 @@ internal sealed class SqlFunctionRegistry
         SqlTableFunctions.Register(registry);
         SqlNumberAggregates.Register(registry);
         SqlCollectionAggregates.Register(registry);
+        SqlListAggregates.Register(registry);
         SqlSequenceFunctions.Register(registry);
         SqlStringFunctions.Register(registry);
         SqlRegexFunctions.Register(registry);

@@ -33,8 +33,9 @@ internal static partial class SqlJsonFunctions
                 JsonValueKind.Array, (root, _) => SqlRegexFunctions.Collect(call, root.EnumerateArray().Select(e => SqlJsonText.Of(e)))));
         registry.Scalar("JSON_KEYS", Category, "Returns the keys of a JSON object, or NULL for other JSON.")
             .Add("STRING json", "ARRAY<STRING>", Reading(JsonValueKind.Object, (root, _) => Merge([root], _ => null).Keys.ToArray()));
-        registry.Scalar("JSON_RECORDS", Category, "Returns each key of a JSON object with its value as JSON, or NULL for other JSON.")
-            .Add("STRING json", "MAP<STRING, STRING>", Reading(JsonValueKind.Object, (root, _) => Merge([root], e => SqlJsonText.Of(e))));
+        registry.Scalar("JSON_RECORDS", Category, "Returns each key of a JSON object with its text or JSON, or NULL for other JSON.")
+            .Bind("STRING json", "MAP<STRING, STRING>", call => Reading(JsonValueKind.Object, (root, _) =>
+                Merge([root], e => e.ValueKind == JsonValueKind.String && !call.IsLegacy ? e.GetString() : SqlJsonText.Of(e))));
         registry.Scalar("JSON_CONCAT", Category, "Merges JSON objects; the last value wins. Any other JSON is joined into one array.")
             .Bind("STRING first, STRING... others", "STRING", call => Guarded(a => Concat(call.Bounded(a.ToArray()))));
         registry.Scalar("TO_JSON_STRING", Category, "Returns a value as JSON. NULL becomes the text null.")

@@ -23,8 +23,16 @@ internal sealed record SqlFunctionParameter(string Name, SqlTypePattern Pattern,
 /// <summary>One signature of a function, with either a scalar or an aggregate implementation.</summary>
 internal sealed class SqlOverload(string parameters, string returnType)
 {
-    public IReadOnlyList<SqlFunctionParameter> Parameters =>
-        field ??= [.. SqlTypePattern.SplitList(parameters).Select(SqlFunctionParameter.Parse)];
+    public SqlOverload(IReadOnlyList<SqlFunctionParameter> declared, SqlType result)
+        : this("", result.ToString()) => (Parameters, Result) = (declared, SqlTypePattern.Of(result));
+
+    public IReadOnlyList<SqlFunctionParameter> Parameters
+    {
+        get => field ??= [.. SqlTypePattern.SplitList(parameters).Select(SqlFunctionParameter.Parse)];
+        private init;
+    }
+
+    public SqlTypePattern Result { get => field ??= SqlTypePattern.Parse(returnType); private init; }
 
     public string ReturnTypeName => returnType;
 
@@ -46,6 +54,17 @@ internal sealed class SqlOverload(string parameters, string returnType)
         }
 
         return cost is { } total ? new(this, expanded, variables, total) : null;
+    }
+
+    /// <summary>Matches a call in which each text literal is either a STRING or, where the overload needs one, a time.</summary>
+    public SqlOverloadMatch? MatchTimeLiterals(IReadOnlyList<SqlType?> types, Func<int, bool> isTextLiteral)
+    {
+        var candidate = Match([.. types.Select((type, i) => isTextLiteral(i) ? SqlType.Null : type)]);
+        var targets = candidate?.Parameters.Where((_, i) => isTextLiteral(i))
+            .Select(parameter => parameter.Pattern.Name == "DECIMAL"
+                ? SqlType.Null
+                : parameter.Pattern.Resolve(SqlType.String, candidate.Variables));
+        return targets?.All(target => target.IsTemporal || target == SqlType.String) == true ? candidate : null;
     }
 
     public override string ToString() => $"({string.Join(", ", Parameters)})";

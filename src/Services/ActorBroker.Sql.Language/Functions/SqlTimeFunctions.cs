@@ -54,8 +54,8 @@ internal static class SqlTimeFunctions
         {
             format.Bind($"{type} value, {options}", "STRING",
                 call => WithPattern(call, (pattern, value, zone) => Restrict(pattern, type).Format(ToTimestamp(value), zone)));
-            parse.Bind($"STRING text, {options}", type,
-                call => WithPattern(call, (pattern, text, zone) => FromTimestamp(Restrict(pattern, type).Parse((string)text, zone), type)));
+            parse.Bind($"STRING text, {options}", type, call => WithPattern(call, (pattern, text, zone) =>
+                FromTimestamp(Restrict(pattern, type).Parse((string)text, zone, ignoresRest: type == "DATE" && !call.IsLegacy), type)));
         }
     }
 

@@ -9,10 +9,16 @@ namespace ActorBroker.Sql.Language.Functions;
 internal sealed record SqlTypePattern(string Name, SqlTypePattern[] Arguments)
 {
     private const int GenericCost = 4;
+    private const int NarrowingCost = 8;
+
+    /// <summary>Gets the one type that the pattern stands for in a user-defined function.</summary>
+    public SqlType? Exact { get; private init; }
 
     public bool IsLambda => Name == "LAMBDA";
 
     public bool IsTimeUnit => Name == "UNIT";
+
+    public static SqlTypePattern Of(SqlType type) => new(type.ToString(), []) { Exact = type };
 
     public static SqlTypePattern Parse(string text) =>
         text.IndexOf('<') is >= 0 and var open ? new(text[..open], [.. SplitList(text[(open + 1)..^1]).Select(Parse)]) : new(text, []);
@@ -34,6 +40,14 @@ internal sealed record SqlTypePattern(string Name, SqlTypePattern[] Arguments)
     /// <summary>Binds variables and returns the cost of converting the type, or null if the type does not match.</summary>
     public int? Match(SqlType type, Dictionary<string, SqlType> variables)
     {
+        if (Exact is not null)
+        {
+            return type == Exact || type == SqlType.Null ? 0
+                : !SqlCoercion.CanAssign(type, Exact) || (type == SqlType.String && Exact.IsTemporal) ? null
+                : Exact.Kind >= type.Kind ? 1 + (Exact.Kind - type.Kind)
+                : NarrowingCost;
+        }
+
         if (Name.Length == 1 && SqlCoercion.CommonType(variables.GetValueOrDefault(Name, SqlType.Null), type) is { } common)
         {
             variables[Name] = common;
@@ -51,7 +65,7 @@ internal sealed record SqlTypePattern(string Name, SqlTypePattern[] Arguments)
     }
 
     /// <summary>Returns the type that the pattern stands for. DECIMAL, ANY and UNIT stand for <paramref name="actual"/>.</summary>
-    public SqlType Resolve(SqlType actual, Dictionary<string, SqlType> variables) => Name switch
+    public SqlType Resolve(SqlType actual, Dictionary<string, SqlType> variables) => Exact ?? Name switch
     {
         [_] => variables.GetValueOrDefault(Name, SqlType.Null),
         "ARRAY" => SqlType.Array(Arguments[0].Resolve(actual.Element, variables)),

@@ -58,13 +58,14 @@ internal static class SqlCoercion
         Math.Clamp(integerDigits + scale, 1, SqlDecimal.MaxPrecision),
         Math.Min(scale, SqlDecimal.MaxPrecision - Math.Min(integerDigits, SqlDecimal.MaxPrecision / 2)));
 
+    /// <summary>Returns a type with the fields of both structs. A value has NULL in the fields that its own type lacks.</summary>
     private static SqlType? CommonStruct(SqlType left, SqlType right)
     {
         List<SqlField> fields = [];
         foreach (var field in left.Fields)
         {
             var index = right.IndexOfField(field.Name);
-            if (index < 0 || CommonType(field.Type, right.Fields[index].Type) is not { } type)
+            if (CommonType(field.Type, index < 0 ? SqlType.Null : right.Fields[index].Type) is not { } type)
             {
                 return null;
             }
@@ -72,6 +73,6 @@ internal static class SqlCoercion
             fields.Add(field with { Type = type });
         }
 
-        return fields.Count == right.Fields.Length ? SqlType.Struct(fields) : null;
+        return SqlType.Struct([.. fields, .. right.Fields.Where(field => left.IndexOfField(field.Name) < 0)]);
     }
 }

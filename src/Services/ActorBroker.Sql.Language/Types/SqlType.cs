@@ -77,6 +77,8 @@ internal sealed record SqlType
 
     public bool IsNumeric => Kind is >= SqlTypeKind.Int and <= SqlTypeKind.Double;
 
+    public bool IsTemporal => Kind is SqlTypeKind.Date or SqlTypeKind.Time or SqlTypeKind.Timestamp;
+
     /// <summary>Gets whether the type is an ARRAY, a MAP or a STRUCT.</summary>
     public bool IsNested => Kind >= SqlTypeKind.Array;
 

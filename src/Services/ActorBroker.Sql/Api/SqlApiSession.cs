@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorBroker.Http;
+using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
@@ -27,9 +28,10 @@ internal sealed class SqlApiSession(SqlServer server, ServiceRequest request, Ca
 
     public Dictionary<string, string> Variables { get; } = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Gets the streams and tables whose topics the caller may describe.</summary>
+    /// <summary>Gets the streams and tables whose topics the caller may describe. A built-in stream appears with its topic.</summary>
     public IEnumerable<SqlSource> VisibleSources =>
-        server.Catalog.Sources.Values.Where(source => SqlServer.CanDescribe(Caller, source.Topic));
+        server.Catalog.Sources.Values.Where(source =>
+            SqlServer.CanDescribe(Caller, source.Topic) && (!source.IsBuiltIn || server.Context.FindTopic(source.Topic) is not null));
 
     /// <summary>Applies DEFINE or UNDEFINE, and returns false for any other statement.</summary>
     public static bool TryDefine(Dictionary<string, string> variables, SqlStatement statement)

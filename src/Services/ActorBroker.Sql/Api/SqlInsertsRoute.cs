@@ -16,6 +16,10 @@ internal sealed class SqlInsertsRoute(SqlApiSession session) : IAsyncDisposable
 
     private readonly ServiceRequest request = session.Request;
     private readonly List<Task> inFlight = [];
+    private readonly bool isArray =
+        SqlApiJson.Accepts(session.Request.Http, SqlApiJson.PlainType)
+        && !SqlApiJson.Accepts(session.Request.Http, SqlApiJson.DelimitedType);
+
     private SqlRowInserter? inserter;
     private long sequence;
     private bool hasFailed;
@@ -44,6 +48,8 @@ internal sealed class SqlInsertsRoute(SqlApiSession session) : IAsyncDisposable
         {
             throw MissingTarget();
         }
+
+        await request.Http.Response.BodyWriter.WriteAsync(isArray ? "]\n"u8.ToArray() : [], session.Cancellation);
     }
 
     private static ServiceException MissingTarget() =>
@@ -125,7 +131,8 @@ internal sealed class SqlInsertsRoute(SqlApiSession session) : IAsyncDisposable
         var topic = context.Catalog.Sources.GetValueOrDefault(target.Value)?.Topic ?? target.Written;
         session.Caller.Demand(AclOperation.Write, AclResourceType.Topic, topic);
         inserter = new SqlRowInserter(context, target);
-        request.Http.Response.ContentType = SqlApiJson.DelimitedType;
+        request.Http.Response.ContentType = isArray ? SqlApiJson.PlainType : SqlApiJson.DelimitedType;
+        await request.Http.Response.Body.WriteAsync(isArray ? "["u8.ToArray() : [], session.Cancellation);
         await request.Http.Response.Body.FlushAsync(session.Cancellation);
     }
 
@@ -139,6 +146,7 @@ internal sealed class SqlInsertsRoute(SqlApiSession session) : IAsyncDisposable
         var output = request.Http.Response.BodyWriter;
         foreach (var insert in inFlight)
         {
+            output.Write(isArray && sequence > 0 ? ","u8 : []);
             output.Write(JsonSerializer.SerializeToUtf8Bytes(await OutcomeAsync(insert, sequence++), SqlApiJson.Options));
             output.Write("\n"u8);
         }

@@ -8,24 +8,23 @@ namespace ActorBroker.Sql.Api;
 /// <summary>Executes SHOW and DESCRIBE FUNCTION. Lists omit what the caller may not describe.</summary>
 internal sealed class SqlListings(SqlApiSession session)
 {
-    public static SqlEntity ListFunctions() => new("function_names", new
+    public static SqlEntity ListFunctions(SqlFunctionRegistry registry) => new("function_names", new
     {
-        functions = SqlFunctionRegistry.Default.All.Select(static function =>
+        functions = registry.All.Select(static function =>
             new { name = function.Name, type = KindOf(function), category = function.Category.ToUpperInvariant() }),
     });
 
-    public static SqlEntity DescribeFunction(SqlName name)
+    public static SqlEntity DescribeFunction(SqlFunctionRegistry registry, SqlName name)
     {
-        var registry = SqlFunctionRegistry.Default;
         var function = registry.Find(name.Value.ToUpperInvariant()) ?? throw new SqlException(
             $"Unknown function {name}.{SqlSuggestions.DidYouMean(name.Value, registry.All.Select(static known => known.Name))}", name.Span);
         return new("describe_function", new
         {
             name = function.Name,
             description = function.Description,
-            author = "ActorBroker",
-            version = "",
-            path = "internal",
+            author = function.Origin?.Author ?? "ActorBroker",
+            version = function.Origin?.Version ?? "",
+            path = function.Origin?.File ?? "internal",
             type = KindOf(function),
             functions = function.Overloads.Select(overload => new
             {
@@ -46,7 +45,7 @@ internal sealed class SqlListings(SqlApiSession session)
         ShowTarget.Tables => new("tables", new { tables = Sources(tables: true) }),
         ShowTarget.Queries => await new SqlQueryDescriptions(session).ListAsync(show.Extended),
         ShowTarget.Topics or ShowTarget.AllTopics => await TopicsAsync(show.Target == ShowTarget.AllTopics, show.Extended),
-        ShowTarget.Functions => ListFunctions(),
+        ShowTarget.Functions => ListFunctions(session.Server.Functions),
         ShowTarget.Types => new("type_list", new
         {
             types = session.Server.Catalog.Types.ToDictionary(static type => type.Key, static type => SqlColumnJson.Schema(type.Value)),
@@ -65,7 +64,7 @@ internal sealed class SqlListings(SqlApiSession session)
         return new
         {
             keywords = SqlKeywords.All,
-            functions = SqlFunctionRegistry.Default.All.Select(static function => function.Name),
+            functions = session.Server.Functions.All.Select(static function => function.Name),
             topics = topics.Select(static topic => topic.Name).Where(name => !IsHidden(name)).Order(StringComparer.Ordinal),
             sources = session.VisibleSources.Select(static source => new
             {

@@ -55,6 +55,11 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
     {
         var text = SqlFormatter.Format(statement);
         var isPersistent = !server.IsTransient(statement);
+        if (statement is CreateSourceStatement { Columns: [] })
+        {
+            session.Request.ApplyConsoleRestrictions("Inferring columns", changes: false, returnsRecords: true);
+        }
+
         var outline = statement switch
         {
             SelectStatement select => await OutlineAsync(select, text),
@@ -97,11 +102,26 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
 
     private PlanOutline OutlineOf(SqlQueryPlan plan)
     {
-        var options = new SqlTopologyOptions(server.Limits) { Registry = server.RegistryOf(session.Caller), OnRow = static (_, _) => { } };
         return new(plan.Columns, plan.Sources.Select(static source => source.Name), SqlPlanText.Describe(plan))
         {
-            Sink = plan.Sink?.Name, Window = plan.Sink?.Window, Topology = SqlTopology.Build(plan, options).Topology.Describe(),
+            Sink = plan.Sink?.Name, Window = plan.Sink?.Window, Topology = DescribeTopology(plan),
         };
+    }
+
+    private string DescribeTopology(SqlQueryPlan plan)
+    {
+        try
+        {
+            return SqlTopology.Build(plan, new(server.Limits)
+            {
+                Registry = server.RegistryOf(session.Caller), Functions = server.Functions, OnRow = static (_, _) => { },
+            }).Topology.Describe();
+        }
+        catch (SqlException error)
+        {
+            // A query whose function is missing must still be listed with its errors.
+            return error.Message;
+        }
     }
 
     /// <summary>Opens the query without reading it. That can sample records, so the console's masks apply.</summary>

@@ -12,10 +12,14 @@ internal sealed class SqlObjectRowsWriter(Stream body, bool isArray) : SqlResult
 
     public override void WriteHeader(string queryId)
     {
-        var schema = string.Join(", ", Columns.Select(static column =>
-            $"`{column.Name.Replace("`", "``")}` {column.Type}{(column.Role == SqlColumnRole.Key ? " KEY" : "")}"));
+        var schema = string.Join(", ", Columns.Select(column =>
+            $"`{column.Name.Replace("`", "``")}` {column.Type}{(MarksKeys && column.Role == SqlColumnRole.Key ? " KEY" : "")}"));
         object header = ReportsProgress
-            ? new { queryId, schema, columnNames = ColumnNames, columnTypes = ColumnTypes }
+            ? new
+            {
+                queryId, schema, columnNames = ColumnNames, columnTypes = ColumnTypes, columnLabels = Labels ?? ColumnNames,
+                timeColumns = TimeColumns,
+            }
             : new { queryId, schema };
         Append(isArray ? "["u8 : []);
         AppendJson(new { header }, Separator);

@@ -13,6 +13,7 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
 
     private readonly SqlQueryResult result = query.Result;
     private long heartbeatDueMs = session.Server.Context.Time.NowMs() + ProgressIntervalMs;
+    private long reportedSkipped;
 
     private TimeProvider Time => session.Server.Context.Time;
 
@@ -23,6 +24,8 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
     public async Task RunAsync()
     {
         writer.Columns = result.Columns;
+        writer.MarksKeys = query.IsTablePull || writer.ReportsProgress;
+        (writer.Labels, writer.TimeColumns) = (result.Labels, result.TimeColumns);
         writer.WriteHeader(query.Id);
         if (IsEndless || writer.ReportsProgress)
         {
@@ -41,6 +44,7 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
         }
         catch (Exception error) when (HasStarted && SqlApiErrors.Translate(error) is { } problem)
         {
+            ReportSkipped();
             writer.WriteError(problem);
         }
 
@@ -76,6 +80,7 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
 
     private async ValueTask WriteAsync(IReadOnlyList<SqlResultRow> rows)
     {
+        ReportSkipped();
         foreach (var row in rows)
         {
             writer.WriteRow(row.Values, row.IsTombstone);
@@ -108,9 +113,19 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
         return await next;
     }
 
+    /// <summary>Updates the count without delay, because a client may stop reading at any row.</summary>
+    private void ReportSkipped()
+    {
+        if (writer.ReportsProgress && result.Progress.Skipped != reportedSkipped)
+        {
+            WriteHeartbeat();
+        }
+    }
+
     private void WriteHeartbeat()
     {
         var now = result.Progress;
+        reportedSkipped = now.Skipped;
         writer.WriteHeartbeat(
             new { records = now.Records, bytes = now.Bytes, total = now.Total, skipped = now.Skipped, firstError = now.FirstError });
         heartbeatDueMs = Time.NowMs() + (writer.ReportsProgress ? ProgressIntervalMs : KeepAliveIntervalMs);

@@ -19,8 +19,20 @@ internal abstract class SqlResultWriter : IDisposable
 
     public IReadOnlyList<SqlSourceColumn> Columns { get; set; } = [];
 
+    /// <summary>Gets or sets whether a header's schema marks the key columns. ksqlDB does so only for a pull query on a table.</summary>
+    public bool MarksKeys { get; set; }
+
     /// <summary>Gets whether the client wants progress reports, and therefore gets the header without delay.</summary>
     public bool ReportsProgress { get; init; }
+
+    /// <summary>Gets whether the client wants the pieces of a Parquet file instead of the rows.</summary>
+    public bool ExportsParquet { get; init; }
+
+    /// <summary>Gets or sets the headings for people, or null if they are the column names.</summary>
+    public IReadOnlyList<string>? Labels { get; set; }
+
+    /// <summary>Gets or sets the indexes of the BIGINT columns that people see as times.</summary>
+    public IReadOnlyList<int> TimeColumns { get; set; } = [];
 
     protected IEnumerable<string> ColumnNames => Columns.Select(static column => column.Name);
 

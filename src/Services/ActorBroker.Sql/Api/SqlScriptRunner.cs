@@ -86,7 +86,7 @@ internal sealed class SqlScriptRunner(SqlApiSession session)
     private Task<SqlEntity> ExecuteAsync(SqlStatement statement) => statement switch
     {
         ShowStatement show => new SqlListings(session).ShowAsync(show),
-        DescribeFunctionStatement describe => Task.FromResult(SqlListings.DescribeFunction(describe.Name)),
+        DescribeFunctionStatement describe => Task.FromResult(SqlListings.DescribeFunction(server.Functions, describe.Name)),
         DescribeSourceStatement describe => new SqlDescriptions(session).DescribeAsync(describe.Name, describe.Extended),
         DescribeAllStatement all => new SqlDescriptions(session).DescribeAllAsync(all.Kind == SqlSourceKind.Table, all.Extended),
         ExplainStatement explain => new SqlQueryDescriptions(session).ExplainAsync(explain.Statement),

@@ -60,12 +60,14 @@ internal static class SqlServerRoutes
             SucceedsAsync(session.Caller.Admin.DescribeClusterAsync(session.Cancellation)));
         var (metastore, kafka) = (new { isHealthy = checks[0] }, new { isHealthy = checks[1] });
 
-        // As in ksqlDB, a failing query does not take the server out of a load balancer.
+        var queries = new { isHealthy = server.FailingQueries == 0, failing = server.FailingQueries };
         var findings = server.Context.Health.Read(server.Context.Name);
         var commandRunner = new { isHealthy = findings.All(static finding => finding.Check != HealthBoard.StateCheck) };
-        var isHealthy = metastore.isHealthy && kafka.isHealthy && commandRunner.isHealthy;
-        session.Request.Http.Response.StatusCode = isHealthy ? 200 : 503;
-        return new { isHealthy, details = new { metastore, kafka, commandRunner } };
+        var canServe = metastore.isHealthy && kafka.isHealthy && commandRunner.isHealthy;
+
+        // A query can fail on every node, so it must not change the status, which takes a node out of a load balancer.
+        session.Request.Http.Response.StatusCode = canServe ? 200 : 503;
+        return new { isHealthy = canServe && queries.isHealthy, details = new { metastore, kafka, commandRunner, queries } };
     }
 
     public static async Task<object> ListCommandsAsync(SqlApiSession session)

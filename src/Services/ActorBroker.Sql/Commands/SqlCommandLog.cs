@@ -1,4 +1,5 @@
 using ActorBroker.Services.Runtime.State;
+using ActorBroker.Sql.Engine.Catalog;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Sql.Commands;
@@ -27,7 +28,7 @@ internal sealed class SqlCommandLog : IDisposable
             ReadsCommitted = true,
             ForwardAsync = (node, batch, cancellation) => SqlPeers.TryCallAsync<string>(context, node, AppendPath, batch, cancellation),
         };
-        Topic = new(context, options, new(), Edit);
+        Topic = new(context, options, new() { Catalog = SqlCatalog.Create(SqlProcessingLogStream.Of(context.Options.Sql)) }, Edit);
     }
 
     public StateTopic<SqlLogState> Topic { get; }

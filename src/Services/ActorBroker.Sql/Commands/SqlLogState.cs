@@ -14,7 +14,7 @@ internal sealed record SqlLogState : ITopicState<SqlLogState>
     /// <summary>Gets the offset of the next command.</summary>
     public long Position { get; init; }
 
-    public SqlCatalog Catalog { get; private init; } = SqlCatalog.Empty;
+    public SqlCatalog Catalog { get; init; } = SqlCatalog.Empty;
 
     /// <summary>Gets the entry that created or last replaced each query.</summary>
     public ImmutableDictionary<string, SqlLogEntry> Deployments { get; private init; } = [];
@@ -33,7 +33,7 @@ internal sealed record SqlLogState : ITopicState<SqlLogState>
     /// <summary>Gets the number of records that could not be applied.</summary>
     public int Skipped { get; init; }
 
-    public SqlLogState Restart(LogTerm term) => new() { Term = term };
+    public SqlLogState Restart(LogTerm term) => new() { Term = term, Catalog = SqlCatalog.Create(Catalog.BuiltIn) };
 
     /// <exception cref="FormatException">The command is damaged, or is of a later release.</exception>
     public SqlLogState Apply(SqlLogEntry entry, long offset)
@@ -66,7 +66,7 @@ internal sealed record SqlLogState : ITopicState<SqlLogState>
             Deployments = command.Query is null ? deployments : deployments.SetItem(command.Query.Id, entry),
             Terminated = command.Query is null ? terminated : terminated.Remove(command.Query.Id),
             SourceAuthors =
-                Track(SourceAuthors, command.Source?.Name ?? command.DroppedSource, catalog.Sources.ContainsKey, entry.Principal),
+                Track(SourceAuthors, command.Source?.Name ?? command.DroppedSource, _ => command.Source is not null, entry.Principal),
             TypeAuthors = Track(TypeAuthors, command.TypeName, catalog.Types.ContainsKey, entry.Principal),
         };
     }

@@ -31,6 +31,26 @@ internal static class SqlProperties
     private static readonly string[] Prefixes = ["ksql.streams.", "consumer.", "producer."];
     private static readonly string[] Formats = ["kafka", "json", "delimited", "avro", "protobuf", "json_sr", "protobuf_nosr"];
 
+    /// <summary>ksqlDB's switches for features that are always on here. A request may set them to true.</summary>
+    private static readonly string[] AlwaysOn =
+    [
+        "ksql.cast.strings.preserve.nulls", "ksql.create.or.replace.enabled", "ksql.fail.on.production.error",
+        "ksql.headers.columns.enabled", "ksql.insert.into.values.enabled", "ksql.joins.foreign.key.enable", "ksql.key.format.enabled",
+        "ksql.lambdas.enabled", "ksql.multicol.key.format.enabled", "ksql.nested.error.set.null", "ksql.persistence.wrap.single.values",
+        "ksql.pull.queries.enable", "ksql.query.pull.interpreter.enabled", "ksql.query.pull.limit.clause.enabled",
+        "ksql.query.pull.range.scan.enabled", "ksql.query.pull.stream.enabled", "ksql.query.pull.table.scan.enabled",
+        "ksql.rowpartition.rowoffset.enabled", "ksql.source.table.materialization.enabled", "ksql.suppress.enabled", "ksql.udfs.enabled",
+        "ksql.variable.substitution.enable",
+    ];
+
+    /// <summary>ksqlDB's switches for features that do not exist here. A request may set them to false.</summary>
+    private static readonly string[] AlwaysOff =
+    [
+        "ksql.fail.on.deserialization.error", "ksql.logging.processing.rows.include", "ksql.query.pull.consistency.token.enabled",
+        "ksql.query.pull.enable.standby.reads", "ksql.query.push.v2.continuation.tokens.enabled", "ksql.query.push.v2.enabled",
+        "ksql.runtime.feature.shared.enabled", "ksql.timestamp.throw.on.invalid",
+    ];
+
     private static readonly Dictionary<string, (string Expected, Func<string, bool> IsValid)> Rules = new()
     {
         [OffsetReset] = OneOf("earliest", "latest"),
@@ -47,7 +67,6 @@ internal static class SqlProperties
         [RequestSize] = Between(1 << 10, 16 << 20),
         [KeyFormat] = OneOf(["none", .. Formats]),
         [ValueFormat] = OneOf(Formats),
-        ["ksql.query.pull.table.scan.enabled"] = OneOf("true"),
     };
 
     public static ImmutableDictionary<string, string> DefaultsOf(SqlOptions options) => new Dictionary<string, string>
@@ -69,12 +88,12 @@ internal static class SqlProperties
         return bare == "cache.max.bytes.buffering" ? CacheBytes : bare;
     }
 
-    public static bool IsKnown(string name) => Rules.ContainsKey(Normalize(name));
+    public static bool IsKnown(string name) => RuleOf(Normalize(name)) is not null;
 
     /// <exception cref="SqlException">The property is unknown, or the value is not valid.</exception>
     public static void Validate(string name, string value)
     {
-        if (!Rules.TryGetValue(Normalize(name), out var rule))
+        if (RuleOf(Normalize(name)) is not { } rule)
         {
             var known = string.Join(", ", Rules.Keys.Order(StringComparer.Ordinal));
             throw new SqlException($"Unknown property '{name}'. A query can set {known}.");
@@ -130,6 +149,11 @@ internal static class SqlProperties
 
         int? Number(string name) => properties.TryGetValue(name, out var text) ? int.Parse(text, CultureInfo.InvariantCulture) : null;
     }
+
+    private static (string Expected, Func<string, bool> IsValid)? RuleOf(string name) => Rules.TryGetValue(name, out var rule) ? rule
+        : AlwaysOn.Contains(name) ? OneOf("true")
+        : AlwaysOff.Contains(name) ? OneOf("false")
+        : null;
 
     private static (string, Func<string, bool>) OneOf(params string[] values) => (string.Join(" or ", values), values.Contains);
 

@@ -21,4 +21,10 @@ internal static partial class SqlServiceTrace
 
     [LoggerMessage(8254, LogLevel.Information, "Removed a member that no longer runs on {Host} from group {GroupId}")]
     public static partial void MemberEvicted(ILogger logger, string host, string groupId);
+
+    [LoggerMessage(8270, LogLevel.Warning, "Failed to load SQL functions from {Path}: {Reason}")]
+    public static partial void FunctionsNotLoaded(ILogger logger, string path, string reason);
+
+    [LoggerMessage(8271, LogLevel.Warning, "RocksDB is unavailable, so persistent queries hold their state in memory: {Reason}")]
+    public static partial void RocksDbUnavailable(ILogger logger, string reason);
 }

@@ -37,7 +37,8 @@ internal sealed class SqlTableRouter(SqlQueryEnvironment environment, SqlQueryHo
             yield break;
         }
 
-        var topology = topologies.GetValue(query.Plan, plan => SqlTopology.Build(plan, new(environment.Limits)));
+        var topology = topologies.GetValue(
+            query.Plan, plan => SqlTopology.Build(plan, new(environment.Limits) { Functions = environment.Functions }));
         var table = topology.Table!;
         var store = (StoreDefinition<SqlKey, object?[]>)topology.Topology.Stores[table.StoreName];
         var all = new RowQuery { Limit = FirstPageRows };

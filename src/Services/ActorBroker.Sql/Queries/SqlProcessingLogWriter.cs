@@ -58,6 +58,18 @@ internal sealed class SqlProcessingLogWriter(ServiceContext context, ILogger log
         }
     }
 
+    /// <summary>Creates the topic for a statement that names its stream before the first failure.</summary>
+    public async Task PrepareAsync(Caller caller, string statement, CancellationToken cancellation)
+    {
+        var (options, topic) = (context.Options.Sql, context.Options.Sql.ProcessingLogTopic);
+        if (options.ProcessingLogRate > 0 && statement.Contains(SqlProcessingLogStream.Name, StringComparison.OrdinalIgnoreCase)
+            && context.FindTopic(topic) is null && caller.Allows(AclOperation.Read, AclResourceType.Topic, topic))
+        {
+            await CreateTopicAsync(cancellation);
+            await context.WaitForTopicAsync(topic, cancellation);
+        }
+    }
+
     public async Task RunAsync(CancellationToken stopping)
     {
         await entries.Reader.WaitToReadAsync(stopping);
@@ -80,16 +92,22 @@ internal sealed class SqlProcessingLogWriter(ServiceContext context, ILogger log
         }
     }
 
+    private async Task CreateTopicAsync(CancellationToken cancellation)
+    {
+        var options = context.Options.Sql;
+        Dictionary<string, string?> configs = new()
+        {
+            ["cleanup.policy"] = "delete", ["retention.bytes"] = $"{128 << 20}", ["segment.bytes"] = $"{32 << 20}",
+        };
+        await context.CreateTopicAsync(options.ProcessingLogTopic, 1, options.ReplicationFactor, configs, cancellation);
+    }
+
     private async Task SendAsync(KafkaProducer producer, List<byte[]> batch, CancellationToken stopping)
     {
         var topic = context.Options.Sql.ProcessingLogTopic;
         try
         {
-            Dictionary<string, string?> configs = new()
-            {
-                ["cleanup.policy"] = "delete", ["retention.bytes"] = $"{128 << 20}", ["segment.bytes"] = $"{32 << 20}",
-            };
-            await context.CreateTopicAsync(topic, 1, context.Options.Sql.ReplicationFactor, configs, stopping);
+            await CreateTopicAsync(stopping);
             await Task.WhenAll(batch.Select(entry => producer.ProduceAsync(new(topic, null, entry), stopping))).WaitAsync(stopping);
         }
         catch (KafkaException error)

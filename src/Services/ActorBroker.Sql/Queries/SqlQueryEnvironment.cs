@@ -1,8 +1,12 @@
 using ActorBroker.Client.Serdes;
+using ActorBroker.Connect.Plugins;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Sql.Commands;
+using ActorBroker.Sql.Engine.Topologies;
 using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Functions;
+using ActorBroker.Sql.Language.UserFunctions;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Sql.Queries;
@@ -17,6 +21,8 @@ internal sealed class SqlQueryEnvironment : IDisposable
         Log = new(context, Logger);
         Groups = new(context, Logger);
         ProcessingLog = new(context, Logger);
+        Stores = new(context, Log, Logger);
+        Functions = Options.PluginPath is [] ? SqlFunctionRegistry.Default : LoadFunctions();
     }
 
     public ServiceContext Context { get; }
@@ -35,12 +41,19 @@ internal sealed class SqlQueryEnvironment : IDisposable
 
     public SqlProcessingLogWriter ProcessingLog { get; }
 
+    public SqlStateStores Stores { get; }
+
+    /// <summary>Gets the built-in functions and those under <c>sql.plugin-path</c>.</summary>
+    public SqlFunctionRegistry Functions { get; }
+
     /// <summary>Gets the other live brokers and workers.</summary>
     public IEnumerable<int> Peers => Context.LiveBrokers.Union(Context.Node.LiveWorkers).Where(node => node != Context.NodeId);
 
     public string ApplicationIdOf(string queryId) => Inventory.QueryPrefixOf(Options) + queryId;
 
     public RecordCodec? RegistryOf(Caller caller) => NodeSchemaStore.CreateCodec(Context, caller, NodeSchemaStore.TaskRetries);
+
+    public SqlTopologyOptions TopologyOptionsOf(Caller caller) => new(Limits) { Registry = RegistryOf(caller), Functions = Functions };
 
     public void Dispose()
     {
@@ -57,4 +70,18 @@ internal sealed class SqlQueryEnvironment : IDisposable
         QueryMemory = defaults.QueryMemory with { Value = options.MaxQueryMemoryBytes },
         ResultRows = defaults.ResultRows with { Value = options.MaxResultRows },
     };
+
+    private SqlFunctionRegistry LoadFunctions()
+    {
+        var found = new SqlUserFunctionSet(Report);
+        var scanner = new PluginAssemblyScanner(typeof(UserFunctionAttribute).Assembly, "sql.plugin-path", found.Add, Report);
+        foreach (var root in Options.PluginPath)
+        {
+            scanner.Scan(root);
+        }
+
+        return found.ToRegistry();
+
+        void Report(string path, string reason) => SqlServiceTrace.FunctionsNotLoaded(Logger, path, reason);
+    }
 }

@@ -128,13 +128,13 @@ internal sealed class SqlQueryHost(SqlQueryEnvironment environment)
 
     private void CheckMemory(SqlQueryInstance grown)
     {
-        environment.Limits.QueryMemory.Check(grown.StateBytes, "The query's state on this worker");
+        environment.Limits.QueryMemory.Check(grown.MemoryBytes, "The query's state on this worker");
 
         // A query within its equal share is not the cause, and continues.
         var budget = new SqlLimit("sql.state-budget", environment.Options.StateBudgetBytes, "bytes");
-        if (grown.StateBytes * instances.Count > budget.Value)
+        if (grown.MemoryBytes * instances.Count > budget.Value)
         {
-            budget.Check(Instances.Sum(static instance => instance.StateBytes), "The state of all queries on this worker");
+            budget.Check(Instances.Sum(static instance => instance.MemoryBytes), "The state of all queries on this worker");
         }
     }
 

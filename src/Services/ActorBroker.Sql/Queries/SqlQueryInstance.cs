@@ -23,12 +23,17 @@ internal sealed class SqlQueryInstance(
     private const int OwnershipValidMs = 500;
     private const int MaxUncommittedBytes = 16 << 20;
 
+    /// <summary>A query that fails twice in the same way within this time is in a loop.</summary>
+    private const int MaxLoopMs = 600_000;
+
     private readonly string group = environment.ApplicationIdOf(id);
     private volatile ImmutableList<SqlQueryError> errors = [];
     private volatile StreamsApplication? application;
     private volatile SqlLogEntry? deployed;
+    private volatile bool readsProcessingLog;
     private long failedRecords;
-    private long stateBytes;
+    private long memoryBytes;
+    private long diskBytes;
     private long restarts;
     private volatile OwnershipCheck? ownership;
 
@@ -41,7 +46,10 @@ internal sealed class SqlQueryInstance(
 
     public long FailedRecords => Interlocked.Read(ref failedRecords);
 
-    public long StateBytes => Interlocked.Read(ref stateBytes);
+    public long StateBytes => MemoryBytes + Interlocked.Read(ref diskBytes);
+
+    /// <summary>Gets the size of the state that is not in RocksDB.</summary>
+    public long MemoryBytes => Interlocked.Read(ref memoryBytes);
 
     public long Restarts => Interlocked.Read(ref restarts);
 
@@ -117,10 +125,12 @@ internal sealed class SqlQueryInstance(
     private void OnFailure(WorkFailure failure)
     {
         var (error, backoffMs) = (Describe(failure.Error), (long)failure.RestartDelay!.Value.TotalMilliseconds);
+        var uptimeMs = (long)failure.Uptime.TotalMilliseconds;
+        var isLoop = errors is [.., var last] && last.Message == error.Message && uptimeMs < MaxLoopMs;
         errors = [.. errors.Where(earlier => earlier.Message != error.Message).TakeLast(MaxErrors - 1), error];
 
         // A query that fails in a loop must not look healthy between its failures.
-        var probationMs = Math.Clamp(2 * (long)failure.Uptime.TotalMilliseconds, 2000, 10_000);
+        var probationMs = Math.Clamp(2 * uptimeMs, 2000, isLoop ? 2 * MaxLoopMs : 10_000);
         Interlocked.Exchange(ref healthyFromMs, environment.Time.NowMs() + backoffMs + probationMs);
         Interlocked.Increment(ref restarts);
         SqlServiceTrace.QueryFailed(environment.Logger, id, backoffMs, error.Message);
@@ -130,24 +140,37 @@ internal sealed class SqlQueryInstance(
     {
         await using var author = environment.Context.CreateCaller(entry.Principal, IPAddress.Parse(entry.Address));
         var options = CreateOptions(author, entry);
-        var topology = SqlTopology.Build(plan, new(environment.Limits)
-        {
-            Registry = environment.RegistryOf(author),
-            OnError = error => Report(StreamErrorKind.Processing, error, null),
-        });
+        readsProcessingLog = plan.Sources.Any(source => source.Topic == environment.Options.ProcessingLogTopic);
+        var topology = SqlTopology.Build(
+            plan, environment.TopologyOptionsOf(author) with { OnError = error => Report(StreamErrorKind.Processing, error, null) });
         var groups = environment.Groups;
         await groups.ConfigureAsync(group, entry.Properties.GetValueOrDefault(SqlProperties.Standbys), validateOnly: false, stopping);
         await groups.EvictAsync(group, options.IsExactlyOnce, endpoint.Equals, stopping);
         await groups.SeedAsync(group, entry, stopping);
-        await using var running = new StreamsApplication(topology.Topology, options);
-        application = running;
         try
         {
+            if (topology.Topology.Stores.Count > 0)
+            {
+                UseDisk(options);
+            }
+
+            await using var running = new StreamsApplication(topology.Topology, options);
+            application = running;
             await running.RunAsync(stopping);
         }
         finally
         {
             application = null;
+            environment.Stores.Release(id);
+        }
+    }
+
+    private void UseDisk(StreamsOptions options)
+    {
+        if (environment.Stores.Acquire(id, change => Interlocked.Add(ref diskBytes, change)) is { } disk)
+        {
+            (options.Stores, options.StateDirectory) = (disk, environment.Stores.Root);
+            options.StateCleanupDelay = TimeSpan.FromMinutes(10);
         }
     }
 
@@ -170,7 +193,7 @@ internal sealed class SqlQueryInstance(
 
     private void Resize(long changeBytes)
     {
-        Interlocked.Add(ref stateBytes, changeBytes);
+        Interlocked.Add(ref memoryBytes, changeBytes);
         if (changeBytes > 0)
         {
             checkMemory(this);
@@ -191,7 +214,12 @@ internal sealed class SqlQueryInstance(
     private void Report(StreamErrorKind kind, Exception error, ConsumeResult? record)
     {
         Interlocked.Increment(ref failedRecords);
-        environment.ProcessingLog.Write(id, kind, error, record);
+
+        // A query that fails on the log's own entries must not feed itself.
+        if (!readsProcessingLog)
+        {
+            environment.ProcessingLog.Write(id, kind, error, record);
+        }
     }
 
     private sealed record OwnershipCheck(long StartedMs, Task<bool> Result);

@@ -5,6 +5,7 @@ using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Engine.Planning;
+using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Engine.Topologies;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
@@ -13,7 +14,8 @@ using ActorBroker.Sql.Queries;
 namespace ActorBroker.Sql.Runtime;
 
 /// <summary>Plans a statement as its caller, and commits it. If another command commits first, it plans the statement again.</summary>
-internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQueryHost host, Caller caller)
+/// <param name="queries">Returns the context in which the caller reads topics.</param>
+internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQueryHost host, Caller caller, Func<SqlQueryContext> queries)
 {
     private SqlCommandLog Log => environment.Log;
 
@@ -23,12 +25,19 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
         SqlLogState state, SqlStatement statement, string text, IReadOnlyDictionary<string, string> properties,
         CancellationToken cancellation)
     {
+        await environment.ProcessingLog.PrepareAsync(caller, text, cancellation);
         var planner = new SqlPlanner(state.Catalog, environment.Limits, DescribeTopicAsync)
         {
             Registry = environment.RegistryOf(caller),
+            Functions = environment.Functions,
             DefaultKeyFormat = properties[SqlProperties.KeyFormat].ToUpperInvariant(),
             DefaultValueFormat = properties.GetValueOrDefault(SqlProperties.ValueFormat)?.ToUpperInvariant(),
             ListTopics = async token => (await caller.Admin.ListTopicsAsync(false, token)).Select(static topic => topic.Name),
+            SampleTopic = (topic, token) =>
+            {
+                caller.Demand(AclOperation.Read, AclResourceType.Topic, topic.Name);
+                return new SqlTopicInference(queries()).SampleAsync(topic, token);
+            },
         };
         var command = await planner.PlanAsync(statement, text, cancellation);
         SqlPermissions.DemandReads(caller, command);
@@ -133,8 +142,8 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
                 $"The cluster has {before.Queries.Count} persistent queries. Terminate one, or raise sql.max-persistent-queries.", span);
         }
 
-        var entries = before.Sources.Count + before.Types.Count;
-        if (after.Sources.Count + after.Types.Count > Math.Max(entries, options.MaxCatalogEntries))
+        var entries = before.EntryCount;
+        if (after.EntryCount > Math.Max(entries, options.MaxCatalogEntries))
         {
             throw new SqlLimitException(
                 $"There are {entries} streams, tables and types. Drop one, or raise sql.max-catalog-entries.", span);
@@ -146,7 +155,7 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
         SqlLogState state, SqlPersistentQuery query, SqlLogEntry entry, CancellationToken cancellation)
     {
         var group = environment.ApplicationIdOf(query.Id);
-        var topology = SqlTopology.Build(query.Plan, new(environment.Limits) { Registry = environment.RegistryOf(caller) }).Topology;
+        var topology = SqlTopology.Build(query.Plan, environment.TopologyOptionsOf(caller)).Topology;
         var internalTopics = topology.Stores.Values.Where(static store => store.Logging).Select(static store => store.Changelog)
             .Concat(topology.RepartitionTopics.Select(static repartition => repartition.Topic))
             .Where(static topic => topic.IsInternal).Select(topic => topic.Resolve(group)).ToList();

@@ -30,6 +30,9 @@ internal sealed class SqlOpenQuery(
     /// <summary>Gets or sets whether the query reads one key of a table, which is too short to be worth a thread switch.</summary>
     public bool IsKeyLookup { get; set; }
 
+    /// <summary>Gets or sets whether the query reads the current rows of a table.</summary>
+    public bool IsTablePull { get; set; }
+
     public async IAsyncEnumerable<IReadOnlyList<SqlResultRow>> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         await using var batches = Result.ReadAsync(cancellation).GetAsyncEnumerator(cancellation);

@@ -9,8 +9,10 @@ using ActorBroker.Services.Runtime.Standby;
 using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Export;
 using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Pull;
 using ActorBroker.Sql.Queries;
@@ -49,6 +51,8 @@ internal sealed class SqlServer : IDisposable
 
     public SqlLimits Limits => environment.Limits;
 
+    public SqlFunctionRegistry Functions => environment.Functions;
+
     public CancellationToken Stopping { get; }
 
     /// <summary>Gets this node's copy of the catalogue.</summary>
@@ -81,6 +85,7 @@ internal sealed class SqlServer : IDisposable
     [
         Log.Topic.RunAsync(stopping), Log.Topic.FailWhenDeletedAsync(stopping), host.RunAsync(stopping),
         new SqlQueryCleaner(environment).RunAsync(stopping), environment.ProcessingLog.RunAsync(stopping),
+        environment.Stores.RunAsync(stopping),
     ];
 
     /// <inheritdoc cref="IStandbyService.TakeOverAsync"/>
@@ -163,12 +168,14 @@ internal sealed class SqlServer : IDisposable
         Limits)
     {
         Registry = RegistryOf(caller),
+        Functions = Functions,
         FromBeginning = SqlProperties.StartsAtBeginning(EffectiveProperties(properties)),
     };
 
     public async Task<SqlOpenQuery> OpenQueryAsync(
         Caller caller, SqlStatement statement, string text, QueryProperties properties, CancellationToken cancellation)
     {
+        await environment.ProcessingLog.PrepareAsync(caller, text, cancellation);
         var id = $"{SqlTransientQueries.IdPrefix}{Context.NodeId}_{Random.Shared.NextInt64()}";
         var context = ContextOf(caller, properties) with
         {
@@ -200,6 +207,7 @@ internal sealed class SqlServer : IDisposable
                 },
             };
             query.Attach(await SqlQueries.OpenAsync(statement, context, query.Closed));
+            query.IsTablePull = source is { IsTable: true } && statement is SelectStatement { Emit: SqlEmit.None };
             query.IsKeyLookup = query.Kind == SqlTransientKind.Pull && SqlTableLookup.For(source!, select!.Where, context).Keys is [_];
             return query;
         }
@@ -208,6 +216,14 @@ internal sealed class SqlServer : IDisposable
             await query.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Replaces a query's rows with the pieces of a Parquet file. Returns the former result, which the caller disposes.</summary>
+    public SqlQueryResult ExportAsParquet(SqlOpenQuery query)
+    {
+        var rows = query.Result;
+        query.Attach(SqlParquetExport.Of(rows, Context.Time, bytes => transients.Resize(query, bytes)));
+        return rows;
     }
 
     /// <summary>Cancels a transient query on any node. Returns false if there is none with the id.</summary>
@@ -247,7 +263,7 @@ internal sealed class SqlServer : IDisposable
         }
     }
 
-    private SqlCommandExecutor ExecutorOf(Caller caller) => new(environment, host, caller);
+    private SqlCommandExecutor ExecutorOf(Caller caller) => new(environment, host, caller, () => ContextOf(caller, defaults));
 
     private async Task<T> WithDeadlineAsync<T>(Func<CancellationToken, Task<T>> run, string? hint, CancellationToken cancellation)
     {

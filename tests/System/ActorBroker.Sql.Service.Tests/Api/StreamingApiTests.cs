@@ -19,7 +19,7 @@ public sealed class StreamingApiTests(ApiNode node)
     {
         var response = await client.CallAsync("query", new { ksql = "SELECT * FROM orders LIMIT 1;" });
 
-        Assert.Equal("`ID` INTEGER KEY, `ITEM` STRING", (string?)response[0]!["header"]!["schema"]);
+        Assert.Equal("`ID` INTEGER, `ITEM` STRING", (string?)response[0]!["header"]!["schema"]);
         AssertJson("""{"row":{"columns":[1,"tea"]}}""", response[1]);
         AssertJson("""{"finalMessage":"Limit Reached"}""", response[2]);
     }
@@ -87,6 +87,30 @@ public sealed class StreamingApiTests(ApiNode node)
         await client.CallAsync("close-query", new { queryId = header["queryId"] });
         Assert.Empty(await rows.ReadToEndAsync().WaitAsync(Eventually.Deadline));
     }
+
+    [Theory]
+    [InlineData("none", "", "")]
+    [InlineData("pair", "{\"n\":1}\n{\"n\":2}", "ok ok")]
+    [InlineData("broken", "{\"n\":1}\n{\n", "ok error")]
+    public async Task Inserts_are_acknowledged_in_one_array_on_request(string topic, string rows, string statuses)
+    {
+        await client.RunAsync($"CREATE STREAM s_{topic} (n INT) WITH (KAFKA_TOPIC='{topic}', VALUE_FORMAT='JSON', PARTITIONS=1)");
+        var body = new StringContent($"{{\"target\":\"s_{topic}\"}}\n{rows}", Encoding.UTF8, Delimited);
+
+        using var response = await client.OpenAsync("inserts-stream", body, accept: "application/json");
+
+        var acks = JsonNode.Parse(await response.ReadToEndAsync())!.AsArray();
+        Assert.Equal(statuses, string.Join(' ', acks.Select(static ack => ack!["status"])));
+    }
+
+    [Theory]
+    [InlineData("ksql.lambdas.enabled", true, 200)]
+    [InlineData("ksql.query.pull.limit.clause.enabled", true, 200)]
+    [InlineData("ksql.query.push.v2.enabled", false, 200)]
+    [InlineData("ksql.query.push.v2.enabled", true, 400)]
+    [InlineData("ksql.suppress.enabled", false, 400)]
+    public async Task A_feature_switch_accepts_only_the_value_that_holds(string name, bool value, int status) =>
+        await client.CallAsync("ksql", new { ksql = "SHOW TYPES;", properties = new Dictionary<string, bool> { [name] = value } }, status);
 
     [Theory]
     [InlineData("last", "{\"n\":2}", "ok")]

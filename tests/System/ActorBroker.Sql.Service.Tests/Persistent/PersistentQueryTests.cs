@@ -95,11 +95,25 @@ public sealed partial class PersistentQueryTests(SecuredSqlNode node) : IClassFi
         var entry = (await node.Kafka.ExpectAsync(log, _ => true, Eventually.Deadline)).ValueText;
         Assert.Contains("\"topic\":\"DIRTY\",\"partition\":0,\"offset\":1", entry);
         Assert.DoesNotContain("secret", entry);
+        const string select = "SELECT logger, message->deserializationError->`topic` FROM ksql_processing_log;";
+        Assert.Contains($"[\"processing.{query["id"]}\",\"DIRTY\"]", await wil.RunAsync(select, path: "/query"));
+        await ann.RunAsync(select, 403, "/query");
+        Assert.Contains("KSQL_PROCESSING_LOG", await wil.RunAsync("SHOW STREAMS;"));
+        Assert.DoesNotContain("KSQL_PROCESSING_LOG", await ann.RunAsync("SHOW STREAMS;"));
         var scrape = await StatementClient.Http.GetStringAsync(new Uri($"http://{node.MetricsAddress}/metrics"));
         Assert.Contains($"actorbroker_sql_query_failed_records_total{{query=\"{query["id"]}\"}} 1", scrape);
         Assert.Equal(Names(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs", "operations", "sql.md"))), Names(scrape));
 
         static string[] Names(string text) => [.. MetricName().Matches(text).Select(match => match.Value).Distinct().Order()];
+    }
+
+    [Fact]
+    public async Task A_declared_stream_hides_the_processing_log_until_it_is_dropped()
+    {
+        const string drop = "DROP STREAM KSQL_PROCESSING_LOG;";
+        Assert.Contains("built in", await admin.RunAsync(drop, 400));
+        await admin.RunAsync($"{Stream("KSQL_PROCESSING_LOG")} INSERT INTO KSQL_PROCESSING_LOG VALUES ('k', 1); {drop}");
+        Assert.Contains("read-only", await admin.RunAsync("INSERT INTO KSQL_PROCESSING_LOG (LEVEL) VALUES ('INFO');", 400));
     }
 
     [Fact]
@@ -204,6 +218,8 @@ public sealed partial class PersistentQueryTests(SecuredSqlNode node) : IClassFi
         check.Headers.Authorization = new("Basic", Convert.ToBase64String("ann:pw"u8));
         using var response = await StatementClient.Http.SendAsync(check);
         Assert.True(response.IsSuccessStatusCode);
+        await Eventually.Holds(async () => await admin.GetAsync("/healthcheck") is var health
+            && $"{health["isHealthy"]} {health["details"]!["queries"]!["failing"]}" == "false 1");
     }
 
     [Fact]

@@ -27,9 +27,17 @@ internal sealed class StatementClient(TestNode node, string? user = null)
     public static ProducerRecord Row(string topic, string key, object value) =>
         new(topic, Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes($$"""{"V":{{value}}}"""));
 
-    public async Task<HttpResponseMessage> PostAsync(string path, object body)
+    public Task<HttpResponseMessage> PostAsync(string path, object body) => CallAsync(HttpMethod.Post, path, JsonContent.Create(body));
+
+    public async Task<JsonNode> GetAsync(string path)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"{node.HttpAddress}sql{path}") { Content = JsonContent.Create(body) };
+        using var response = await CallAsync(HttpMethod.Get, path, null);
+        return JsonNode.Parse(await response.Content.ReadAsStringAsync())!;
+    }
+
+    private async Task<HttpResponseMessage> CallAsync(HttpMethod method, string path, HttpContent? content)
+    {
+        using var request = new HttpRequestMessage(method, $"{node.HttpAddress}sql{path}") { Content = content };
         request.Headers.Authorization = user is null ? null : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:pw")));
         return await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
     }

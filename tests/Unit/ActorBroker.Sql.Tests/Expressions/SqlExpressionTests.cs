@@ -46,6 +46,13 @@ public sealed class SqlExpressionTests
     [InlineData("ROUND(GEO_DISTANCE(0, 0, 0, 90, 'miles'))", "BIGINT", "6219")]
     [InlineData("GREATEST(missing, 1, 2, 3, 4, 5, n, ROWTIME)", "BIGINT", "60000")]
     [InlineData("COALESCE(missing, NULLIF(n, 7), IFNULL(NULL, 2))", "INTEGER", "2")]
+    [InlineData("GREATEST('2024-05-06', DATE '2024-01-01', NULL)", "DATE", "2024-05-06")]
+    [InlineData("LEAST(TIME '10:00', '09:30')", "TIME", "09:30")]
+    [InlineData("COALESCE(FROM_UNIXTIME(missing), '2024-05-06T07')", "TIMESTAMP", "2024-05-06T07:00:00.000")]
+    [InlineData("FORMAT_DATE(DATEADD(DAYS, 1, '2024-02-28'), 'd.M.')", "STRING", "29.2.")]
+    [InlineData("ARRAY[STRUCT(a := n), STRUCT(b := city)][2]", "STRUCT<`A` INTEGER, `B` STRING>", "Struct{B=Graz}")]
+    [InlineData("STRUCT(a := n) IN (STRUCT(b := 7), STRUCT(a := '7'))", "BOOLEAN", "true")]
+    [InlineData("ARRAY[MAP('k' := ARRAY[n]), MAP('k' := ARRAY['8'])][2]", "MAP<STRING, ARRAY<INTEGER>>", "{k=[8]}")]
     [InlineData("ARRAY_SORT(xs, 'desc')", "ARRAY<INTEGER>", "[3, 3, 1, null]")]
     [InlineData("ARRAY_CONCAT(NULL, ARRAY_REMOVE(xs, NULL))", "ARRAY<INTEGER>", "[3, 1, 3]")]
     [InlineData("ARRAY_UNION(xs, ARRAY[ROWTIME, 1])", "ARRAY<BIGINT>", "[3, null, 1, 60000]")]
@@ -88,6 +95,9 @@ public sealed class SqlExpressionTests
     [InlineData("RUOND(n)", 1, "Did you mean ROUND?")]
     [InlineData("CAST(n AS STRNG)", 11, "Did you mean STRING?")]
     [InlineData("ABS(city)", 1, "ABS does not accept (STRING)")]
+    [InlineData("GREATEST(n, '1')", 1, "GREATEST does not accept")]
+    [InlineData("GREATEST(DATE '2024', city)", 1, "GREATEST does not accept")]
+    [InlineData("GREATEST(DATE '2024', 'soon')", 23, "not a valid DATE")]
     [InlineData("ABS(x => x)", 1, "ABS does not accept (lambda)")]
     [InlineData("city = n", 1, "Cannot compare STRING with INTEGER")]
     [InlineData("xs < xs", 1, "only for equality")]
@@ -114,13 +124,29 @@ public sealed class SqlExpressionTests
     [InlineData("CAST(city AS INT)")]
     [InlineData("CAST(99.96 AS DECIMAL(3, 1))")]
     [InlineData("CAST('1e2000000000' AS DECIMAL(3, 1))")]
-    [InlineData("MAP(missing := 1)")]
     [InlineData("GENERATE_SERIES(1, 2, 0)")]
     public void A_failure_is_reported_and_yields_null(string sql)
     {
         List<SqlValueException> errors = [];
         Assert.Null(Compile(sql).Evaluate(Row, errors.Add));
         Assert.Single(errors);
+    }
+
+    [Theory]
+    [InlineData("COALESCE(PARSE_TIME(city, 'HH'), PARSE_TIME('09', 'HH'))", "09:00", 1)]
+    [InlineData("CONCAT(city, URL_EXTRACT_HOST('a b'), FROM_BYTES(TO_BYTES(city, 'hex'), 'hex'))", "Graz", 2)]
+    [InlineData("CASE WHEN PARSE_DATE(city, 'yyyy') IS NULL THEN 'bad' END", "bad", 1)]
+    [InlineData("ABS(n / 0) IS NULL", "true", 1)]
+    [InlineData("STRUCT(a := n / 0, b := STRUCT(c := CAST(city AS INT), d := n))", "Struct{B=Struct{D=7}}", 2)]
+    [InlineData("ARRAY[n, n % 0, ARRAY_MAX(GENERATE_SERIES(1, n, 0))]", "[7, null, null]", 2)]
+    [InlineData("MAP('a' := 1 / 0, 'b' := n)", "{a=null, b=7}", 1)]
+    [InlineData("MAP(missing := 1, n := 2)", "{7=2}", 1)]
+    [InlineData("TRANSFORM(ARRAY['2001', city], x => PARSE_DATE(x, 'yyyy'))", "[2001-01-01, null]", 1)]
+    public void A_failure_is_confined_to_its_call_field_element_or_entry(string sql, string value, int failures)
+    {
+        List<SqlValueException> errors = [];
+        Assert.Equal((value, failures), (SqlValues.ToText(Compile(sql).Evaluate(Row, errors.Add)), errors.Count));
+        Assert.Throws<SqlValueException>(() => Compile(sql).Evaluate(Row));
     }
 
     [Theory]

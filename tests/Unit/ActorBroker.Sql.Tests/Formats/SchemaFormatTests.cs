@@ -81,6 +81,32 @@ public sealed class SchemaFormatTests
         Assert.Equal(expected, Read(part, Write(part, "[null,null,null]", registry), registry));
     }
 
+    [Theory]
+    [InlineData("Int32Value", "INTEGER", "0")]
+    [InlineData("UInt32Value", "BIGINT", "4000000000")]
+    [InlineData("Int64Value", "BIGINT", "-5")]
+    [InlineData("UInt64Value", "BIGINT", "5")]
+    [InlineData("FloatValue", "DOUBLE", "1.5")]
+    [InlineData("DoubleValue", "DOUBLE", "2.5")]
+    [InlineData("BoolValue", "BOOLEAN", "false")]
+    [InlineData("StringValue", "STRING", "\"\"")]
+    [InlineData("BytesValue", "BYTES", "\"AAH/\"")]
+    public async Task A_protobuf_wrapper_is_a_nullable_scalar_except_in_an_earlier_source(string wrapper, string type, string value)
+    {
+        registry.Add("t-value", ProtobufSchema.Parse(new($$"""
+            syntax = "proto3"; import "google/protobuf/wrappers.proto";
+            message Van { google.protobuf.{{wrapper}} a = 1; google.protobuf.{{wrapper}} b = 2;
+                repeated google.protobuf.{{wrapper}} c = 3; int32 d = 4; }
+            """)));
+        var part = await InferAsync(new(SqlFormatKind.Protobuf) { UnwrapsPrimitives = true });
+        var bytes = Write(part, $"[{value},null,[{value}],null]", registry);
+
+        Assert.Equal([type, type, $"ARRAY<{type}>", "INTEGER"], part.Columns.Select(column => $"{column.Type}"));
+        Assert.Equal($"[{value},null,[{value}],0]", Read(part, bytes, registry));
+        Assert.StartsWith($$"""[{"VALUE":{{value}}},null""", Read(await InferAsync(new(SqlFormatKind.Protobuf)), bytes, registry));
+        Assert.Single(registry.Schemas);
+    }
+
     [Fact]
     public async Task Inferred_columns_are_written_with_the_Avro_schema_of_their_owner()
     {

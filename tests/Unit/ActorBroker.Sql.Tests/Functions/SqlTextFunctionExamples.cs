@@ -35,7 +35,7 @@ internal static class SqlTextFunctionExamples
         ARRAY[JSON_ARRAY_CONTAINS('[1]', 1), JSON_ARRAY_CONTAINS('[1]', '1'), JSON_ARRAY_CONTAINS('[null]', NULL)] ==> [true, false, true]
         ARRAY[JSON_ARRAY_LENGTH('[1, [2, 3]]'), JSON_ARRAY_LENGTH('{}')] ==> [2, null]
         ARRAY[JSON_ITEMS('["a", {"b": 1}]'), JSON_KEYS('{"b": 1, "a": 2}'), JSON_KEYS('1')] ==> [["a", {"b":1}], [b, a], null]
-        JSON_RECORDS('{"a": "x", "b": [ ]}') ==> {a="x", b=[]}
+        JSON_RECORDS('{"a": "x", "b": [ ]}') ==> {a=x, b=[]}
         JSON_CONCAT('{"a": 1, "b": 2}', '{"a": 3}') || JSON_CONCAT('[1]', '[]', '{}', 'null') ==> {"a":3,"b":2}[1,{},null]
         TO_JSON_STRING(STRUCT(a := ARRAY[15e-1, NULL], d := FROM_DAYS(1))) ==> {"A":[1.5,null],"D":"1970-01-02"}
         URL_ENCODE_PARAM('a b&é*~') || URL_DECODE_PARAM('+%C3%A9') ==> a+b%26%C3%A9*%7E é
@@ -53,7 +53,8 @@ internal static class SqlTextFunctionExamples
         PARSE_TIMESTAMP('2026-01-31T10Z', 'yyyy-MM-dd[''T''HH[:mm]][X]', '+02') ==> 2026-01-31T10:00:00.000
         DATETOSTRING(STRINGTODATE('30 feb 24', 'd MMM yy'), 'yyyy-DDD') ==> 2024-060
         PARSE_DATE('2026-13-01', 'yyyy-MM-dd') ==> error
-        PARSE_DATE('2026-01-01x', 'yyyy-MM-dd') ==> error
+        PARSE_DATE('2026-01-01 08:15', 'yyyy-MM-dd') ==> 2026-01-01
+        STRINGTODATE('2026-01-01x', 'yyyy-MM-dd') ==> error
         PARSE_DATE('Mon 2026-01-01', 'E yyyy-MM-dd') ==> error
         FORMAT_DATE(FROM_DAYS(0), 'HH') ==> error
         """.ReplaceLineEndings("\n").Split('\n').Select(line => line.Split(" ==> ")).Select(parts => (parts[0], parts[1]))];

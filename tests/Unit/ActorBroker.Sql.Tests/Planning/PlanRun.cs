@@ -12,10 +12,13 @@ internal static class PlanRun
 
     /// <param name="input">Records as <c>topic:key:value</c>, one second apart. An empty value is a tombstone.</param>
     /// <returns>The sink's records as <c>key:value</c>, or the pushed rows, with a minus sign before each tombstone.</returns>
-    public static string Of(SqlQueryPlan plan, string input, SqlLimits? limits = null)
+    public static string Of(SqlQueryPlan plan, string input, SqlLimits? limits = null) =>
+        Of(plan, input, new SqlTopologyOptions(limits ?? SqlLimits.Default));
+
+    public static string Of(SqlQueryPlan plan, string input, SqlTopologyOptions given)
     {
         var rows = new List<string>();
-        var options = new SqlTopologyOptions(limits ?? SqlLimits.Default)
+        var options = given with
         {
             OnRow = (row, isTombstone) => rows.Add((isTombstone ? "-" : "") + string.Join(',', row)),
         };

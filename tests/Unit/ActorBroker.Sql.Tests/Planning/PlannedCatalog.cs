@@ -1,6 +1,7 @@
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Planning;
 using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Sql.Language.Syntax;
 
 namespace ActorBroker.Sql.Tests;
@@ -20,10 +21,13 @@ internal sealed class PlannedCatalog
 
     public SqlCatalog Catalog { get; private set; } = SqlCatalog.Empty;
 
+    public SqlFunctionRegistry Functions { get; init; } = SqlFunctionRegistry.Default;
+
     private SqlPlanner Planner =>
         new(Catalog, SqlLimits.Default, (topic, _) => Task.FromResult(topics.GetValueOrDefault(topic)))
         {
             Registry = registry,
+            Functions = Functions,
             ListTopics = _ => Task.FromResult<IEnumerable<string>>(topics.Keys),
         };
 
@@ -32,6 +36,8 @@ internal sealed class PlannedCatalog
 
     /// <summary>Runs a script and returns its last command.</summary>
     public SqlCommand Execute(string script) => SqlParser.ParseScript(script).Select(Execute).ToList()[^1];
+
+    public void Apply(SqlCommand command) => Catalog = Catalog.Apply(command);
 
     public SqlQueryPlan Push(string query) =>
         Planner.PlanPushAsync((SelectStatement)SqlParser.ParseStatement(query), default).GetAwaiter().GetResult();

@@ -5,7 +5,7 @@ using ActorBroker.Sql.Language.Diagnostics;
 
 namespace ActorBroker.Sql.Tests;
 
-/// <summary>The fixture holds commands as version 1 wrote them. Never regenerate it: running clusters have such plans.</summary>
+/// <summary>The fixtures hold commands with semantics 1 and 2. Never regenerate them: running clusters have such plans.</summary>
 public sealed class StoredPlanTests
 {
     [Theory]
@@ -27,6 +27,41 @@ public sealed class StoredPlanTests
     }
 
     [Theory]
+    [InlineData(0, "a:k:1970-01-03x,7 a:k:bad,7", "k:,\"\"\"v\"\"\" k:,\"\"\"v\"\"\"", "k:2,v k:7,v")]
+    [InlineData(1, "a:k:p,1 b:k:2", "k:k,1", "k:k,1")]
+    [InlineData(2, "a:k:p,1 a:k:", "k:p :", "k:p k:")]
+    [InlineData(3, "a:k:p,1", ":k,1", ":k,1")]
+    public void A_plan_keeps_the_results_of_its_semantics(int line, string input, string first, string second)
+    {
+        Assert.Equal(first, PlanRun.Of(SqlCommand.FromJson(Fixture()[5 + line]).Query!.Plan, input));
+        Assert.Equal(second, PlanRun.Of(SqlCommand.FromJson(Fixture("plans-v2.jsonl")[line]).Query!.Plan, input));
+    }
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(6)]
+    [InlineData(7)]
+    [InlineData(8)]
+    public void Replacing_an_old_query_keeps_its_key_formats_and_semantics(int line)
+    {
+        var (catalog, old) = (new PlannedCatalog(), SqlCommand.FromJson(Fixture()[line]));
+        catalog.Apply(old);
+
+        var next = catalog.Execute(old.Query!.Text.Replace("CREATE", "CREATE OR REPLACE", StringComparison.Ordinal));
+
+        Assert.True(next.Query!.Plan.IsLegacy);
+        Assert.Equal(old.Source!.Columns, next.Source!.Columns);
+        Assert.Equal(old.Source.KeyFormat, next.Source.KeyFormat);
+    }
+
+    [Fact]
+    public void A_plan_with_later_semantics_does_not_run()
+    {
+        var plan = SqlCommand.FromJson(Fixture()[0]).Query!.Plan with { Semantics = SqlQueryPlan.CurrentSemantics + 1 };
+        Assert.Contains("Upgrade", Assert.Throws<SqlException>(() => LayoutOf(plan)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("""{"version":2,"id":[]}""", "Upgrade")]
     [InlineData("""{"version":1,"id":"a","message":"","source":{}}""", "damaged")]
     [InlineData("""{"version":1,"id":"a","message":"","type":"ARRAY<"}""", "damaged")]
@@ -41,6 +76,6 @@ public sealed class StoredPlanTests
         let names = part.SourceTopics.Select(topic => topic.Name).Concat(part.Stores.Select(store => store.Name))
         select string.Join(' ', names.Order(StringComparer.Ordinal)));
 
-    private static string[] Fixture([CallerFilePath] string source = "") =>
-        File.ReadAllLines(Path.Combine(Path.GetDirectoryName(source)!, "plans-v1.jsonl"));
+    private static string[] Fixture(string name = "plans-v1.jsonl", [CallerFilePath] string source = "") =>
+        File.ReadAllLines(Path.Combine(Path.GetDirectoryName(source)!, name));
 }
