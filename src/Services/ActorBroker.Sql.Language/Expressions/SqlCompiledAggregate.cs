@@ -24,7 +24,9 @@ internal sealed class SqlCompiledAggregate(SqlType type, SqlAggregation aggregat
 
     public object? Merge(object? earlier, object? later) => aggregation.Merge(earlier, later);
 
-    public object? Result(object? state, Action<SqlValueException>? onError = null)
+    public object? Result(object? state) => Result(state, null);
+
+    public object? Result(object? state, Action<SqlValueException>? onError)
     {
         try
         {

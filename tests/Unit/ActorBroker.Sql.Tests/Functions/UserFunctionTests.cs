@@ -115,7 +115,7 @@ public sealed class UserFunctionTests
 
     public sealed record FleetVan(string Plate, long? Km);
 
-    public sealed record FleetConvoy(FleetConvoy? Next);
+    public sealed record FleetConvoy(int Size, FleetConvoy? Next);
 
     public static class FleetFunctions
     {
@@ -189,6 +189,6 @@ public sealed class UserFunctionTests
         public static string Second(int? x) => $"{x}{x}";
 
         [ScalarFunction("CONVOY")]
-        public static FleetConvoy Recursive() => new(Next: null);
+        public static FleetConvoy Recursive() => new(1, null);
     }
 }

@@ -20,7 +20,7 @@ public sealed class MigratedStatementTests
     [Theory]
     [InlineData("ROWTIME", "0:p,1,k 1000:q,2,k")]
     [InlineData("ROWOFFSET", "0:p,1,k 1:q,2,k")]
-    [InlineData("ROWPARTITION", "0:p,1,k 0:q,2,k")]
+    [InlineData("ROWPARTITION", "2:p,1,k 2:q,2,k")]
     public void A_pseudo_column_can_become_the_key(string column, string output)
     {
         var command = catalog.Execute($"CREATE STREAM r AS SELECT * FROM a PARTITION BY {column}");
