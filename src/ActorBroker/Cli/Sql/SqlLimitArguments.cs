@@ -11,9 +11,12 @@ internal static class SqlLimitArguments
     public static SqlLimits Parse(string[] assignments)
     {
         var limits = SqlLimits.Default;
-        var known = Array.ConvertAll(
-            [limits.QueryMemory, limits.ResultRows, limits.ValueSize, limits.StatementSize, limits.Nesting, limits.RegexTime],
-            static limit => limit.Setting);
+        SqlLimit[] all =
+        [
+            limits.QueryMemory, limits.ResultRows, limits.ValueSize, limits.StatementSize, limits.Nesting, limits.RegexTime,
+            limits.QueryTime, limits.SpillSize,
+        ];
+        string[] known = [.. all.Select(static limit => limit.Setting), "sql.spill-directory"];
         var names = Array.ConvertAll(assignments, static text => CommonOptions.Assignment(text, "--set").Key);
         if (names.Except(known).FirstOrDefault() is { } unknown)
         {
@@ -32,9 +35,9 @@ internal static class SqlLimitArguments
             throw CommandException.Usage(error.Message);
         }
 
-        // The default protects a broker. Here, rows are streamed to the user's own output.
-        return names.Contains(limits.ResultRows.Setting)
-            ? limits
-            : limits with { ResultRows = limits.ResultRows with { Value = long.MaxValue } };
+        // These defaults protect a broker. Here, rows are streamed to the user's own output.
+        return limits with { ResultRows = Lift(limits.ResultRows), QueryTime = Lift(limits.QueryTime) };
+
+        SqlLimit Lift(SqlLimit limit) => names.Contains(limit.Setting) ? limit : limit with { Value = long.MaxValue };
     }
 }

@@ -41,6 +41,7 @@ internal sealed class SqlLocalEngine(ClientOptions cluster, CommandCodecs codecs
 
         var entity = statement switch
         {
+            ExplainStatement explain => await ExplainAsync(explain.Statement, cancellation),
             DescribeSourceStatement describe => new("columns", new { columns = await ColumnsAsync(describe.Name, cancellation) }),
             DescribeFunctionStatement describe => SqlListings.DescribeFunction(SqlFunctionRegistry.Default, describe.Name),
             ShowStatement { Target: ShowTarget.Functions } => SqlListings.ListFunctions(SqlFunctionRegistry.Default),
@@ -74,35 +75,8 @@ internal sealed class SqlLocalEngine(ClientOptions cluster, CommandCodecs codecs
         },
     };
 
-    private async Task ExportAsync(SqlQueryResult result, SqlOutput output, CancellationToken cancellation)
+    private static async Task PrintAsync(SqlQueryResult result, SqlOutput output, CancellationToken cancellation)
     {
-        await using var file = SqlParquetExport.Of(result, limits.Time);
-        await foreach (var piece in file.ReadAsync(cancellation).SelectMany(static pieces => pieces))
-        {
-            output.Piece((byte[])piece.Values[0]!, (long)piece.Values[1]!);
-        }
-
-        output.CompleteExport();
-    }
-
-    private async Task QueryAsync(
-        SqlStatement statement, IReadOnlyDictionary<string, string> properties, SqlOutput output, CancellationToken cancellation)
-    {
-        var errors = 0L;
-        var context = Context with
-        {
-            FromBeginning = SqlProperties.StartsAtBeginning(properties),
-            IdleTimeout = SqlProperties.ToStreamsOptions(properties).IdleTimeout,
-            OnError = Report,
-        };
-        await using var result = await SqlQueries.OpenAsync(statement, context, cancellation);
-        output.Progress = () => new(result.Progress.Records, result.Progress.Total, result.Progress.Skipped);
-        if (output.Export is not null)
-        {
-            await ExportAsync(result, output, cancellation);
-            return;
-        }
-
         output.Header([.. result.Columns.Select(static column => column.Name)], result.Labels, result.TimeColumns);
         var cells = new SqlCell[result.Columns.Count];
         await foreach (var batch in result.ReadAsync(cancellation))
@@ -117,6 +91,56 @@ internal sealed class SqlLocalEngine(ClientOptions cluster, CommandCodecs codecs
 
                 output.Row(cells, row.IsTombstone);
             }
+        }
+    }
+
+    private async Task ExportAsync(SqlQueryResult result, SqlOutput output, CancellationToken cancellation)
+    {
+        await using var file = SqlParquetExport.Of(result, limits.Time);
+        await foreach (var piece in file.ReadAsync(cancellation).SelectMany(static pieces => pieces))
+        {
+            output.Piece((byte[])piece.Values[0]!, (long)piece.Values[1]!);
+        }
+
+        output.CompleteExport();
+    }
+
+    private async Task<SqlEntity> ExplainAsync(SqlStatement statement, CancellationToken cancellation)
+    {
+        var query = statement is StandardStatement standard ? standard with { Target = null } : statement;
+        await using var result = await SqlQueries.OpenAsync(query, Context, cancellation);
+        var source = (query as SelectStatement)?.From.Name.Written ?? "";
+        var queryDescription = new
+        {
+            statementText = statement.Text,
+            queryType = "PULL",
+            engine = result.Engine,
+            fields = result.Columns.Select(SqlColumnJson.Column),
+            sources = result.StandardPlan?.Sources ?? [source],
+            executionPlan = await result.ExplainAsync(source, cancellation),
+        };
+        return new("queryDescription", new { queryDescription });
+    }
+
+    private async Task QueryAsync(
+        SqlStatement statement, IReadOnlyDictionary<string, string> properties, SqlOutput output, CancellationToken cancellation)
+    {
+        var errors = 0L;
+        var context = Context with
+        {
+            FromBeginning = SqlProperties.StartsAtBeginning(properties),
+            InfersFromAllRecords = SqlProperties.InfersFromAllRecords(properties),
+            IdleTimeout = SqlProperties.ToStreamsOptions(properties).IdleTimeout,
+            OnError = Report,
+        };
+        await using var result = await SqlQueries.OpenAsync(statement, context, cancellation);
+        output.Progress = () => new(result.Progress.Records, result.Progress.Total, result.Progress.Skipped);
+        await (output.Export is null ? PrintAsync(result, output, cancellation) : ExportAsync(result, output, cancellation));
+
+        // Calls that fail inside DuckDB belong to no record.
+        if (result.Progress is { Failures: > 0, Warning: { } warning })
+        {
+            output.Warn(warning);
         }
 
         void Report(Exception error, ConsumeResult? record)

@@ -13,6 +13,7 @@ internal sealed class SqlOutput(CommandContext context, SqlOutputFormat format, 
     private readonly Lock gate = new();
     private readonly Stopwatch clock = Stopwatch.StartNew();
     private SqlTextTable? table;
+    private bool[] isTime = [];
     private string[]? jsonNames;
     private long rows;
     private long flushedRows;
@@ -20,6 +21,9 @@ internal sealed class SqlOutput(CommandContext context, SqlOutputFormat format, 
     private bool showsProgress;
 
     public SqlOutputFormat Format => format;
+
+    /// <summary>Gets the file that receives a query's result instead of standard output.</summary>
+    public SqlExportFile? Export { get; init; }
 
     /// <summary>Gets or sets the source of a query's progress. It is null for other statements.</summary>
     public Func<SqlReadProgress>? Progress { get; set; }
@@ -42,13 +46,16 @@ internal sealed class SqlOutput(CommandContext context, SqlOutputFormat format, 
         await running;
     }
 
-    public void Header(IReadOnlyList<string> names)
+    /// <param name="labels">The headings of a table. JSON and CSV use the names.</param>
+    /// <param name="timeColumns">The indexes of the columns of milliseconds that a table shows as times.</param>
+    public void Header(IReadOnlyList<string> names, IReadOnlyList<string>? labels = null, IReadOnlyList<int>? timeColumns = null)
     {
         using var scope = BeginWrite();
         EndTable();
         if (format == SqlOutputFormat.Table)
         {
-            table = new(context.Out, names, context.IsTerminal ? System.Console.WindowWidth : 0);
+            isTime = [.. Enumerable.Range(0, names.Count).Select(i => timeColumns?.Contains(i) == true)];
+            table = new(context.Out, labels ?? names, context.IsTerminal ? System.Console.WindowWidth : 0);
         }
         else if (format == SqlOutputFormat.Json)
         {
@@ -66,7 +73,8 @@ internal sealed class SqlOutput(CommandContext context, SqlOutputFormat format, 
         rows++;
         if (table is not null)
         {
-            table.Add(isTombstone ? [.. cells.Select(static cell => cell.Text is null ? new("<TOMBSTONE>") : cell)] : cells);
+            table.Add([.. cells.Select((cell, i) =>
+                isTombstone && cell.Text is null ? new("<TOMBSTONE>") : SqlReadableCells.Of(cell, isTime[i]))]);
         }
         else if (jsonNames is not null)
         {
@@ -84,6 +92,23 @@ internal sealed class SqlOutput(CommandContext context, SqlOutputFormat format, 
         {
             WriteCsv(cells);
         }
+    }
+
+    /// <summary>Appends to <see cref="Export"/>.</summary>
+    /// <param name="rowCount">The number of rows that have been exported so far.</param>
+    public void Piece(byte[] bytes, long rowCount)
+    {
+        Export!.Append(bytes);
+        using var scope = gate.EnterScope();
+        rows = rowCount;
+    }
+
+    /// <summary>Gives <see cref="Export"/> its name, after the query has succeeded.</summary>
+    public void CompleteExport()
+    {
+        Export!.Complete();
+        using var scope = BeginWrite();
+        context.Error.WriteLine($"Wrote {Count(rows, "row")} to {Export.Name}.");
     }
 
     /// <summary>Prints a line of JSON.</summary>

@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using ActorBroker.Cli.Registry;
 using ActorBroker.Cli.Services;
 using ActorBroker.Client;
+using ActorBroker.Sql.Engine.Export;
 
 namespace ActorBroker.Cli.Sql;
 
@@ -66,7 +67,8 @@ internal sealed class SqlRestClient(Uri address, ClientOptions cluster, int conn
     {
         var progress = new SqlReadProgress(0, null, 0);
         output.Progress = () => progress;
-        return SendAsync("query?progress=true", body, HttpCompletionOption.ResponseHeadersRead, ReadRowsAsync, cancellation);
+        var path = output.Export is null ? "query?progress=true" : "query?progress=true&format=parquet";
+        return SendAsync(path, body, HttpCompletionOption.ResponseHeadersRead, ReadRowsAsync, cancellation);
 
         async Task ReadRowsAsync(HttpContent content)
         {
@@ -78,17 +80,29 @@ internal sealed class SqlRestClient(Uri address, ClientOptions cluster, int conn
                     Print(JsonSerializer.Deserialize<JsonElement>(element, Json));
                 }
             }
+
+            if (output.Export is { IsComplete: false })
+            {
+                throw new CommandException($"the response of {Url} ended before the file was complete. Run the query again.");
+            }
         }
 
         void Print(JsonElement element)
         {
+            if (output.Export is not null && TryExport(element, output))
+            {
+                return;
+            }
+
             if (element.TryGetProperty("row", out var row))
             {
                 output.Row([.. row.Items("columns").Select(SqlCell.From)], row.Field("tombstone").ValueKind == JsonValueKind.True);
             }
             else if (element.TryGetProperty("header", out var header))
             {
-                output.Header([.. header.Items("columnNames").Select(static name => name.ToString())]);
+                output.Header(
+                    NamesIn(header, "columnNames"), NamesIn(header, "columnLabels") is [_, ..] labels ? labels : null,
+                    Array.ConvertAll(header.Items("timeColumns"), static index => index.GetInt32()));
             }
             else if (element.TryGetProperty("progress", out var read))
             {
@@ -107,6 +121,32 @@ internal sealed class SqlRestClient(Uri address, ClientOptions cluster, int conn
     }
 
     public void Dispose() => http.Dispose();
+
+    private static string[] NamesIn(JsonElement header, string list) => Array.ConvertAll(header.Items(list), static name => $"{name}");
+
+    /// <summary>Returns whether an element of the response belongs to the exported file.</summary>
+    private bool TryExport(JsonElement element, SqlOutput output)
+    {
+        if (element.TryGetProperty("header", out var header))
+        {
+            return NamesIn(header, "columnNames").SequenceEqual(SqlParquetExport.Columns.Select(static column => column.Name))
+                ? true
+                : throw new CommandException($"{Url} cannot write Parquet. Upgrade the node.");
+        }
+
+        if (element.Field("row").Items("columns") is [var piece, var rowCount])
+        {
+            output.Piece(piece.GetBytesFromBase64(), rowCount.GetInt64());
+            return true;
+        }
+
+        if (element.TryGetProperty("finalMessage", out _))
+        {
+            output.CompleteExport();
+        }
+
+        return false;
+    }
 
     private async Task SendAsync(
         string path, JsonObject? body, HttpCompletionOption completion, Func<HttpContent, Task> read, CancellationToken cancellation)

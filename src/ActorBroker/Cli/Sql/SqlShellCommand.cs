@@ -17,6 +17,7 @@ internal sealed class SqlShellCommand(CommandContext context)
 
     private readonly Option<bool> json = CommonOptions.Flag("--json", "Print a line of JSON for each row or response.");
     private readonly Option<bool> csv = CommonOptions.Flag("--csv", "Print CSV with a header line.");
+    private readonly Option<string?> parquet = CommonOptions.Text("--parquet", "file", "Write the result of one query to a Parquet file.");
     private readonly Option<string[]> variables = CommonOptions.Texts(["--define", "-d"], "name=value", "A variable, used as ${name}.");
     private readonly Option<string[]> limits = CommonOptions.Texts(
         "--set", "key=value", "A limit for the queries that run in this process, such as sql.max-query-memory=2GiB.");
@@ -33,8 +34,8 @@ internal sealed class SqlShellCommand(CommandContext context)
         var self = new SqlShellCommand(context);
         var command = new Command("sql", "Query topics, streams and tables with SQL. Without -e or -f, start an interactive shell.")
         {
-            self.execute, self.file, self.json, self.csv, self.variables, self.fromBeginning, self.limits, self.url, self.local,
-            self.noHistory, self.registry, self.access,
+            self.execute, self.file, self.json, self.csv, self.parquet, self.variables, self.fromBeginning, self.limits, self.url,
+            self.local, self.noHistory, self.registry, self.access,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -42,7 +43,7 @@ internal sealed class SqlShellCommand(CommandContext context)
 
     private Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        foreach (var pair in (Option[][])[[execute, file], [json, csv], [url, local]])
+        foreach (var pair in (Option[][])[[execute, file], [json, csv], [json, parquet], [csv, parquet], [url, local]])
         {
             if (pair.All(option => arguments.GetResult(option) is { Implicit: false }))
             {
@@ -57,6 +58,11 @@ internal sealed class SqlShellCommand(CommandContext context)
             (_, null or "-") => [ReadInput()],
             (_, var path) => [TextInput.ReadText(path, TextInput.MaxDataBytes)],
         };
+        if (scripts is [] && arguments.GetValue(parquet) is not null)
+        {
+            throw CommandException.Usage("--parquet requires a query from --execute, --file or standard input.");
+        }
+
         var running = RunSessionAsync(arguments, scripts, cancellation);
 
         // Ctrl+C ends a command that returns an incomplete task. The shell blocks, so that Ctrl+C only cancels a statement.
@@ -79,8 +85,10 @@ internal sealed class SqlShellCommand(CommandContext context)
         using var schemas = new CommandCodecs(
             settings.Admin(), token => RegistryConnection.OpenAsync(context, settings, registryUrl, [], token));
         await using var engine = new SqlLocalEngine(settings.Admin(), schemas, SqlLimitArguments.Parse(arguments.GetRequiredValue(limits)));
+        using var export = arguments.GetValue(parquet) is { } target ? new SqlExportFile(target) : null;
         using var session = new SqlShellSession(context, engine, address, arguments.GetValue(local))
         {
+            Export = export,
             Format = arguments.GetValue(json) ? SqlOutputFormat.Json
                 : arguments.GetValue(csv) ? SqlOutputFormat.Csv : SqlOutputFormat.Table,
         };
@@ -107,7 +115,9 @@ internal sealed class SqlShellCommand(CommandContext context)
             }
         }
 
-        return ExitCode.Ok;
+        return export is { IsComplete: false }
+            ? throw new CommandException($"{export.Name} was not written, because the script has no query.")
+            : ExitCode.Ok;
     }
 
     private string ReadInput()

@@ -37,11 +37,11 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
         {
             foreach (var span in SqlScript.Split(script))
             {
-                var statement = SqlParser.ParseStatement(span, local.Limits, Variables);
+                var statement = SqlStandardParser.ParseStatement(span, local.Limits, Variables);
                 var isContinuous = statement is PrintStatement or SelectStatement { Emit: not SqlEmit.None };
                 using var output = new SqlOutput(context, Format, isContinuous) { Export = ExportFor(statement) };
                 await output.FollowAsync(
-                    token => ExecuteAsync(statement, span, output, token), statement is PrintStatement or SelectStatement, cancellation);
+                    token => ExecuteAsync(statement, span, output, token), SqlQueries.IsRead(statement), cancellation);
             }
 
             return ExitCode.Ok;
@@ -75,7 +75,7 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
     public void Dispose() => service?.Dispose();
 
     private SqlExportFile? ExportFor(SqlStatement statement) =>
-        statement is InsertSelectStatement || !SqlQueries.IsTransient(statement, SqlCatalog.Empty) ? null
+        SqlQueries.IsInsert(statement) || !SqlQueries.IsTransient(statement, SqlCatalog.Empty) ? null
         : Export is { IsComplete: true } ? throw new SqlException("--parquet writes one query, but this is the second.", statement.Span)
         : Export;
 
@@ -135,6 +135,14 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
 
     private async Task<bool> RunsLocallyAsync(SqlStatement statement, CancellationToken cancellation)
     {
+        if (statement is ExplainStatement { Statement: SelectStatement { Emit: SqlEmit.None } or StandardStatement } or StandardStatement)
+        {
+            // Only DuckDB's parser knows which names are relations, so any word may be a stream or a table.
+            return await FindServiceAsync(cancellation) is null || (statement is StandardStatement
+                && await GetVocabularyAsync(cancellation) is var vocabulary && !vocabulary.NamesUserFunction(statement)
+                && !SqlStandardParser.CodeOf(statement.Span).Exists(token => vocabulary.Declares(new(token.Value))));
+        }
+
         SqlName[] names = statement switch
         {
             SelectStatement select => [select.From.Name, .. select.Joins.Select(static join => join.Source.Name)],
@@ -175,7 +183,7 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
             ["sessionVariables"] = JsonSerializer.SerializeToNode(Variables),
             ["commandSequenceNumber"] = sequenceNumber,
         };
-        if (statement is SelectStatement || await CopiesTopicAsync(statement, cancellation))
+        if (statement is SelectStatement or StandardStatement || await CopiesTopicAsync(statement, cancellation))
         {
             await service.QueryAsync(request, output, cancellation);
             return;

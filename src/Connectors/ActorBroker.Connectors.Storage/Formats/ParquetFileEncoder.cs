@@ -43,6 +43,9 @@ internal sealed class ParquetFileEncoder : FileEncoder
         };
     }
 
+    /// <summary>Gets or sets the entries to add to the file's footer.</summary>
+    public IReadOnlyDictionary<string, string>? Metadata { get; set; }
+
     public override long WorkingBytes =>
         rowGroupBytes + ((long)row.Capacity * EntryBytes) + ((rowGroups + 1) * columns.Length * ColumnOverheadBytes);
 
@@ -90,9 +93,15 @@ internal sealed class ParquetFileEncoder : FileEncoder
 
     public override async ValueTask FinishAsync()
     {
-        if (rowGroupBytes > 0)
+        // A file without rows needs a row group too, because writing a column completes its type.
+        if (rowGroupBytes > 0 || writer is null)
         {
             await WriteRowGroupAsync();
+        }
+
+        if (Metadata is not null)
+        {
+            writer!.CustomMetadata = Metadata;
         }
 
         await writer!.DisposeAsync();

@@ -1,0 +1,100 @@
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
+using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Scans;
+using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Types;
+
+namespace ActorBroker.Sql.Engine.Export;
+
+/// <summary>Turns a query into one whose rows are the consecutive pieces of a Parquet file with its result.</summary>
+internal static class SqlParquetExport
+{
+    /// <summary>The entry of the file's metadata that counts the records that could not be decoded.</summary>
+    public const string SkippedKey = "actorbroker.skipped.records";
+
+    /// <summary>A piece of the file, and the number of rows that have been encoded so far.</summary>
+    public static readonly IReadOnlyList<SqlSourceColumn> Columns =
+        [new("PARQUET", SqlType.Bytes, SqlColumnRole.Value), new("ROW_COUNT", SqlType.BigInt, SqlColumnRole.Value)];
+
+    // Loaded by name, so that only the program depends on the Parquet library, and only an export loads it.
+    private const string EncoderType = "ActorBroker.Connectors.Storage.Formats.ParquetRowEncoder, ActorBroker.Connectors.Storage";
+    private const long MaxRowGroupBytes = 16 << 20;
+    private const int MaxPieceBytes = 192 << 10;
+
+    /// <param name="source">The query, which the caller still has to dispose.</param>
+    /// <param name="onResize">Receives the changes in the encoder's memory, in bytes.</param>
+    public static SqlQueryResult Of(SqlQueryResult source, TimeProvider time, Action<long>? onResize = null)
+    {
+        var problem = source switch
+        {
+            { Kind: SqlQueryKind.Insert } => "An INSERT has no rows to write as Parquet. Export its SELECT instead.",
+            { Kind: SqlQueryKind.Push or SqlQueryKind.Print, Limit: null } => "A Parquet file requires a query that ends. Add LIMIT.",
+            _ => null,
+        };
+        if (problem is not null)
+        {
+            throw new SqlException(problem);
+        }
+
+        var rows = new SqlExportRows(source.Columns);
+        return new(SqlQueryKind.Pull, Columns, source.Progress, time, EncodeAsync(source, rows, CreateEncoder(rows.Schema), onResize));
+    }
+
+    private static IRowFileEncoder CreateEncoder(ConnectSchema schema)
+    {
+        var type = Type.GetType(EncoderType)
+            ?? throw new SqlException("This host has no Parquet writer. Use a node of the actorbroker program, or its sql command.");
+        try
+        {
+            return (IRowFileEncoder)Activator.CreateInstance(type, schema, MaxRowGroupBytes)!;
+        }
+        catch (TargetInvocationException error) when (error.InnerException is ConnectDataException or ArgumentException)
+        {
+            throw Failed(error.InnerException);
+        }
+    }
+
+    private static SqlException Failed(Exception cause) => new($"Failed to write the result as Parquet: {cause.Message}", default, cause);
+
+    private static async IAsyncEnumerable<IEnumerable<SqlResultRow>> EncodeAsync(
+        SqlQueryResult source, SqlExportRows rows, IRowFileEncoder encoder, Action<long>? onResize,
+        [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        using var owned = encoder;
+        var (count, heldBytes) = (0L, 0L);
+        await foreach (var batch in source.ReadAsync(cancellation))
+        {
+            try
+            {
+                foreach (var row in batch)
+                {
+                    await encoder.AppendAsync(rows.Convert(row.Values));
+                }
+            }
+            catch (ConnectDataException error)
+            {
+                throw Failed(error);
+            }
+
+            onResize?.Invoke(encoder.WorkingBytes - heldBytes);
+            (count, heldBytes) = (count + batch.Count, encoder.WorkingBytes);
+            yield return TakePieces();
+        }
+
+        var skipped = source.Progress.Skipped.ToString(CultureInfo.InvariantCulture);
+        await encoder.FinishAsync(new Dictionary<string, string> { [SkippedKey] = skipped });
+        yield return TakePieces();
+
+        IEnumerable<SqlResultRow> TakePieces()
+        {
+            while (encoder.Take(MaxPieceBytes) is [_, ..] piece)
+            {
+                yield return new([piece, count]);
+            }
+        }
+    }
+}
