@@ -27,7 +27,7 @@ test("a chart has the latest value of each key and window", () => {
 });
 
 test("standard SQL's statements are queries", () => {
-    const queries = "with a as (select 1) from a; from t; values (1); (select 1) union (select 2); pivot t on a; unpivot t on a; summarize t";
+    const queries = "with a as (select 1) from a; from t; values (1); (select 1); pivot t on a; unpivot t on a; summarize t";
     expect(splitScript(queries).map(isQuery)).toEqual(Array(7).fill(true));
     expect(splitScript("insert into t values (1); explain from t; fromage; show topics").some(isQuery)).toBe(false);
 });

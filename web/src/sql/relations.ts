@@ -9,6 +9,8 @@ export interface Relation { id: string; name: string; kind: string; sql: string;
 /** A line of the browser: a relation, or one of its columns. `position` counts from 1 among `siblings` lines. */
 export interface TreeLine { id: string; relation: Relation; column?: ResultColumn; isOpen?: boolean; position: number; siblings: number }
 
+export const isInternal = (topic: string): boolean => /^_|ksql_processing_log$/.test(topic);
+
 export function relationsOf({ sources, topics }: Vocabulary): Relation[] {
     const names = new Set(sources.map(({ name }) => name));
     const declared = [...sources].sort((a, b) => a.type.localeCompare(b.type) || a.name.localeCompare(b.name))
@@ -17,7 +19,7 @@ export function relationsOf({ sources, topics }: Vocabulary): Relation[] {
     // A topic with the exact name of a stream or table cannot be named in a query.
     const plain = topics.filter((name) => !names.has(name))
         .map((name) => ({ id: `topic ${name}`, name, kind: "topic", sql: topicIdentifier(name, names) }));
-    return [...declared, ...plain.filter(({ name }) => !name.startsWith("_")), ...plain.filter(({ name }) => name.startsWith("_"))];
+    return [...declared, ...plain.filter(({ name }) => !isInternal(name)), ...plain.filter(({ name }) => isInternal(name))];
 }
 
 /**

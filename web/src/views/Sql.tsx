@@ -5,7 +5,7 @@ import { useApi } from "../api/hooks";
 import type { SqlSession, Vocabulary } from "../api/sql";
 import { parts } from "../router";
 import { sqlEditing } from "../sql/editing";
-import { relationsOf } from "../sql/relations";
+import { isInternal, relationsOf } from "../sql/relations";
 import { type Outcome, runScript } from "../sql/run";
 import { isQuery } from "../sql/script";
 import { Editor } from "../ui/Editor";
@@ -75,7 +75,7 @@ function Workbench({ hidden }: { hidden: boolean }): JSX.Element | null {
     const running = outcomes.at(-1)?.state === "Running";
     const position = edited ? undefined : outcomes.at(-1)?.error?.position;
     const topic = useMemo(() => vocabulary.data && relationsOf(vocabulary.data)
-        .find(({ kind, name }) => kind === "topic" && !name.startsWith("_")), [vocabulary.data]);
+        .find(({ kind, name }) => kind === "topic" && !isInternal(name)), [vocabulary.data]);
     const examples = [...topic ? [`SELECT * FROM ${topic.sql} LIMIT 20;`] : [], "SHOW TOPICS;", "SHOW FUNCTIONS;"];
     return hidden ? null : (
         <>

@@ -117,7 +117,7 @@ function Line({ line: { relation, column, isOpen, position, siblings }, index, i
         <div id={`sql-line-${index}`} role="treeitem" aria-level={column ? 2 : 1} aria-posinset={position} aria-setsize={siblings}
             aria-expanded={isOpen} aria-selected={isActive} title={`${name} ${detail}`} style={{ top: `${index * lineHeight}px` }}
             onClick={(event) => onClick((event.target as Element).matches(".twisty"))}>
-            {!column && <span class="twisty" aria-hidden="true" title={isOpen ? "Hide columns" : "Show columns"}>{isOpen ? "▼" : "▶"}</span>}
+            {!column && <span class="twisty" aria-hidden="true" title="Columns">{isOpen ? "▼" : "▶"}</span>}
             <span class="mono">{name}</span> <span class="muted">{detail}</span>
         </div>
     );

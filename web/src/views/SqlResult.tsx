@@ -34,7 +34,7 @@ function summarize({ state, grid, live, received, progress, elapsedMs }: Outcome
         state === "Running" && live && grid ? "Live" : state,
         grid && plural(live ? received : shown, "row"),
         live && shown > 1 && (received > shown ? `showing the newest ${count(shown)}` : "newest first"),
-        !live && received > shown && "the result is incomplete: use actorbroker sql to get all rows",
+        !live && received > shown && "the result is incomplete: download Parquet or use actorbroker sql",
         progress?.records && `${plural(progress.records, "record")} read`,
         progress?.skipped && `${plural(progress.skipped, "undecodable record")} skipped`,
         state !== "Running" && duration(elapsedMs),
