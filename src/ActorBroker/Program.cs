@@ -3,10 +3,15 @@ using System.Runtime;
 using System.Runtime.CompilerServices;
 using ActorBroker;
 using ActorBroker.Cli;
+using ActorBroker.Sql.Analytics;
+using ActorBroker.Sql.Analytics.Child;
 using ActorBroker.Start;
 
 // A node's start reads its few options by hand: the command line library would cost it a tenth of its time.
-return StartArguments.IsStart(args) ? await Start(args) : await Command(args);
+return args is [DuckDbProcess.Argument] ? RunQueryProcess() : StartArguments.IsStart(args) ? await Start(args) : await Command(args);
+
+[MethodImpl(MethodImplOptions.NoInlining)]
+static int RunQueryProcess() => DuckDbChild.Run();
 
 [MethodImpl(MethodImplOptions.NoInlining)]
 static Task<int> Start(string[] args) => StartCommand.RunAsync(args, CancellationToken.None);

@@ -93,6 +93,22 @@ internal sealed record SqlOptions
     [NodeSetting("max-result-rows", Min = 1)]
     public int MaxResultRows { get; init; } = 1_000_000;
 
+    /// <summary>Whether queries that the built-in engine cannot answer run on DuckDB, in a child process.</summary>
+    [NodeSetting("duckdb")]
+    public bool UsesDuckDb { get; init; } = true;
+
+    /// <summary>How long a query may run on DuckDB, including the time that its client takes to read the result.</summary>
+    [NodeSetting("max-query-time", Min = 100)]
+    public int MaxQueryTimeMs { get; init; } = 600_000;
+
+    /// <summary>The disk space that one query on DuckDB may use for state that does not fit max-query-memory.</summary>
+    [NodeSetting("max-spill-size")]
+    public long MaxSpillBytes { get; init; } = 8L << 30;
+
+    /// <summary>The directory for that state. The default is the system's temporary directory.</summary>
+    [NodeSetting("spill-directory")]
+    public string SpillDirectory { get; init; } = "";
+
     /// <summary>The maximum size of a string, byte array or collection that an expression builds.</summary>
     [NodeSetting("max-value-size", Min = 1024, Max = 256 << 20)]
     public int MaxValueBytes { get; init; } = 8 << 20;

@@ -9,26 +9,15 @@ namespace ActorBroker.Sql.Engine.Formats;
 /// <summary>Reads one line of CSV. An empty field is NULL.</summary>
 internal sealed class DelimitedRowReader(SqlRecordPart part, int[] slots) : SqlRowReader(slots)
 {
-    private const int InitialBufferChars = 256;
-
-    private readonly CsvConfiguration configuration = new(CultureInfo.InvariantCulture)
-    {
-        Delimiter = $"{part.Format.Delimiter ?? ','}",
-        WhiteSpaceChars = [],
-        BufferSize = InitialBufferChars,
-        ProcessFieldBufferSize = InitialBufferChars,
-
-        // A quote within an unquoted field, as in 12" vinyl, is ordinary text.
-        BadDataFound = static found => _ = found.Field.StartsWith('"') ? throw new FormatException("A quoted field is malformed.") : 0,
-    };
+    private readonly DelimitedLineSplitter splitter = new(part.Format.Delimiter ?? ',');
 
     public override bool Read(ReadOnlySpan<byte> bytes, object?[] row)
     {
-        var fields = Split(Encoding.UTF8.GetString(bytes).TrimStart('\uFEFF').TrimEnd('\r', '\n'));
+        var fields = splitter.Split(Encoding.UTF8.GetString(bytes).TrimStart('\uFEFF').TrimEnd('\r', '\n'));
         if (fields.Length != Slots.Length)
         {
             throw new FormatException(
-                $"Expected {Slots.Length} fields separated by '{configuration.Delimiter}', but found {fields.Length}. "
+                $"Expected {Slots.Length} fields separated by '{part.Format.Delimiter ?? ','}', but found {fields.Length}. "
                 + $"Check the columns and {(part.IsKey ? "KEY" : "VALUE")}_DELIMITER.");
         }
 
@@ -49,8 +38,25 @@ internal sealed class DelimitedRowReader(SqlRecordPart part, int[] slots) : SqlR
 
         return true;
     }
+}
 
-    private string[] Split(string line)
+/// <summary>Splits one line of CSV into its fields.</summary>
+internal sealed class DelimitedLineSplitter(char delimiter)
+{
+    private const int InitialBufferChars = 256;
+
+    private readonly CsvConfiguration configuration = new(CultureInfo.InvariantCulture)
+    {
+        Delimiter = $"{delimiter}",
+        WhiteSpaceChars = [],
+        BufferSize = InitialBufferChars,
+        ProcessFieldBufferSize = InitialBufferChars,
+
+        // A quote within an unquoted field, as in 12" vinyl, is ordinary text.
+        BadDataFound = static found => _ = found.Field.StartsWith('"') ? throw new FormatException("A quoted field is malformed.") : 0,
+    };
+
+    public string[] Split(string line)
     {
         if (!line.Contains('"'))
         {

@@ -23,12 +23,16 @@ internal sealed class JsonFieldsDecoder
     private readonly Label?[] labels = new Label[MaxLabels];
     private int misses;
 
-    public JsonFieldsDecoder(IReadOnlyList<SqlField> fields, int[] slots, bool isExact)
+    public JsonFieldsDecoder(IReadOnlyList<SqlField> fields, int[] slots, JsonStrictness strictness)
     {
         // An unwanted field still claims its property from a wanted field whose name differs only in case.
         var wanted = fields.Where((_, i) => slots[i] >= 0).Select(static one => one.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        targets = [.. fields.Zip(slots).Where(one => wanted.Contains(one.First.Name))
-            .Select(one => new Target(one.First.Name, Encoding.UTF8.GetBytes(one.First.Name), one.Second, new(one.First.Type, isExact)))];
+        targets =
+        [
+            .. fields.Zip(slots).Where(one => wanted.Contains(one.First.Name))
+                .Select(one => new Target(
+                    one.First.Name, Encoding.UTF8.GetBytes(one.First.Name), one.Second, new(one.First.Type, strictness))),
+        ];
         hasOnlyAsciiNames = targets.All(static target => Ascii.IsValid(target.Name));
         foreach (var bucket in targets.GroupBy(static target => BucketOf(target.Utf8Name)))
         {

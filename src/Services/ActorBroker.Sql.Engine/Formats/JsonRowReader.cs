@@ -8,9 +8,9 @@ namespace ActorBroker.Sql.Engine.Formats;
 /// <summary>Reads a JSON object or a bare value. Properties that the query does not read are validated but not decoded.</summary>
 internal sealed class JsonRowReader(SqlRecordPart part, int[] slots) : SqlRowReader(slots)
 {
-    private readonly JsonFieldsDecoder? fields = part.IsBare ? null : new(part.Columns, slots, part.IsSampled);
+    private readonly JsonFieldsDecoder? fields = part.IsBare ? null : new(part.Columns, slots, part.Strictness);
     private readonly JsonFieldsDecoder? enveloped = CreatePayloadDecoder(part, slots);
-    private readonly JsonValueDecoder? bare = part.IsBare && slots[0] >= 0 ? new(part.Columns[0].Type, part.IsSampled) : null;
+    private readonly JsonValueDecoder? bare = part.IsBare && slots[0] >= 0 ? new(part.Columns[0].Type, part.Strictness) : null;
 
     /// <summary>Returns the text without a byte order mark, a schema id or the white space around it.</summary>
     public static ReadOnlySpan<byte> Unframe(ReadOnlySpan<byte> bytes) => bytes switch
@@ -58,7 +58,7 @@ internal sealed class JsonRowReader(SqlRecordPart part, int[] slots) : SqlRowRea
     {
         int[] inner = [.. part.Columns.Zip(slots, static (column, slot) => SqlEnvelope.IsMember(column.Name) ? -1 : slot)];
         return part is { IsBare: false, Format.Kind: SqlFormatKind.Json } && Array.Exists(inner, static slot => slot >= 0)
-            ? new(part.Columns, inner, part.IsSampled)
+            ? new(part.Columns, inner, part.Strictness)
             : null;
     }
 

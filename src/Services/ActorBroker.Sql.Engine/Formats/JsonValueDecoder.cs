@@ -6,13 +6,25 @@ using static ActorBroker.Sql.Engine.Formats.SqlJsonScanner;
 
 namespace ActorBroker.Sql.Engine.Formats;
 
-/// <summary>Decodes a JSON value as one SQL type. A string may hold a number, and any value can be read as a string.</summary>
-/// <param name="isExact">Whether a fraction in an integer is an error. Otherwise it is truncated.</param>
-internal sealed class JsonValueDecoder(SqlType type, bool isExact)
+/// <summary>Which JSON values a numeric type rejects, beyond those that it cannot hold.</summary>
+internal enum JsonStrictness
 {
-    private JsonValueDecoder Elements => field ??= new(type.Element, isExact);
+    /// <summary>None. An integer truncates a fraction.</summary>
+    Lenient,
 
-    private JsonFieldsDecoder Fields => field ??= new(type.Fields, [.. Enumerable.Range(0, type.Fields.Length)], isExact);
+    /// <summary>A fraction in an integer.</summary>
+    Exact,
+
+    /// <summary>Also a string, which shows that the type was guessed wrong.</summary>
+    Sampled,
+}
+
+/// <summary>Decodes a JSON value as one SQL type. A string may hold a number, and any value can be read as a string.</summary>
+internal sealed class JsonValueDecoder(SqlType type, JsonStrictness strictness)
+{
+    private JsonValueDecoder Elements => field ??= new(type.Element, strictness);
+
+    private JsonFieldsDecoder Fields => field ??= new(type.Fields, [.. Enumerable.Range(0, type.Fields.Length)], strictness);
 
     public static string ReadString(ReadOnlySpan<byte> quoted) =>
         quoted.Contains((byte)'\\') ? Unescape(quoted) : Encoding.UTF8.GetString(quoted[1..^1]);
@@ -23,7 +35,7 @@ internal sealed class JsonValueDecoder(SqlType type, bool isExact)
         ('n', _) => null,
         ('"', SqlTypeKind.String) => ReadString(json),
         (_, SqlTypeKind.String) => Compact(json),
-        ('"', not SqlTypeKind.Boolean) => SqlWireValues.Parse(ReadString(json), type),
+        ('"', not SqlTypeKind.Boolean) when strictness != JsonStrictness.Sampled => SqlWireValues.Parse(ReadString(json), type),
         ('t' or 'f', SqlTypeKind.Boolean) => SqlValues.Box(json[0] == 't'),
         ('[', SqlTypeKind.Array) => ReadArray(json),
         ('{', SqlTypeKind.Map) => ReadMap(json),
@@ -73,7 +85,7 @@ internal sealed class JsonValueDecoder(SqlType type, bool isExact)
         SqlTypeKind.Double when Utf8Parser.TryParse(json, out double number, out _) => number,
         _ when Utf8Parser.TryParse(json, out long number, out var length) && length == json.Length =>
             SqlWireValues.FromInteger(number, type),
-        _ => SqlWireValues.ParseNumber(Encoding.UTF8.GetString(json), type, isExact),
+        _ => SqlWireValues.ParseNumber(Encoding.UTF8.GetString(json), type, strictness != JsonStrictness.Lenient),
     };
 
     private object?[] ReadArray(ReadOnlySpan<byte> json)

@@ -1,21 +1,55 @@
+using System.Buffers.Text;
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using ActorBroker.Sql.Language.Types;
+using static ActorBroker.Sql.Engine.Formats.SqlJsonScanner;
 
 namespace ActorBroker.Sql.Engine.Formats;
 
 /// <summary>The narrowest type that can read all sampled values at one place in a JSON document. STRING can read any value.</summary>
-internal sealed class SampledJsonType
+/// <param name="maxFields">An object with more names is a map, since its names are probably data.</param>
+internal sealed class SampledJsonType(int maxFields = 200)
 {
-    /// <summary>A nested object with more names is a map, since its names are probably data.</summary>
-    private const int MaxStructFields = 200;
     private const int MaxIntegerDigits = 64;
 
     private readonly OrderedDictionary<string, SampledJsonType> members = [];
+    private readonly Dictionary<string, SampledJsonType> bySpelling = [];
     private SampledJsonType? element;
     private string spelling = "";
+    private byte[] quotedSpelling = [];
     private SqlTypeKind kind = SqlTypeKind.Null;
 
+    /// <summary>DATE or TIMESTAMP while all values are such text, and STRING after any other.</summary>
+    private SqlTypeKind textKind = SqlTypeKind.Null;
+
+    /// <summary>The type of the members whose names did not fit.</summary>
+    private SampledJsonType? others;
+
+    // Most records have their properties in the same order, so the previous record predicts each name.
+    private SampledJsonType? firstMember;
+    private SampledJsonType? nextSibling;
+
     public IReadOnlyList<SqlField> Fields => [.. members.Select(static member => new SqlField(member.Key, member.Value.Type))];
+
+    public bool HasTooManyFields => others is not null;
+
+    /// <summary>Gets the fields in which every value is an ISO 8601 date or timestamp, with that type.</summary>
+    public IEnumerable<SqlField> TimeFields =>
+        from member in members
+        where member.Value is { kind: SqlTypeKind.String, textKind: SqlTypeKind.Date or SqlTypeKind.Timestamp }
+        select new SqlField(member.Key, member.Value.textKind == SqlTypeKind.Date ? SqlType.Date : SqlType.Timestamp);
+
+    /// <summary>Gets the names, at all levels, whose type is a guess because they had only nulls or empty collections.</summary>
+    public IEnumerable<string> UntypedNames => members.Where(static one => one.Value.IsUntyped).Select(static one => one.Key)
+        .Concat(members.Values.Append(element).SelectMany(static child => child?.UntypedNames ?? []));
+
+    private bool IsUntyped => kind switch
+    {
+        SqlTypeKind.Array => element?.IsUntyped != false,
+        SqlTypeKind.Struct => members.Count == 0,
+        _ => kind == SqlTypeKind.Null,
+    };
 
     private SqlType Type => kind switch
     {
@@ -24,69 +58,151 @@ internal sealed class SampledJsonType
         SqlTypeKind.Decimal => SqlType.Decimal(MaxIntegerDigits, 0),
         SqlTypeKind.Double => SqlType.Double,
         SqlTypeKind.Array => SqlType.Array(element?.Type ?? SqlType.String),
-        SqlTypeKind.Struct when members.Count is > 0 and <= MaxStructFields => SqlType.Struct(Fields),
+        SqlTypeKind.Struct when members.Count > 0 && others is null => SqlType.Struct(Fields),
         SqlTypeKind.Struct => SqlType.Map(
-            SqlType.String, Fields.Select(static member => member.Type).Distinct().ToList() is [var common] ? common : SqlType.String),
+            SqlType.String,
+            members.Values.Append(others).OfType<SampledJsonType>().Select(static member => member.Type).Distinct().ToList() is [var common]
+                ? common
+                : SqlType.String),
         _ => SqlType.String,
     };
 
     public void Add(JsonElement value)
     {
-        kind = (kind, KindOf(value)) switch
-        {
-            (_, SqlTypeKind.Null) => kind,
-            (_, var next) when kind == next || kind == SqlTypeKind.Null => next,
-            (_, var next) when IsNumeric(kind) && IsNumeric(next) => next > kind ? next : kind,
-            _ => SqlTypeKind.String,
-        };
-        if (value.ValueKind == JsonValueKind.Array)
+        var json = JsonMarshal.GetRawUtf8Value(value);
+        var next = KindOf(json);
+        kind = Merge(kind, next);
+        textKind = next == SqlTypeKind.Null ? textKind : MergeText(textKind, TextKindOf(json));
+        if (next == SqlTypeKind.Array)
         {
             foreach (var item in value.EnumerateArray())
             {
                 (element ??= new()).Add(item);
             }
         }
-        else if (value.ValueKind == JsonValueKind.Object)
+        else if (next == SqlTypeKind.Struct)
         {
             var names = SqlConnectTypes.FoldNames([.. value.EnumerateObject().Select(static property => property.Name)]);
             foreach (var (property, name) in value.EnumerateObject().Zip(names))
             {
-                var member = members.GetValueOrDefault(name) ?? (members[name] = new() { spelling = property.Name });
-                member.Add(property.Value);
+                MemberOf(name, property.Name).Add(property.Value);
             }
         }
+    }
+
+    /// <summary>Returns the end of a value that <see cref="Add"/> would learn nothing from, and otherwise <see cref="Invalid"/>.</summary>
+    public int Match(ReadOnlySpan<byte> json, int position, int depth)
+    {
+        if ((At(json, position), kind) is ('{', SqlTypeKind.Struct) or ('[', SqlTypeKind.Array))
+        {
+            return MatchContainer(json, position, depth + 1);
+        }
+
+        var end = SkipValue(json, position, depth);
+        if (end == Invalid || (kind, textKind) is (SqlTypeKind.String, SqlTypeKind.String))
+        {
+            return end;
+        }
+
+        var value = json[position..end];
+        var next = KindOf(value);
+        return next == SqlTypeKind.Null || (Merge(kind, next) == kind && MergeText(textKind, TextKindOf(value)) == textKind)
+            ? end
+            : Invalid;
     }
 
     /// <summary>Returns each field's name and its first spelling, at all levels. An object's names precede those nested in it.</summary>
     public IEnumerable<(string Name, string Spelling)> ListSpellings() => members.Select(static one => (one.Key, one.Value.spelling))
         .Concat(members.Values.Append(element).SelectMany(static child => child?.ListSpellings() ?? []));
 
-    /// <summary>Returns the fields with numeric types that can also read the sampled numbers. Nothing else changes.</summary>
-    public IReadOnlyList<SqlField> Widen(IEnumerable<SqlField> fields) => [.. fields.Select(field =>
-        members.TryGetValue(field.Name, out var member) || members.TryGetValue(field.Name.ToUpperInvariant(), out member)
-            ? field with { Type = member.Widen(field.Type) }
-            : field)];
-
-    private SqlType Widen(SqlType type) => type.Kind switch
-    {
-        SqlTypeKind.Array when element is not null => SqlType.Array(element.Widen(type.Element)),
-        SqlTypeKind.Struct => SqlType.Struct(Widen(type.Fields)),
-        SqlTypeKind.Map => SqlType.Map(type.Key, members.Values.Aggregate(type.Value, static (value, member) => member.Widen(value))),
-        _ => IsNumeric(type.Kind) && IsNumeric(kind) && kind > type.Kind ? Type : type,
-    };
-
     private static bool IsNumeric(SqlTypeKind kind) => kind is SqlTypeKind.BigInt or SqlTypeKind.Decimal or SqlTypeKind.Double;
 
-    private static SqlTypeKind KindOf(JsonElement value) => value.ValueKind switch
+    private static SqlTypeKind Merge(SqlTypeKind known, SqlTypeKind next) =>
+        next == SqlTypeKind.Null || next == known ? known
+        : known == SqlTypeKind.Null ? next
+        : IsNumeric(known) && IsNumeric(next) ? (next > known ? next : known)
+        : SqlTypeKind.String;
+
+    private static SqlTypeKind MergeText(SqlTypeKind known, SqlTypeKind next) =>
+        known == SqlTypeKind.Null || known == next ? next
+        : known == SqlTypeKind.String || next == SqlTypeKind.String ? SqlTypeKind.String
+        : SqlTypeKind.Timestamp;
+
+    private static SqlTypeKind KindOf(ReadOnlySpan<byte> json) => (char)json[0] switch
     {
-        JsonValueKind.Number when value.TryGetInt64(out _) => SqlTypeKind.BigInt,
-        JsonValueKind.Number => value.GetRawText() is { Length: <= MaxIntegerDigits } text && !text.AsSpan().ContainsAny(".eE")
-            ? SqlTypeKind.Decimal
-            : SqlTypeKind.Double,
-        JsonValueKind.True or JsonValueKind.False => SqlTypeKind.Boolean,
-        JsonValueKind.String => SqlTypeKind.String,
-        JsonValueKind.Array => SqlTypeKind.Array,
-        JsonValueKind.Object => SqlTypeKind.Struct,
-        _ => SqlTypeKind.Null,
+        '"' => SqlTypeKind.String,
+        't' or 'f' => SqlTypeKind.Boolean,
+        'n' => SqlTypeKind.Null,
+        '[' => SqlTypeKind.Array,
+        '{' => SqlTypeKind.Struct,
+        _ when Utf8Parser.TryParse(json, out long _, out var length) && length == json.Length => SqlTypeKind.BigInt,
+        _ => json.Length <= MaxIntegerDigits && !json.ContainsAny(".eE"u8) ? SqlTypeKind.Decimal : SqlTypeKind.Double,
     };
+
+    private static SqlTypeKind TextKindOf(ReadOnlySpan<byte> json) =>
+        json is not [(byte)'"', >= (byte)'0' and <= (byte)'9', _, _, _, (byte)'-', _, _, (byte)'-', _, _, .. var rest] ? SqlTypeKind.String
+        : rest.Length == 1 ? SqlTypeKind.Date
+        : rest is [(byte)'T' or (byte)' ', _, _, (byte)':', ..] && !rest[1..^1].ContainsAnyExcept("0123456789:.+-Z"u8)
+            ? SqlTypeKind.Timestamp
+        : SqlTypeKind.String;
+
+    private SampledJsonType MemberOf(string name, string written)
+    {
+        if (!members.TryGetValue(name, out var member))
+        {
+            if (members.Count == maxFields)
+            {
+                return others ??= new();
+            }
+
+            members[name] = member = new() { spelling = written, quotedSpelling = Encoding.UTF8.GetBytes($"\"{written}\"") };
+        }
+
+        if (bySpelling.Count < 2 * maxFields)
+        {
+            bySpelling.TryAdd(written, member);
+        }
+
+        return member;
+    }
+
+    private int MatchContainer(ReadOnlySpan<byte> json, int position, int depth)
+    {
+        var close = kind == SqlTypeKind.Struct ? '}' : ']';
+        position = SkipSpace(json, position + 1);
+        if (At(json, position) == close)
+        {
+            return position + 1;
+        }
+
+        ref var predicted = ref firstMember;
+        while (position != Invalid)
+        {
+            var member = element;
+            if (close == '}')
+            {
+                var end = SkipString(json, position, out _);
+                member = end == Invalid ? null
+                    : predicted is not null && json[position..end].SequenceEqual(predicted.quotedSpelling) ? predicted
+                    : predicted = bySpelling.GetValueOrDefault(Encoding.UTF8.GetString(json[(position + 1)..(end - 1)])) ?? others;
+                position = Expect(json, end, ':');
+            }
+
+            if (member is null)
+            {
+                return Invalid;
+            }
+
+            predicted = ref member.nextSibling;
+            position = SkipSpace(json, member.Match(json, position, depth));
+            if (At(json, position) == close)
+            {
+                return position + 1;
+            }
+
+            position = Expect(json, position, ',');
+        }
+
+        return Invalid;
+    }
 }

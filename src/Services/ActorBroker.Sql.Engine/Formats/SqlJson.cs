@@ -34,7 +34,7 @@ internal static class SqlJson
     {
         var json = JsonMarshal.GetRawUtf8Value(element);
         return SqlJsonScanner.SkipValue(json, 0, depth: 0) == json.Length
-            ? new JsonValueDecoder(type, isExact: true).Read(json)
+            ? new JsonValueDecoder(type, JsonStrictness.Exact).Read(json)
             : throw SqlWireValues.Mismatch(type);
     }
 

@@ -9,11 +9,22 @@ internal sealed record SqlRecordPart(string Topic, bool IsKey, SqlFormat Format,
     /// <summary>Gets whether the types were guessed from samples. A fraction in an integer column is then an error.</summary>
     public bool IsSampled { get; init; }
 
+    /// <summary>Gets whether a JSON value must fit its column without loss, because the user did not choose the type.</summary>
+    public bool IsExact { get; init; }
+
     /// <summary>Gets the JSON property name of each sampled column and nested field.</summary>
     public IReadOnlyDictionary<string, string>? Spellings { get; init; }
 
     /// <summary>Gets whether the sampled JSON is in Connect's envelope. Its payload's fields are then columns too.</summary>
     public bool IsEnveloped { get; init; }
+
+    /// <summary>Gets what the sampled columns were derived from. It continues to learn from further records.</summary>
+    public SampledJsonShape? Shape { get; init; }
+
+    /// <summary>Gets the layout of sampled text that has columns. The format stays KAFKA, so that a copy keeps the text.</summary>
+    public SampledCsvLayout? Csv { get; init; }
+
+    public JsonStrictness Strictness => IsSampled || IsExact ? JsonStrictness.Sampled : JsonStrictness.Lenient;
 
     public TopicField Field => new(Topic, IsKey);
 
@@ -33,6 +44,7 @@ internal sealed record SqlRecordPart(string Topic, bool IsKey, SqlFormat Format,
         slots ??= [.. Enumerable.Range(0, Columns.Count)];
         return (Columns.Count == 0 ? SqlFormatKind.None : Format.Kind) switch
         {
+            _ when Csv is not null => new SampledCsvRowReader(this, slots),
             SqlFormatKind.None or SqlFormatKind.Kafka => new KafkaRowReader(this, slots),
             SqlFormatKind.Json => new JsonRowReader(this, slots),
             SqlFormatKind.Delimited => new DelimitedRowReader(this, slots),

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Unicode;
 using ActorBroker.Client.Serdes;
 using ActorBroker.Connect;
@@ -11,8 +10,7 @@ namespace ActorBroker.Sql.Engine.Formats;
 /// <summary>Detects the format and the columns of a topic from some of its records. A minority of bad records is ignored.</summary>
 internal static class SqlSampler
 {
-    private const int MaxColumns = 1000;
-    private const int MaxSchemas = 16;
+    public const int MaxSchemas = 256;
 
     /// <param name="frames">The keys or values that are not null.</param>
     public static async Task<SqlRecordPart> DetectAsync(
@@ -36,12 +34,19 @@ internal static class SqlSampler
         }
     }
 
-    /// <summary>Returns the part with numeric types that can read one more record, or null if no type changes.</summary>
-    public static SqlRecordPart? Widen(SqlRecordPart part, ReadOnlyMemory<byte>? record)
+    /// <summary>Returns a part of plain text with the columns of its lines, if they are CSV.</summary>
+    public static SqlRecordPart DetectCsv(SqlRecordPart part, IEnumerable<RecordFrame> frames)
     {
-        var root = new SampledJsonType();
-        return part.IsSampled && record is { } bytes && TryAdd(root, JsonRowReader.Unframe(bytes.Span), root)
-            && root.Widen(part.Columns) is var columns && !columns.SequenceEqual(part.Columns) ? part with { Columns = columns } : null;
+        List<ReadOnlyMemory<byte>> lines = [.. frames.Select(static frame => frame.Data).Where(static line => !line.IsEmpty)];
+        if (part is not { Format.Kind: SqlFormatKind.Kafka, Columns: [{ Type.Kind: SqlTypeKind.String }] }
+            || SampledCsvLayout.Detect(lines) is not { } layout)
+        {
+            return part;
+        }
+
+        var shape = new SampledJsonShape(layout);
+        lines.ForEach(line => shape.Add(line.Span));
+        return shape.Describe(part);
     }
 
     private static async Task<SqlRecordPart?> FromRegistryAsync(
@@ -85,8 +90,7 @@ internal static class SqlSampler
         var records = found.ToLookup(static one => one.Part.Format.Kind, static one => one.Records);
         var versions = found.OrderByDescending(one => records[one.Part.Format.Kind].Sum()).ThenByDescending(static one => one.Id)
             .Select(static one => one.Part).ToList();
-        var columns = versions.Where(version => version.Format == versions[0].Format)
-            .SelectMany(static version => version.Columns).DistinctBy(static column => column.Name).ToList();
+        var columns = Merge(versions.Where(version => version.Format == versions[0].Format).SelectMany(static version => version.Columns));
         return columns.Count == 0 ? null : versions[0] with { Columns = columns };
     }
 
@@ -121,40 +125,32 @@ internal static class SqlSampler
 
     private static SqlRecordPart? FromJson(SqlRecordPart part, IReadOnlyList<ReadOnlyMemory<byte>> samples)
     {
-        var (root, payloads) = (new SampledJsonType(), new SampledJsonType());
-        var objects = samples.Count(sample => TryAdd(root, JsonRowReader.Unframe(sample.Span), payloads));
-        var format = new SqlFormat(SqlFormatKind.Json) { WrapSingleValue = part.IsKey ? true : null };
-        var spellings = payloads.ListSpellings().Concat(root.ListSpellings()).DistinctBy(static one => one.Name).ToDictionary();
-        var (outer, inner) = (root.Fields, payloads.Fields);
-        List<SqlField> columns = [.. inner.ExceptBy(outer.Select(static one => one.Name), static one => one.Name), .. outer];
-        part = part with { Format = format, Columns = columns, IsSampled = true, IsEnveloped = columns.Count > outer.Count };
-        return 2 * objects >= samples.Count && columns.Count is > 0 and <= MaxColumns ? part with { Spellings = spellings } : null;
+        var shape = new SampledJsonShape();
+        foreach (var sample in samples)
+        {
+            shape.Add(sample.Span);
+        }
+
+        return 2 * shape.Objects >= samples.Count && !shape.HasTooManyColumns && shape.Describe(part) is { Columns.Count: > 0 } described
+            ? described
+            : null;
     }
 
-    /// <param name="payloads">Receives the payload of an envelope.</param>
-    private static bool TryAdd(SampledJsonType root, ReadOnlySpan<byte> json, SampledJsonType payloads)
+    /// <summary>Merges the fields of schema versions, newest first. A nested field that only an older one has is kept.</summary>
+    private static List<SqlField> Merge(IEnumerable<SqlField> fields) =>
+    [
+        .. fields.GroupBy(static field => field.Name, static field => field.Type)
+            .Select(static types => new SqlField(types.Key, types.Aggregate(Merge))),
+    ];
+
+    private static SqlType Merge(SqlType newer, SqlType older) => (newer.Kind, older.Kind) switch
     {
-        if (json is not [(byte)'{', ..] || SqlJsonScanner.SkipValue(json, 0, depth: 0) != json.Length)
-        {
-            return false;
-        }
-
-        try
-        {
-            root.Add(JsonElement.Parse(json));
-            if (SqlEnvelope.PayloadOf(json) is { IsEmpty: false } payload)
-            {
-                payloads.Add(JsonElement.Parse(payload));
-            }
-
-            return true;
-        }
-        catch (InvalidOperationException)
-        {
-            // A property name is not valid Unicode.
-            return false;
-        }
-    }
+        (SqlTypeKind.Struct, SqlTypeKind.Struct) => SqlType.Struct(Merge([.. newer.Fields, .. older.Fields])),
+        (SqlTypeKind.Array, SqlTypeKind.Array) => SqlType.Array(Merge(newer.Element, older.Element)),
+        (SqlTypeKind.Map, SqlTypeKind.Map) => SqlType.Map(newer.Key, Merge(newer.Value, older.Value)),
+        (not SqlTypeKind.String, SqlTypeKind.String) => older,
+        _ => newer.IsNumeric && older.IsNumeric && older.Kind > newer.Kind ? older : newer,
+    };
 
     private static SqlType PrimitiveOf(IReadOnlyList<ReadOnlyMemory<byte>> samples) => samples switch
     {

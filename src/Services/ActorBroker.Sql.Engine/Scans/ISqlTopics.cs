@@ -21,8 +21,8 @@ internal interface ISqlTopics
     /// <summary>Returns each partition's offsets from its first record at or after a time. Null is the beginning.</summary>
     Task<SqlOffsetRange[]> GetRangesAsync(IReadOnlyDictionary<TopicPartition, long?> fromMs, CancellationToken cancellation);
 
-    /// <summary>Creates a topic that accepts and retains the records of another.</summary>
-    Task CreateAsync(NewTopic topic, string source, CancellationToken cancellation);
+    /// <summary>Creates a topic that accepts and retains the records of another, if there is one.</summary>
+    Task CreateAsync(NewTopic topic, string? source, CancellationToken cancellation);
 
     /// <summary>Starts to fetch at the start of each range. The cursor does not stop at its end.</summary>
     ISqlCursor OpenCursor(IReadOnlyList<SqlOffsetRange> ranges);

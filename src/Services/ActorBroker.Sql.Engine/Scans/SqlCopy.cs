@@ -10,7 +10,7 @@ using ActorBroker.Sql.Language.Types;
 namespace ActorBroker.Sql.Engine.Scans;
 
 /// <summary>A one-off INSERT INTO … SELECT. It is not atomic: records that were written before a failure remain.</summary>
-internal sealed class SqlCopy(SqlCopyEncoder encoder, string source, NewTopic target, bool createsTopic, SqlQueryContext context)
+internal sealed class SqlCopy(SqlCopyEncoder encoder, string? source, NewTopic target, bool createsTopic, SqlQueryContext context)
 {
     private static readonly string[] Properties = ["PARTITIONS", "REPLICAS", "KEY_FORMAT", "VALUE_FORMAT"];
 
@@ -20,36 +20,76 @@ internal sealed class SqlCopy(SqlCopyEncoder encoder, string source, NewTopic ta
     public static async Task<SqlQueryResult> OpenAsync(
         InsertSelectStatement insert, SqlQueryContext context, CancellationToken cancellation)
     {
-        if (insert.Properties.FirstOrDefault(static property => !Properties.Contains(property.Name)) is { } unknown)
+        var declared = FindTarget(insert.Target, insert.Properties, context);
+        var scan = await SqlScan.OpenAsync(insert.Query, context, cancellation);
+        var from = await new SqlTopicScanner(context).FindAsync(scan.Source.Source, cancellation);
+        return await PlanAsync(insert.Target, insert.Properties, declared, scan, [from], null, cancellation);
+    }
+
+    /// <param name="parsed">The query in the streaming dialect, or null if it is not valid there.</param>
+    public static async Task<SqlQueryResult> OpenAsync(
+        StandardStatement insert, SelectStatement? parsed, SqlQueryContext context, CancellationToken cancellation)
+    {
+        var declared = FindTarget(insert.Target!, insert.Properties, context);
+        var input = await SqlEngineChoice.OpenStandardAsync(
+            insert.Query, parsed, insert.DialectError, context with { InfersFromAllRecords = true }, cancellation);
+        try
+        {
+            var sources = await Task.WhenAll(input.StandardPlan!.Topics.Select(topic => context.Topics.DescribeAsync(topic, cancellation)));
+            input.MaxRows = null;
+            var scan = SqlScan.Over(input, insert.Query, context);
+            return await PlanAsync(
+                insert.Target!, insert.Properties, declared, scan, [.. sources.OfType<SqlTopicSpec>()], input, cancellation);
+        }
+        catch
+        {
+            await input.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static SqlSource? FindTarget(SqlName target, SqlList<WithProperty> properties, SqlQueryContext context)
+    {
+        if (properties.FirstOrDefault(static property => !Properties.Contains(property.Name)) is { } unknown)
         {
             throw new SqlException($"A one-off INSERT accepts {string.Join(", ", Properties)}, but not {unknown.Name}.", unknown.Span);
         }
 
-        var declared = context.Catalog.Sources.ContainsKey(insert.Target.Value)
-            ? SqlRowInserter.GetTarget(context.Catalog, insert.Target)
-            : null;
-        if (declared is not null && insert.Properties is [var first, ..])
-        {
-            throw new SqlException($"{declared.Name} already defines its topic and formats. Remove {first.Name}.", first.Span);
-        }
+        var declared = context.Catalog.Sources.ContainsKey(target.Value) ? SqlRowInserter.GetTarget(context.Catalog, target) : null;
+        return declared is not null && properties is [var first, ..]
+            ? throw new SqlException($"{declared.Name} already defines its topic and formats. Remove {first.Name}.", first.Span)
+            : declared;
+    }
 
-        var scan = await SqlScan.OpenAsync(insert.Query, context, cancellation);
-        var from = await new SqlTopicScanner(context).FindAsync(scan.Source.Source, cancellation);
-        var name = declared?.Topic ?? insert.Target.Written;
-        if (name == from.Name)
+    /// <param name="sources">The topics that the query reads. A new topic is modelled on the first.</param>
+    private static async Task<SqlQueryResult> PlanAsync(
+        SqlName target,
+        SqlList<WithProperty> properties,
+        SqlSource? declared,
+        SqlScan scan,
+        SqlTopicSpec[] sources,
+        SqlQueryResult? input,
+        CancellationToken cancellation)
+    {
+        var (context, name, from) = (scan.Context, declared?.Topic ?? target.Written, sources.FirstOrDefault());
+        if (Array.Exists(sources, source => source.Name == name))
         {
-            throw new SqlException($"The query reads topic {name}. Insert into another topic.", insert.Target.Span);
+            throw new SqlException($"The query reads topic {name}. Insert into another topic.", target.Span);
         }
 
         var existing = await context.Topics.DescribeAsync(name, cancellation);
         var topic = new NewTopic(
-            name, Count("PARTITIONS", existing?.Partitions) ?? from.Partitions, (short)(Count("REPLICAS", existing?.Replicas) ?? -1));
+            name, Count("PARTITIONS", existing?.Partitions) ?? from?.Partitions ?? 1, (short)(Count("REPLICAS", existing?.Replicas) ?? -1));
         var encoder = new SqlCopyEncoder(
-            scan, new(name, declared, Format("KEY_FORMAT"), Format("VALUE_FORMAT"), topic.Partitions == from.Partitions));
-        var copy = new SqlCopy(encoder, from.Name, topic, existing is null, context);
-        return new(SqlQueryKind.Insert, Columns, scan.Progress, context.Time, copy.RunAsync(CancellationToken.None));
+            scan, new(name, declared, Format("KEY_FORMAT"), Format("VALUE_FORMAT"), topic.Partitions == from?.Partitions));
+        var copy = new SqlCopy(encoder, from?.Name, topic, existing is null, context);
+        return new(SqlQueryKind.Insert, Columns, scan.Progress, context.Time, copy.RunAsync(CancellationToken.None))
+        {
+            StandardPlan = input?.StandardPlan,
+            Resources = input,
+        };
 
-        WithProperty? Find(string key) => insert.Properties.FirstOrDefault(property => property.Name == key);
+        WithProperty? Find(string key) => properties.FirstOrDefault(property => property.Name == key);
 
         SqlFormat? Format(string key) => Find(key) is { } property ? SqlFormat.Parse(property.ValueText, property.Span) : null;
 

@@ -51,22 +51,26 @@ internal sealed class SqlKafkaTopics(ClientOptions client, SqlLimits limits) : I
         }
     }
 
-    public async Task CreateAsync(NewTopic topic, string source, CancellationToken cancellation)
+    public async Task CreateAsync(NewTopic topic, string? source, CancellationToken cancellation)
     {
         using var admin = new KafkaAdmin(client);
-        var described = (await admin.DescribeConfigsAsync([ConfigResource.Topic(source)], cancellation: cancellation))[0];
-        if (described.Error != ErrorCode.TopicAuthorizationFailed)
+        var described = source is null
+            ? null
+            : (await admin.DescribeConfigsAsync([ConfigResource.Topic(source)], cancellation: cancellation))[0];
+        if (described is { Error: not ErrorCode.TopicAuthorizationFailed })
         {
             KafkaException.ThrowIf(described.Error, $"failed to read the settings of topic {source}");
         }
 
+        var entries = described?.Entries ?? [];
+
         // Copies keep their timestamps, so the default retention could delete them at once. Compaction is not inherited,
         // because a query can change or repeat keys.
-        var configs = described.Entries
+        var configs = entries
             .Where(static entry => entry is
                 { Source: ConfigSource.TopicConfig, Name: "retention.ms" or "retention.bytes" or "max.message.bytes" })
             .ToDictionary(static entry => entry.Name, static entry => entry.Value);
-        if (described.Entries.Any(static entry => entry is { Name: "cleanup.policy", Value: "compact" or "" }))
+        if (entries.Any(static entry => entry is { Name: "cleanup.policy", Value: "compact" or "" }))
         {
             configs["retention.ms"] = configs["retention.bytes"] = "-1";
         }

@@ -19,6 +19,13 @@ internal static class SqlQueries
         _ => false,
     };
 
+    /// <summary>Returns whether the statement writes the rows of a query.</summary>
+    public static bool IsInsert(SqlStatement statement) => statement is InsertSelectStatement or StandardStatement { Target: not null };
+
+    /// <summary>Returns whether the statement's result is records.</summary>
+    public static bool IsRead(SqlStatement statement) =>
+        statement is SelectStatement or PrintStatement or StandardStatement { Target: null };
+
     /// <summary>Validates a statement and fixes the offsets that it reads. Nothing is written until the result is read.</summary>
     public static Task<SqlQueryResult> OpenAsync(SqlStatement statement, SqlQueryContext context, CancellationToken cancellation)
     {

@@ -37,6 +37,9 @@ internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog,
     /// <summary>Gets the engine for standard SQL, or null if it is turned off.</summary>
     public ISqlAnalytics? Analytics { get; init; } = ISqlAnalytics.Default;
 
+    /// <summary>Gets a check that runs before a query moves to that engine, and may throw.</summary>
+    public Action? OnAnalytics { get; init; }
+
     /// <summary>Gets what one statement has learned about its topics. Both engines share it.</summary>
     public Dictionary<string, SqlTopicInference> Inferences { get; init; } = [];
 

@@ -15,6 +15,18 @@ internal sealed class SqlQueryProgress(Action<Exception, ConsumeResult?>? onErro
 
     public long Skipped { get; private set; }
 
+    /// <summary>Gets the number of times that an expression failed and became NULL.</summary>
+    public long Failures { get; private set; }
+
+    /// <summary>Gets a sentence about the skipped records and the failed expressions, or null if there were none.</summary>
+    public string? Warning => (Skipped, Failures) switch
+    {
+        (0, 0) => null,
+        (_, 0) => $"Skipped {Skipped} record(s). {FirstError}",
+        (0, _) => $"An expression failed {Failures} time(s), and was NULL instead. {FirstError}",
+        _ => $"Skipped {Skipped} record(s), and an expression failed {Failures} time(s). {FirstError}",
+    };
+
     /// <summary>Gets or sets the number of offsets to read, if it is known. Not every offset has a record.</summary>
     public long? Total { get; set; }
 
@@ -35,6 +47,17 @@ internal sealed class SqlQueryProgress(Action<Exception, ConsumeResult?>? onErro
     /// <summary>Starts another pass over the same records, in which their errors are not reported again.</summary>
     public void Rewind() => (Records, Bytes, reportedOffsets) = (0, 0, new(lastErrorOffsets));
 
+    /// <summary>Forgets everything, because the query starts again in another way.</summary>
+    public void Reset()
+    {
+        lastErrorOffsets.Clear();
+        Rewind();
+        (Skipped, Failures, FirstError, Current) = (0, 0, null, null);
+    }
+
+    /// <summary>Counts failed expressions that are not attributed to a record.</summary>
+    public void ReportFailures(long count, string first) => (Failures, FirstError) = (Failures + count, FirstError ?? first);
+
     public void Report(Exception error)
     {
         if (Current is { } current)
@@ -47,6 +70,7 @@ internal sealed class SqlQueryProgress(Action<Exception, ConsumeResult?>? onErro
             lastErrorOffsets[current.Partition] = current.Offset;
         }
 
+        Failures += error is FormatException ? 0 : 1;
         if ((error is FormatException && ++Skipped == 1) || FirstError is null)
         {
             FirstError = Current is { } record ? $"{record.Partition} at offset {record.Offset}: {error.Message}" : error.Message;

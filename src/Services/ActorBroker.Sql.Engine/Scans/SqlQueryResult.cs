@@ -16,6 +16,11 @@ internal enum SqlQueryKind
 
 internal readonly record struct SqlResultRow(object?[] Values, bool IsTombstone = false);
 
+/// <param name="Sources">The names of the topics, streams and tables.</param>
+/// <param name="ExplainAsync">Returns the plan as text. Call it instead of reading the rows.</param>
+internal sealed record SqlStandardPlan(
+    IReadOnlyList<string> Sources, IReadOnlyList<string> Topics, Func<CancellationToken, Task<string>> ExplainAsync);
+
 /// <summary>A validated transient query. It runs while its rows are read, so a slow reader slows it down.</summary>
 /// <param name="chunks">The rows. Each chunk is computed lazily from input that has already arrived.</param>
 internal sealed class SqlQueryResult(
@@ -25,6 +30,8 @@ internal sealed class SqlQueryResult(
     TimeProvider time,
     IAsyncEnumerable<IEnumerable<SqlResultRow>> chunks) : IAsyncDisposable
 {
+    public const string BuiltInEngine = "built-in";
+
     private const int BatchBytes = 256 << 10;
     private const int TimeSliceMs = 20;
 
@@ -38,6 +45,17 @@ internal sealed class SqlQueryResult(
     /// <summary>Gets the column headings for people, such as <c>COUNT(*)</c> for KSQL_COL_0. Null means the column names.</summary>
     public IReadOnlyList<string>? Labels { get; init; }
 
+    /// <summary>Gets the indexes of the BIGINT columns that people see as times. By default, the labels decide.</summary>
+    public IReadOnlyList<int> TimeColumns { get => field ??= SqlHeadings.FindTimes(columns, Labels); init; }
+
+    /// <summary>Gets how DuckDB runs the query, or null if the built-in engine does.</summary>
+    public SqlStandardPlan? StandardPlan { get; init; }
+
+    public string Engine => StandardPlan is null ? BuiltInEngine : "DuckDB";
+
+    /// <summary>Gets what the query holds even if it is never read.</summary>
+    public IAsyncDisposable? Resources { get; init; }
+
     public SqlQueryProgress Progress => progress;
 
     /// <summary>Gets the plan, if the query runs as a topology.</summary>
@@ -47,9 +65,18 @@ internal sealed class SqlQueryResult(
     public long? Limit { get; init; }
 
     /// <summary>Gets the number of rows beyond which the query fails.</summary>
-    public SqlLimit? MaxRows { get; init; }
+    public SqlLimit? MaxRows { get; set; }
 
     public bool LimitReached => count >= Limit;
+
+    /// <summary>Describes how a query that is not a topology runs. Call it instead of reading the rows.</summary>
+    public async Task<string> ExplainAsync(string source, CancellationToken cancellation) => this switch
+    {
+        { StandardPlan: { } standard } => await standard.ExplainAsync(cancellation),
+        { Kind: SqlQueryKind.Push } => $"Follow {source}",
+        { Progress.Total: { } total } => $"Scan up to {total} offsets of {source}",
+        _ => $"Read the state store of {source}",
+    };
 
     /// <summary>Runs the query and returns its rows in non-empty batches. Call it once.</summary>
     public async IAsyncEnumerable<IReadOnlyList<SqlResultRow>> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
@@ -74,7 +101,11 @@ internal sealed class SqlQueryResult(
     }
 
     /// <summary>Cancels any read in progress. The read's enumerator owns the connections.</summary>
-    public ValueTask DisposeAsync() => new(closed.CancelAsync());
+    public async ValueTask DisposeAsync()
+    {
+        await closed.CancelAsync();
+        await (Resources?.DisposeAsync() ?? default);
+    }
 
     private List<SqlResultRow> TakeBatch(IEnumerator<SqlResultRow> rows, CancellationToken cancellation)
     {

@@ -14,6 +14,8 @@ internal sealed class SqlRecordDecoder
     private readonly SqlRowReader? keys;
     private readonly SqlRowReader? values;
     private readonly Serde<SqlKey>? windowedKeys;
+    private readonly SampledCsvLayout? csv;
+    private readonly bool isTopic;
     private readonly int[] keySlots;
     private readonly (int Slot, Func<ConsumeResult, object?[], object?> Read)[] metadata;
 
@@ -32,6 +34,7 @@ internal sealed class SqlRecordDecoder
         windowedKeys = source.Window is null ? null : SqlKeySerdes.ForTopic(source, registry);
         keys = source.Window is null ? CreateReader(scan.Key, keySlots, validates && !scan.IsTopic) : null;
         values = CreateReader(scan.Value, source.SlotsOf(SqlColumnRole.Value), validates);
+        (csv, isTopic) = (values is null ? null : scan.Value.Csv, scan.IsTopic);
         metadata = [.. from slot in wanted let read = MetadataOf(slot) where read is not null select (slot, read)];
 
         SqlRowReader? CreateReader(SqlRecordPart part, int[] all, bool isRequired) => all.Length > 0 && (isRequired || wanted.Overlaps(all))
@@ -39,17 +42,18 @@ internal sealed class SqlRecordDecoder
             : null;
     }
 
-    /// <summary>Returns false if the record is malformed, or is a stream's record without a value.</summary>
+    /// <summary>Returns false if the record is malformed, is a stream's record without a value, or is a CSV header.</summary>
     public bool TryRead(ConsumeResult record, object?[] row, Action<FormatException>? onError)
     {
         try
         {
-            if (!Read(values, RecordFrame.Of(record, isKey: false), row) && !scan.IsTopic)
+            if ((csv is not null && csv.IsHeader(record.Value.GetValueOrDefault().Span))
+                || (!Read(values, record, isKey: false, row) && !isTopic))
             {
                 return false;
             }
 
-            Read(keys, RecordFrame.Of(record, isKey: true), row);
+            Read(keys, record, isKey: true, row);
             if (windowedKeys is not null)
             {
                 SetWindowedKey(record.Key is { } bytes ? windowedKeys.Deserialize(bytes.Span, record.Headers) : null, row);
@@ -69,15 +73,18 @@ internal sealed class SqlRecordDecoder
         }
     }
 
-    private static bool Read(SqlRowReader? reader, RecordFrame? frame, object?[] row)
+    private static bool Read(SqlRowReader? reader, ConsumeResult record, bool isKey, object?[] row)
     {
-        if (frame is { } present)
+        if ((isKey ? record.Key : record.Value) is not { } data)
         {
-            return reader?.Read(present, row) ?? true;
+            reader?.Clear(row);
+            return false;
         }
 
-        reader?.Clear(row);
-        return false;
+        // Only a schema's reader looks at the headers, which are not free to search.
+        return reader is SchemaRowReader
+            ? reader.Read(RecordFrame.Of(data, record.Headers, isKey), row)
+            : reader?.Read(data.Span, row) ?? true;
     }
 
     private void SetWindowedKey(SqlKey? key, object?[] row)

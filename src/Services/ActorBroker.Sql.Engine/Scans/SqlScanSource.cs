@@ -1,4 +1,3 @@
-using ActorBroker.Client;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Engine.Topologies;
@@ -33,6 +32,9 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
     /// <summary>Gets the highest schema id among the sampled values.</summary>
     public int? SchemaId { get; init; }
 
+    /// <summary>Gets what inferred the columns, or null if they were declared.</summary>
+    public SqlTopicInference? Inference { get; init; }
+
     public bool IsTopic => Samples is not null;
 
     /// <summary>Gets the layout of a row.</summary>
@@ -51,7 +53,8 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
             .Select(static column => column.Name),
     ];
 
-    private IEnumerable<string> Names => Fields.Take(IsTopic ? Fields.Count : RawSlot).Select(static column => column.Name);
+    /// <summary>Gets the names that a query can use.</summary>
+    public IEnumerable<string> Names => Fields.Take(IsTopic ? Fields.Count : RawSlot).Select(static column => column.Name);
 
     /// <summary>Returns a column's slot, or -1. Inferred names are in upper case, but also match as the data spells them.</summary>
     public int IndexOf(string name)
@@ -62,18 +65,20 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
 
     public SqlColumnRole? RoleOf(string name) => Source.Columns.ElementAtOrDefault(IndexOf(name))?.Role;
 
-    /// <summary>Returns the same columns with numeric types that can read a record, or null if no type changes.</summary>
-    public SqlScanSource? Widen(ConsumeResult record)
+    /// <summary>Returns the same columns in the same slots, with the types of a later inference.</summary>
+    public SqlScanSource WithTypesOf(SqlScanSource later)
     {
-        var (key, value) = (SqlSampler.Widen(Key, record.Key), SqlSampler.Widen(Value, record.Value));
-        if (key is null && value is null)
-        {
-            return null;
-        }
-
-        (key, value) = (key ?? Key, value ?? Value);
+        var (key, value) = (Retype(Key, later.Key), Retype(Value, later.Value));
         var columns = Source.Columns.Zip(key.Columns.Concat(value.Columns), static (column, wider) => column with { Type = wider.Type });
-        return new(Source with { Columns = [.. columns] }, key, value) { Samples = Samples, SchemaId = SchemaId };
+        return new(Source with { Columns = [.. columns] }, key, value) { Samples = Samples, SchemaId = SchemaId, Inference = Inference };
+
+        // Text has been read as text so far, and can hold any later value too.
+        static SqlRecordPart Retype(SqlRecordPart part, SqlRecordPart wider) => part with
+        {
+            Columns = [.. part.Columns.Select(column =>
+                column.Type == SqlType.String ? column : wider.Columns.FirstOrDefault(other => other.Name == column.Name) ?? column)],
+            Spellings = wider.Spellings,
+        };
     }
 
     public SqlSlot? Resolve(SqlExpression node)
@@ -90,7 +95,12 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
 
         return IndexOf(column.Name) is >= 0 and var slot
             ? new(slot, Fields[slot].Type)
-            : throw new SqlException($"{(IsTopic ? Source.Topic : Source.Name)} has no column {column.Name}.{Advise(column)}", node.Span);
+            : throw new SqlUnknownColumnException(
+                $"{(IsTopic ? Source.Topic : Source.Name)} has no column {column.Name}.{Advise(column)}", node.Span)
+            {
+                Column = column.Name,
+                MayBeUnsampled = IsTopic && SqlSuggestions.Closest(column.Name, Names) is null,
+            };
     }
 
     private string Advise(SqlColumnReference column) => SqlSuggestions.DidYouMean(column.Name, Names) switch
@@ -99,8 +109,8 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
         _ when column.Span is { Source: not null, Text: ['"', ..] } => " Double quotes enclose a name. Write a string in single quotes.",
         _ when Names.FirstOrDefault(name => name.Split('-', ' ')[0] == column.Name) is { } whole => $" Did you mean `{whole}`?",
         _ when Samples == 0 && !Value.Format.UsesRegistry => " The topic has no values from which to infer columns.",
-        _ when Value.IsSampled => $" A sample of {Samples:N0} records has {ListNames()}. "
-            + "To read a rarer property, use EXTRACTJSONFIELD(ROWVAL, '$.name').",
+        _ when Value.IsSampled => $" Its records have {ListNames()}. "
+            + "To read a property that may be absent, use EXTRACTJSONFIELD(ROWVAL, '$.name').",
         _ when SchemaId > 0 && !Value.Format.UsesRegistry => $" Its values seem to need schema {SchemaId} from a schema registry.",
         _ => $" Its columns are {ListNames()}.",
     };

@@ -15,7 +15,7 @@ internal readonly record struct SqlLimit(string Setting, long Value, string Unit
     }
 
     public SqlLimitException Exceeded(string subject, SqlSpan span = default) =>
-        new($"{subject} exceeds the limit of {Value:N0} {Unit}. Change the statement or raise {Setting}.", span);
+        new($"{subject} exceeds the limit of {Value:N0} {Unit}. Change the statement or raise {Setting}.", span) { Setting = Setting };
 }
 
 /// <summary>The resources that one statement or query may use.</summary>
@@ -43,4 +43,13 @@ internal sealed record SqlLimits
 
     /// <summary>Gets the number of rows that one pull or ad-hoc query may return.</summary>
     public SqlLimit ResultRows { get; init; } = new("sql.max-result-rows", 1_000_000, "rows");
+
+    /// <summary>Gets the time that one query may run on DuckDB.</summary>
+    public SqlLimit QueryTime { get; init; } = new("sql.max-query-time", 600_000, "ms");
+
+    /// <summary>Gets the disk space that one query on DuckDB may use for what does not fit its memory.</summary>
+    public SqlLimit SpillSize { get; init; } = new("sql.max-spill-size", 8L << 30, "bytes");
+
+    /// <summary>Gets the directory for those files, or an empty string for the system's temporary directory.</summary>
+    public string SpillDirectory { get; init; } = "";
 }

@@ -35,7 +35,11 @@ internal static class SqlAccessors
             SqlTypeKind.String => " Use EXTRACTJSONFIELD to read JSON text.",
             _ => SqlSuggestions.DidYouMean(node.Field, type.Fields.Select(field => field.Name)),
         };
-        throw new SqlException($"The {type.BaseName} has no field {node.Field}.{hint}", node.Span);
+        throw new SqlUnknownColumnException($"The {type.BaseName} has no field {node.Field}.{hint}", node.Span)
+        {
+            Column = node.Field,
+            MayBeUnsampled = ignoreCase && hint is "",
+        };
     }
 
     private static object? ElementAt(object?[] items, long position) =>

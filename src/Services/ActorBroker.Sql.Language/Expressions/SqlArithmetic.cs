@@ -94,5 +94,5 @@ internal static class SqlArithmetic
         return SqlCoercion.BoundedDecimal(digits, scale);
     }
 
-    private static SqlValueException DivisionByZero() => new("Division by zero. Use NULLIF(divisor, 0) to get NULL without an error.");
+    public static SqlValueException DivisionByZero() => new("Division by zero. Use NULLIF(divisor, 0) to get NULL without an error.");
 }

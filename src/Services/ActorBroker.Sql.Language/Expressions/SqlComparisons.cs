@@ -27,7 +27,7 @@ internal static class SqlComparisons
 
     public static SqlOperand In(SqlIn node, SqlOperand value, SqlOperand[] items)
     {
-        var (_, all) = SqlConstructors.Unify(SqlConstructors.AdaptLiterals([value, .. items.Select(item => AdaptTimeText(item, value))]));
+        var all = UnifyList(value, items);
         var constants = all[1..].Select(item => item.Value).ToHashSet(SqlValueComparer.Instance);
         var computed = Array.FindAll(all[1..], item => !item.IsFolded);
         return new(node, SqlType.Boolean, row => SqlValues.Box((all[0].Evaluate(row) is { } x && Contains(x, row)) != node.Negated));
@@ -42,6 +42,13 @@ internal static class SqlComparisons
 
             return found;
         }
+    }
+
+    /// <summary>Returns the value and the items of IN, converted to their common type.</summary>
+    public static SqlOperand[] UnifyList(SqlOperand value, SqlOperand[] items)
+    {
+        var (_, all) = SqlConstructors.Unify(SqlConstructors.AdaptLiterals([value, .. items.Select(item => AdaptTimeText(item, value))]));
+        return all;
     }
 
     /// <summary>Returns a test of the left operand's value and the row, so that several tests can share one evaluation.</summary>
@@ -90,7 +97,7 @@ internal static class SqlComparisons
             : throw new SqlException($"Cannot compare {left.Type} with {right.Type}. Use CAST on one side.", left.Span.To(right.Span)));
 
     /// <summary>Converts a time to milliseconds if it is compared with a pseudo column that holds a time.</summary>
-    private static SqlOperand AdaptTimeText(SqlOperand operand, SqlOperand other) =>
+    public static SqlOperand AdaptTimeText(SqlOperand operand, SqlOperand other) =>
         other is { Syntax: SqlColumnReference { Name: "ROWTIME" or "WINDOWSTART" or "WINDOWEND" }, Type.Kind: SqlTypeKind.BigInt }
         && operand.Value is string or DateTime or DateOnly
             ? SqlConstructors.Literal(operand.Syntax, SqlTimes.ToMillis((DateTime)operand.ConvertTo(SqlType.Timestamp).Value!))

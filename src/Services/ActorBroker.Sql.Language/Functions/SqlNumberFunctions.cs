@@ -1,3 +1,4 @@
+using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Language.Functions;
@@ -101,11 +102,17 @@ internal static class SqlNumberFunctions
     private static SqlFunction AddWithPlaces(
         SqlFunction function, Func<double, double> whole, Func<SqlDecimal, int, SqlDecimal> round) => function
         .Add("BIGINT x", "BIGINT", a => a[0])
-        .Add("DOUBLE x", "BIGINT", a => long.CreateSaturating(whole((double)a[0]!)))
-        .Bind("DECIMAL x", "DECIMAL", call => RoundDecimal(call, 0, round))
-        .Add("DOUBLE x, INT places", "DOUBLE", a =>
-            double.IsFinite((double)a[0]!) ? round(SqlDecimal.From((double)a[0]!), Places(a)).ToDouble() : a[0])
-        .Bind("DECIMAL x, INT places", "DECIMAL", call => RoundDecimal(call, call.Types[0].Scale, round));
+        .Bind("DOUBLE x", "BIGINT", call => !call.IsStandard ? a => long.CreateSaturating(whole((double)a[0]!))
+            : a => Math.Abs((double)a[0]!) < long.MaxValue ? (long)Math.CopySign(whole(Math.Abs((double)a[0]!)), (double)a[0]!)
+            : throw new SqlOverflowException(call.Name, call.Span))
+        .Bind("DECIMAL x", "DECIMAL", call => RoundDecimal(call, 0, Mirror(call, round)))
+        .Bind("DOUBLE x, INT places", "DOUBLE", call => a =>
+            double.IsFinite((double)a[0]!) ? Mirror(call, round)(SqlDecimal.From((double)a[0]!), Places(a)).ToDouble() : a[0])
+        .Bind("DECIMAL x, INT places", "DECIMAL", call => RoundDecimal(call, call.Types[0].Scale, Mirror(call, round)));
+
+    /// <summary>In standard SQL, a negative number rounds as its absolute value does.</summary>
+    private static Func<SqlDecimal, int, SqlDecimal> Mirror(SqlCallSite call, Func<SqlDecimal, int, SqlDecimal> round) =>
+        call.IsStandard ? (x, places) => x.Unscaled.Sign < 0 ? -round(-x, places) : round(x, places) : round;
 
     private static SqlFunctionBody RoundDecimal(SqlCallSite call, int scale, Func<SqlDecimal, int, SqlDecimal> round)
     {

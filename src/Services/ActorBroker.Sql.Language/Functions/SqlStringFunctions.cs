@@ -27,7 +27,8 @@ internal static class SqlStringFunctions
         registry.Scalar("REPLACE", Category, "Replaces every occurrence of a substring.")
             .Bind("STRING text, STRING old, STRING new", "STRING", call => a => Replace(call, (string)a[0]!, (string)a[1]!, (string)a[2]!));
         registry.Scalar("INSTR", Category, "Returns the position of a substring from 1, or 0. A negative start searches backwards.")
-            .Add("STRING? text, STRING? part", "INT", a => Find(a, 1, 1))
+            .Bind("STRING? text, STRING? part", "INT", call => a =>
+                call.IsStandard && (a[0] is null || a[1] is null) ? null : Find(a, 1, 1))
             .Add("STRING? text, STRING? part, INT start", "INT", a => Find(a, (int)a[2]!, 1))
             .Add("STRING? text, STRING? part, INT start, INT occurrence", "INT", a => Find(a, (int)a[2]!, (int)a[3]!));
         registry.Scalar("CHR", Category, @"Returns the character for a code point or for escapes such as `\u00e9`, or NULL.")

@@ -1,3 +1,5 @@
+using ActorBroker.Sql.Language.Diagnostics;
+
 namespace ActorBroker.Sql.Language.Syntax;
 
 /// <summary>A query, on its own or as part of another statement.</summary>
@@ -22,6 +24,15 @@ internal sealed record SelectStatement(SqlList<SelectItem> Items, SourceClause F
     public SqlEmit Emit { get; init; }
 
     public long? Limit { get; init; }
+}
+
+/// <summary>A query that is not in the streaming dialect, and may be standard SQL. It can be part of a one-off INSERT.</summary>
+/// <param name="DialectError">Why the streaming dialect rejects it.</param>
+internal sealed record StandardStatement(SqlSpan Query, SqlException DialectError) : SqlStatement
+{
+    public SqlName? Target { get; init; }
+
+    public SqlList<WithProperty> Properties { get; init; } = [];
 }
 
 internal enum SqlEmit { None, Changes, Final }

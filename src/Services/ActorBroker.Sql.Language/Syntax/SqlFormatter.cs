@@ -43,6 +43,7 @@ internal static class SqlFormatter
     private static string Statement(SqlStatement statement) => statement switch
     {
         SelectStatement s => Query(s),
+        StandardStatement s => s.Text.TrimEnd(';'),
         CreateSourceStatement s => Create(s, s.IsSource) + When(s.Columns.Count > 0, $" ({Join(s.Columns, Column)})") + With(s.Properties),
         CreateAsSelectStatement s => $"{Create(s, isSource: false)}{With(s.Properties)} AS {Query(s.Query)}",
         InsertSelectStatement s => $"INSERT INTO {Topic(s.Target)}{With(s.Properties)} {Query(s.Query)}",

@@ -64,9 +64,10 @@ internal static class SqlSyntaxErrors
             (SqlTokenKind.Word, "WHERE" or "GROUP" or "HAVING" or "ORDER" or "EMIT" or "WINDOW") when expected.Contains(End) =>
                 " A query's clauses are in the order WINDOW, WHERE, GROUP BY, PARTITION BY, HAVING, ORDER BY, EMIT, LIMIT.",
             (SqlTokenKind.Symbol, ".") => " Use -> to read a field of a struct, and backticks around a name that contains a dot.",
-            (SqlTokenKind.Symbol, "(") when expected is [Name] => " Subqueries are not supported.",
-            (SqlTokenKind.Word, "SELECT") when wantsName => " Subqueries are not supported.",
-            (SqlTokenKind.Word, "UNION" or "OVER" or "CROSS" or "OFFSET" or "UPDATE") => $" {found.Value} is not supported.",
+            (SqlTokenKind.Symbol, "(") when expected is [Name] => " Subqueries are for queries that end.",
+            (SqlTokenKind.Word, "SELECT") when wantsName => " Subqueries are for queries that end.",
+            (SqlTokenKind.Word, "UNION" or "OVER" or "CROSS" or "OFFSET") => $" {found.Value} is for queries that end.",
+            (SqlTokenKind.Word, "UPDATE") => " UPDATE is not supported.",
             (SqlTokenKind.Word, "SELECT" or "CREATE" or "INSERT" or "DROP" or "SHOW" or "SET") when expected.Contains(End) =>
                 " Separate statements with a semicolon.",
             (SqlTokenKind.Word, var word) when wantsName && SqlKeywords.Reserved.Contains(word) =>

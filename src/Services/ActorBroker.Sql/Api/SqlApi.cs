@@ -13,7 +13,7 @@ internal sealed class SqlApi(Func<SqlServer> server)
         Statements("/ksql", "Executes statements other than queries.", Json(static session => new SqlScriptRunner(session).RunAsync())),
         Statements("/query", "Streams a query's rows as a JSON array.", SqlQueryRoutes.QueryAsync) with
         {
-            ReturnsRecords = true, Query = ["progress"],
+            ReturnsRecords = true, Query = ["progress", "format"],
         },
         Statements("/query-stream", "Streams a query's rows as lines.", SqlQueryRoutes.QueryStreamAsync) with { ReturnsRecords = true },
         Route("GET", "/ws/query", "Streams a query's rows over a WebSocket.", SqlWebSocketRoute.ServeAsync) with

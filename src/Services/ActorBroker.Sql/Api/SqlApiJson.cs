@@ -41,6 +41,7 @@ internal static class SqlApiJson
     public const string PlainType = "application/json";
     public const string VersionedType = "application/vnd.ksql.v1+json";
     public const string DelimitedType = "application/vnd.ksqlapi.delimited.v1";
+    public const string ParquetType = "application/vnd.apache.parquet";
 
     /// <summary>Gets options that leave backticks and quotes readable. The host forbids content sniffing.</summary>
     public static JsonSerializerOptions Options { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = 1000 };

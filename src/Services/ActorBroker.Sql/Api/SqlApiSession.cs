@@ -3,6 +3,7 @@ using ActorBroker.Http;
 using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Queries;
@@ -90,7 +91,7 @@ internal sealed class SqlApiSession(SqlServer server, ServiceRequest request, Ca
     /// <summary>Applies the console's restrictions. A statement counts as a change unless it is listed here.</summary>
     public void Admit(SqlStatement statement)
     {
-        var returnsRecords = statement is SelectStatement or PrintStatement;
+        var returnsRecords = SqlQueries.IsRead(statement);
         var isRead = returnsRecords || statement is ShowStatement or DescribeSourceStatement or DescribeAllStatement
             or DescribeFunctionStatement or DescribeConnectorStatement or ExplainStatement or ExplainQueryStatement or SetStatement
             or UnsetStatement or DefineStatement or UndefineStatement or AssertTopicStatement or AssertSchemaStatement;
@@ -139,7 +140,7 @@ internal sealed class SqlApiSession(SqlServer server, ServiceRequest request, Ca
         {
             try
             {
-                statements.Add(SqlParser.ParseStatement(span, server.Limits, variables));
+                statements.Add(SqlStandardParser.ParseStatement(span, server.Limits, variables));
             }
             catch (SqlException error)
             {

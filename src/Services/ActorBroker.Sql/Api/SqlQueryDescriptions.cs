@@ -63,6 +63,8 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
         var outline = statement switch
         {
             SelectStatement select => await OutlineAsync(select, text),
+            StandardStatement standard =>
+                await OutlineAsync(standard with { Target = null }, text) with { Sink = standard.Target?.Written },
             InsertSelectStatement insert when !isPersistent => await OutlineAsync(insert.Query, text) with { Sink = insert.Target.Written },
             InsertSelectStatement or CreateStatement
                 when (await server.PlanAsync(session.Caller, statement, text, session.Properties, session.Cancellation)).Query is { } query
@@ -87,6 +89,7 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
         sources = outline.Sources,
         sinks = new[] { outline.Sink }.OfType<string>(),
         topology = outline.Topology,
+        engine = outline.Engine,
         executionPlan = outline.Steps,
         overriddenProperties = status.Properties,
         ksqlHostQueryStatus = status.Nodes.ToDictionary(static node => $"node-{node.Key}:0", static node => node.Value),
@@ -125,7 +128,7 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
     }
 
     /// <summary>Opens the query without reading it. That can sample records, so the console's masks apply.</summary>
-    private async Task<PlanOutline> OutlineAsync(SelectStatement select, string text)
+    private async Task<PlanOutline> OutlineAsync(SqlStatement select, string text)
     {
         session.Admit(select);
         await using var query = await server.OpenQueryAsync(session.Caller, select, text, session.Properties, session.Cancellation);
@@ -135,15 +138,13 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
             return OutlineOf(plan);
         }
 
-        var source = server.Catalog.Sources.GetValueOrDefault(select.From.Name.Value);
-        var name = source?.Name ?? select.From.Name.Written;
-        var steps = result switch
+        var from = (select as SelectStatement)?.From.Name ?? new("");
+        var name = server.Catalog.Sources.GetValueOrDefault(from.Value)?.Name ?? from.Written;
+        return new(result.Columns, result.StandardPlan?.Sources ?? [name], await result.ExplainAsync(name, query.Closed))
         {
-            { Kind: SqlQueryKind.Push } => $"Follow {name}",
-            { Progress.Total: { } total } => $"Scan up to {total} offsets of {name}",
-            _ => $"Read the state store of {name}",
+            IsPull = result.Kind == SqlQueryKind.Pull,
+            Engine = result.Engine,
         };
-        return new(result.Columns, [name], steps) { IsPull = result.Kind == SqlQueryKind.Pull };
     }
 
     private sealed record PlanOutline(IReadOnlyList<SqlSourceColumn> Columns, IEnumerable<string> Sources, string Steps)
@@ -155,5 +156,7 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
         public string Topology { get; init; } = "";
 
         public bool IsPull { get; init; }
+
+        public string Engine { get; init; } = SqlQueryResult.BuiltInEngine;
     }
 }

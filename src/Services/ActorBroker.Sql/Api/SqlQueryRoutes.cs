@@ -1,3 +1,4 @@
+using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
 using Microsoft.AspNetCore.Http;
@@ -17,7 +18,17 @@ internal static class SqlQueryRoutes
             throw SqlApiErrors.BadRequest("The parameter progress must be true or false.");
         }
 
-        return RespondAsync(session, new SqlObjectRowsWriter(http.Response.Body, isArray) { ReportsProgress = reportsProgress }, isArray);
+        var isParquet = http.Request.Query["format"].ToString().ToLowerInvariant() switch
+        {
+            "" => SqlApiJson.Accepts(http, SqlApiJson.ParquetType),
+            "json" => false,
+            "parquet" => true,
+            _ => throw SqlApiErrors.BadRequest("The parameter format must be json or parquet."),
+        };
+        SqlResultWriter writer = isParquet && !reportsProgress
+            ? new SqlFileWriter(http.Response.Body) { ExportsParquet = true }
+            : new SqlObjectRowsWriter(http.Response.Body, isArray) { ReportsProgress = reportsProgress, ExportsParquet = isParquet };
+        return RespondAsync(session, writer, isArray);
     }
 
     public static Task QueryStreamAsync(SqlApiSession session)
@@ -43,20 +54,21 @@ internal static class SqlQueryRoutes
             session.Admit(statement);
 
             // Whether an INSERT ends or becomes a persistent query depends on the latest catalog.
-            if (body.CommandSequenceNumber is not null || statement is InsertSelectStatement)
+            if (body.CommandSequenceNumber is not null || SqlQueries.IsInsert(statement))
             {
                 await server.CatchUpAsync(body.CommandSequenceNumber, session.Cancellation);
             }
 
             // A GET carries no CSRF token, so it must not write.
             if (!server.IsTransient(statement)
-                || (statement is InsertSelectStatement && HttpMethods.IsGet(session.Request.Http.Request.Method)))
+                || (SqlQueries.IsInsert(statement) && HttpMethods.IsGet(session.Request.Http.Request.Method)))
             {
                 throw new SqlException("This statement is not a query. Send it to /ksql.", statement.Span);
             }
 
             await using var query =
                 await server.OpenQueryAsync(session.Caller, statement, statement.Text, session.Properties, session.Cancellation);
+            await using var exported = writer.ExportsParquet ? server.ExportAsParquet(query) : null;
             await new SqlResultPump(query, writer, session).RunAsync();
         }
         catch (Exception error) when (SqlApiErrors.Translate(error) is { } problem)
@@ -70,7 +82,8 @@ internal static class SqlQueryRoutes
         using (writer)
         {
             var http = session.Request.Http;
-            http.Response.ContentType = isArray ? SqlApiJson.ContentTypeFor(http) : SqlApiJson.DelimitedType;
+            http.Response.ContentType = writer is SqlFileWriter ? SqlApiJson.ParquetType
+                : isArray ? SqlApiJson.ContentTypeFor(http) : SqlApiJson.DelimitedType;
             http.Response.Headers["X-Accel-Buffering"] = "no";
             await RunAsync(session, await session.Request.ReadJsonAsync(SqlRequestJson.Default.SqlRequestBody), writer);
         }

@@ -66,6 +66,12 @@ internal sealed class SqlArrayRowsWriter(Stream body, bool isArray) : SqlResultW
         }
     }
 
+    public override void WriteWarning(string warning, long skipped)
+    {
+        Append(isArray ? ","u8 : []);
+        AppendJson(new { warning, skipped }, "\n"u8);
+    }
+
     public override void WriteEnd(string message) => Append(isArray ? "]\n"u8 : []);
 
     public override void WriteError(ServiceException problem)
@@ -87,6 +93,8 @@ internal sealed class SqlWebSocketWriter(WebSocket socket) : SqlResultWriter
     public override void WriteHeader(string queryId) => AppendJson(Columns.Select(SqlColumnJson.Column), "\n"u8);
 
     public override void WriteRow(object?[] values, bool isTombstone) => AppendRowObject(values, isTombstone, "\n"u8);
+
+    public override void WriteWarning(string warning, long skipped) => AppendJson(new { warning, skipped }, "\n"u8);
 
     public override void WriteEnd(string message) => Outcome = (WebSocketCloseStatus.NormalClosure, "done");
 

@@ -40,7 +40,14 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
                 WriteHeartbeat();
             }
 
-            writer.WriteEnd(message);
+            // The clients of ksqlDB take any further object of /query-stream for an error.
+            var warning = IsEndless ? null : result.Progress.Warning;
+            if (warning is not null && !query.IsKsqlDbPull)
+            {
+                writer.WriteWarning(warning, result.Progress.Skipped);
+            }
+
+            writer.WriteEnd(warning is null ? message : $"{message}. {warning}");
         }
         catch (Exception error) when (HasStarted && SqlApiErrors.Translate(error) is { } problem)
         {

@@ -44,6 +44,11 @@ internal abstract class SqlResultWriter : IDisposable
 
     public abstract void WriteEnd(string message);
 
+    /// <summary>Reports skipped records and failed expressions, in a format that has no final message.</summary>
+    public virtual void WriteWarning(string warning, long skipped)
+    {
+    }
+
     public abstract void WriteError(ServiceException problem);
 
     /// <summary>Writes progress, or whatever keeps a proxy from closing an idle response, if the format allows either.</summary>

@@ -18,11 +18,7 @@ internal sealed class SqlScriptRunner(SqlApiSession session)
     {
         var body = await session.Request.ReadJsonAsync(SqlRequestJson.Default.SqlRequestBody);
         var statements = session.Load(body);
-        await ForEachAsync(statements, statement =>
-        {
-            Admit(statement);
-            return Task.CompletedTask;
-        });
+        await ForEachAsync(statements, AdmitAsync);
         if (body.CommandSequenceNumber is { } number)
         {
             await server.CatchUpAsync(number, session.Cancellation);
@@ -49,10 +45,15 @@ internal sealed class SqlScriptRunner(SqlApiSession session)
         }
     }
 
-    private void Admit(SqlStatement statement)
+    private async Task AdmitAsync(SqlStatement statement)
     {
         session.Admit(statement);
-        if (statement is SelectStatement or PrintStatement)
+        if (((statement as ExplainStatement)?.Statement ?? statement) is StandardStatement standard)
+        {
+            await server.CheckSyntaxAsync(session.Caller, standard, session.Cancellation);
+        }
+
+        if (SqlQueries.IsRead(statement))
         {
             throw new ServiceException(
                 400, "BAD_STATEMENT", "/ksql does not run SELECT or PRINT. Send the query to /query or /query-stream.")
@@ -96,14 +97,14 @@ internal sealed class SqlScriptRunner(SqlApiSession session)
         CreateConnectorStatement create => new SqlConnectorStatements(session).CreateAsync(create),
         DropConnectorStatement drop => new SqlConnectorStatements(session).DropAsync(drop),
         DescribeConnectorStatement describe => new SqlConnectorStatements(session).DescribeAsync(describe.Name),
-        InsertSelectStatement insert when server.IsTransient(insert) => CopyAsync(insert),
+        InsertSelectStatement or StandardStatement when server.IsTransient(statement) => CopyAsync(statement),
         _ => ChangeAsync(statement),
     };
 
     private async Task<SqlEntity> ChangeAsync(SqlStatement statement) =>
         SqlEntity.Of(await server.ExecuteAsync(session.Caller, statement, statement.Text, session.Properties, session.Cancellation));
 
-    private async Task<SqlEntity> CopyAsync(InsertSelectStatement insert)
+    private async Task<SqlEntity> CopyAsync(SqlStatement insert)
     {
         await using var query = await server.OpenQueryAsync(session.Caller, insert, insert.Text, session.Properties, session.Cancellation);
         try
@@ -112,7 +113,7 @@ internal sealed class SqlScriptRunner(SqlApiSession session)
             var (topic, records, progress) = (summary[0], summary[1], query.Result.Progress);
             return SqlEntity.Of(new SqlCommandResult($"topic/{topic}/execute", $"Wrote {records} record(s) to {topic}.", -1, null)) with
             {
-                Warning = progress.Skipped == 0 ? null : $"Skipped {progress.Skipped} record(s). {progress.FirstError}",
+                Warning = progress.Warning,
             };
         }
         catch (OperationCanceledException) when (query.Closed.IsCancellationRequested && !session.Cancellation.IsCancellationRequested)

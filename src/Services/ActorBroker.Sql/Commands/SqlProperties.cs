@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Model.Options;
+using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Streams;
 
@@ -54,6 +55,7 @@ internal static class SqlProperties
     private static readonly Dictionary<string, (string Expected, Func<string, bool> IsValid)> Rules = new()
     {
         [OffsetReset] = OneOf("earliest", "latest"),
+        [SqlColumnDrift.InferenceProperty] = OneOf("sample", "full"),
         [Guarantee] = OneOf(AtLeastOnce, ExactlyOnce, "exactly_once"),
         [CommitInterval] = Between(0, 60_000),
         [CacheBytes] = Between(0, 64 << 20),
@@ -120,6 +122,9 @@ internal static class SqlProperties
 
     public static bool StartsAtBeginning(IReadOnlyDictionary<string, string> properties) =>
         properties.GetValueOrDefault(OffsetReset) == "earliest";
+
+    public static bool InfersFromAllRecords(IReadOnlyDictionary<string, string> properties) =>
+        properties.GetValueOrDefault(SqlColumnDrift.InferenceProperty) == "full";
 
     public static bool IsExactlyOnce(IReadOnlyDictionary<string, string> properties) =>
         properties.GetValueOrDefault(Guarantee, AtLeastOnce) != AtLeastOnce;

@@ -69,6 +69,9 @@ internal sealed class SqlQueryEnvironment : IDisposable
         ValueSize = defaults.ValueSize with { Value = options.MaxValueBytes },
         QueryMemory = defaults.QueryMemory with { Value = options.MaxQueryMemoryBytes },
         ResultRows = defaults.ResultRows with { Value = options.MaxResultRows },
+        QueryTime = defaults.QueryTime with { Value = options.MaxQueryTimeMs },
+        SpillSize = defaults.SpillSize with { Value = options.MaxSpillBytes },
+        SpillDirectory = options.SpillDirectory,
     };
 
     private SqlFunctionRegistry LoadFunctions()

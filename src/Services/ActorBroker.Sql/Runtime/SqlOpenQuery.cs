@@ -13,7 +13,7 @@ internal sealed class SqlOpenQuery(
 
     public string Id => status.Id;
 
-    public SqlTransientKind Kind => kind;
+    public SqlTransientKind Kind { get; set; } = kind;
 
     public SqlQueryResult Result => result!;
 
@@ -26,6 +26,9 @@ internal sealed class SqlOpenQuery(
 
     /// <summary>Gets the threads that compute the rows. On the shared pool, slow expressions would stall the broker.</summary>
     public required TaskThreads Threads { get; init; }
+
+    /// <summary>Gets or sets whether ksqlDB has the query too, so that its clients may be reading the result.</summary>
+    public bool IsKsqlDbPull { get; set; }
 
     /// <summary>Gets or sets whether the query reads one key of a table, which is too short to be worth a thread switch.</summary>
     public bool IsKeyLookup { get; set; }

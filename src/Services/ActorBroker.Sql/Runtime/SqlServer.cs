@@ -170,13 +170,23 @@ internal sealed class SqlServer : IDisposable
         Registry = RegistryOf(caller),
         Functions = Functions,
         FromBeginning = SqlProperties.StartsAtBeginning(EffectiveProperties(properties)),
+        InfersFromAllRecords = SqlProperties.InfersFromAllRecords(EffectiveProperties(properties)),
+        Analytics = Options.UsesDuckDb ? ISqlAnalytics.Default : null,
     };
+
+    /// <summary>Has DuckDB parse a query. While its process runs, it counts as a scan.</summary>
+    public async Task CheckSyntaxAsync(Caller caller, StandardStatement statement, CancellationToken cancellation)
+    {
+        var status = new SqlQueryStatus { Id = NewTransientId(), Text = statement.Text, Principal = caller.Principal };
+        await using var query = transients.Admit(SqlTransientKind.Scan, status, cancellation, Stopping);
+        await SqlEngineChoice.CheckSyntaxAsync(statement, ContextOf(caller, defaults), query.Closed);
+    }
 
     public async Task<SqlOpenQuery> OpenQueryAsync(
         Caller caller, SqlStatement statement, string text, QueryProperties properties, CancellationToken cancellation)
     {
         await environment.ProcessingLog.PrepareAsync(caller, text, cancellation);
-        var id = $"{SqlTransientQueries.IdPrefix}{Context.NodeId}_{Random.Shared.NextInt64()}";
+        var id = NewTransientId();
         var context = ContextOf(caller, properties) with
         {
             IdleTimeout = SqlProperties.ToStreamsOptions(EffectiveProperties(properties)).IdleTimeout,
@@ -199,6 +209,7 @@ internal sealed class SqlServer : IDisposable
             context = context with
             {
                 OnResize = bytes => transients.Resize(query, bytes),
+                OnAnalytics = () => transients.Promote(query),
                 Tables = (owner, lookup, token) =>
                 {
                     // No broker sees a read from a table's store.
@@ -207,7 +218,10 @@ internal sealed class SqlServer : IDisposable
                 },
             };
             query.Attach(await SqlQueries.OpenAsync(statement, context, query.Closed));
-            query.IsTablePull = source is { IsTable: true } && statement is SelectStatement { Emit: SqlEmit.None };
+            query.IsTablePull = source is { IsTable: true } && statement is SelectStatement { Emit: SqlEmit.None }
+                && query.Result.StandardPlan is null;
+            query.IsKsqlDbPull = source is not null && query.Result.StandardPlan is null
+                && statement is SelectStatement { GroupBy: [], OrderBy: [], Distinct: false };
             query.IsKeyLookup = query.Kind == SqlTransientKind.Pull && SqlTableLookup.For(source!, select!.Where, context).Keys is [_];
             return query;
         }
@@ -262,6 +276,8 @@ internal sealed class SqlServer : IDisposable
             throw new SqlException($"A pattern in deleteTopicList is not valid: {error.Message}");
         }
     }
+
+    private string NewTransientId() => $"{SqlTransientQueries.IdPrefix}{Context.NodeId}_{Random.Shared.NextInt64()}";
 
     private SqlCommandExecutor ExecutorOf(Caller caller) => new(environment, host, caller, () => ContextOf(caller, defaults));
 

@@ -39,28 +39,29 @@ internal sealed class SqlTransientQueries(SqlOptions options)
     /// <exception cref="ServiceException">The node is at its limit.</exception>
     public SqlOpenQuery Admit(SqlTransientKind kind, SqlQueryStatus status, params ReadOnlySpan<CancellationToken> cancellations)
     {
-        var (limit, setting) = kind switch
-        {
-            SqlTransientKind.Push => (options.MaxPushQueries, "sql.max-push-queries"),
-            SqlTransientKind.Scan => (options.MaxScans, "sql.max-scans"),
-            _ => (options.MaxPullQueries, "sql.max-pull-queries"),
-        };
         lock (open)
         {
-            if (Count(kind) >= limit)
-            {
-                var message = $"This node is at its limit of {limit} for such queries. Retry later, or raise {setting}.";
-                throw kind == SqlTransientKind.Push
-                    ? new ServiceException(400, "TOO_MANY_QUERIES", message) { Code = TooManyPushQueries }
-                    : new ServiceException(429, "TOO_MANY_QUERIES", message);
-            }
-
+            DemandRoom(kind);
             var query = new SqlOpenQuery(kind, status, CancellationTokenSource.CreateLinkedTokenSource(cancellations), Release)
             {
                 Threads = kind == SqlTransientKind.Pull ? pullThreads : spareThreads.TryPop(out var spare) ? spare : new("sql-query"),
             };
             open.Add(query);
             return query;
+        }
+    }
+
+    /// <summary>Makes a query on a table count as a scan, because it is about to start a process.</summary>
+    /// <exception cref="ServiceException">The node is at its limit.</exception>
+    public void Promote(SqlOpenQuery query)
+    {
+        lock (open)
+        {
+            if (query.Kind == SqlTransientKind.Pull)
+            {
+                DemandRoom(SqlTransientKind.Scan);
+                query.Kind = SqlTransientKind.Scan;
+            }
         }
     }
 
@@ -86,6 +87,23 @@ internal sealed class SqlTransientQueries(SqlOptions options)
             var query = open.FirstOrDefault(query => query.Id == id);
             query?.Close();
             return query is not null;
+        }
+    }
+
+    private void DemandRoom(SqlTransientKind kind)
+    {
+        var (limit, setting) = kind switch
+        {
+            SqlTransientKind.Push => (options.MaxPushQueries, "sql.max-push-queries"),
+            SqlTransientKind.Scan => (options.MaxScans, "sql.max-scans"),
+            _ => (options.MaxPullQueries, "sql.max-pull-queries"),
+        };
+        if (Count(kind) >= limit)
+        {
+            var message = $"This node is at its limit of {limit} for such queries. Retry later, or raise {setting}.";
+            throw kind == SqlTransientKind.Push
+                ? new ServiceException(400, "TOO_MANY_QUERIES", message) { Code = TooManyPushQueries }
+                : new ServiceException(429, "TOO_MANY_QUERIES", message);
         }
     }
 

@@ -5,6 +5,8 @@ namespace ActorBroker.Sql.Service.Tests.Api;
 
 public sealed class ApiRestrictionTests
 {
+    private const string Inferred = "CREATE SOURCE TABLE sampled WITH (KAFKA_TOPIC='orders', VALUE_FORMAT='JSON')";
+
     [Theory]
     [InlineData("console.read-only", "true", 200)]
     [InlineData("console.masking", """["orders:value.ITEM"]""", 403)]
@@ -20,6 +22,7 @@ public sealed class ApiRestrictionTests
         string[] changes =
         [
             "DROP STREAM orders", "INSERT INTO orders VALUES (3, 'x')", "CREATE STREAM copied AS SELECT * FROM orders", "TERMINATE ALL",
+            "INSERT INTO copied FROM orders",
             "INSERT INTO copied SELECT * FROM orders", "DROP CONNECTOR c", "ALTER SYSTEM 'linger.ms'='1'",
         ];
         foreach (var path in (string[])["ksql", "query", "query-stream", "inserts-stream", "ksql/terminate"])
@@ -29,6 +32,8 @@ public sealed class ApiRestrictionTests
 
         await console.CallAsync("query", new { ksql = "PRINT orders FROM BEGINNING LIMIT 1" }, queryStatus);
         await console.CallAsync("ksql", new { ksql = "EXPLAIN SELECT * FROM orders" }, queryStatus);
+        await console.CallAsync("query", new { ksql = "FROM orders" }, queryStatus);
+        await console.CallAsync("ksql", new { ksql = $"EXPLAIN {Inferred}" }, queryStatus);
         Assert.Contains("ITEM", $"{await console.RunAsync("DESCRIBE orders")}");
         await direct.CallAsync("ksql/terminate", new { });
         Assert.DoesNotContain("ORDERS", $"{await console.RunAsync("SHOW STREAMS")}");
@@ -51,7 +56,7 @@ public sealed class ApiRestrictionTests
         string[] denied =
         [
             "DESCRIBE orders", "EXPLAIN SELECT * FROM orders", "EXPLAIN CREATE STREAM `other` AS SELECT * FROM orders", "SHOW CONNECTORS",
-            "ASSERT TOPIC orders", "INSERT INTO orders VALUES (3, 'x')",
+            "ASSERT TOPIC orders", "INSERT INTO orders VALUES (3, 'x')", Inferred,
         ];
         await Task.WhenAll(denied.Select(statement => eve.RejectAsync(statement, 40301)));
         await eve.RejectAsync("PRINT orders", 40301, path: "query");

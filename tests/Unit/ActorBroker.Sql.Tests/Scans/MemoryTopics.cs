@@ -36,7 +36,7 @@ internal sealed class MemoryTopics : ISqlTopics
         Task.FromResult(fromMs.Select(at => new SqlOffsetRange(
             at.Key, LogOf(at.Key).TakeWhile(record => record.TimestampMs < at.Value).Count(), LogOf(at.Key).Count)).ToArray());
 
-    public Task CreateAsync(NewTopic topic, string source, CancellationToken cancellation)
+    public Task CreateAsync(NewTopic topic, string? source, CancellationToken cancellation)
     {
         Create(topic.Name, topic.Partitions);
         return Task.CompletedTask;

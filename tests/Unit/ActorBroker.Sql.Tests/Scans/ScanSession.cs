@@ -39,7 +39,10 @@ internal sealed class ScanSession
                 continue;
             }
 
-            var planner = new SqlPlanner(Context.Catalog, Context.Limits, Topics.DescribeAsync) { Registry = Registry };
+            var planner = new SqlPlanner(Context.Catalog, Context.Limits, Topics.DescribeAsync)
+            {
+                Registry = Registry, SampleTopic = new SqlTopicInference(Context).SampleAsync,
+            };
             var command = await planner.PlanAsync(statement, statement.Text, default);
             Context = Context with { Catalog = Context.Catalog.Apply(command) };
             if (command.TopicToCreate is { } topic)

@@ -1,0 +1,78 @@
+using System.Text.Json;
+using ActorBroker.Sql.Language.Types;
+
+namespace ActorBroker.Sql.Engine.Formats;
+
+/// <summary>The columns of all JSON objects, or lines of CSV, that a query has seen so far. It is not thread-safe.</summary>
+internal sealed class SampledJsonShape(SampledCsvLayout? csv = null)
+{
+    public const int MaxColumns = 1000;
+
+    private readonly SampledJsonType root = new(MaxColumns);
+    private readonly SampledJsonType payloads = new(MaxColumns);
+
+    /// <summary>Gets the number of records that were objects.</summary>
+    public long Objects { get; private set; }
+
+    public bool HasTooManyColumns => root.HasTooManyFields || payloads.HasTooManyFields;
+
+    /// <inheritdoc cref="SampledJsonType.TimeFields"/>
+    public IEnumerable<SqlField> TimeFields => payloads.TimeFields.Concat(root.TimeFields);
+
+    /// <inheritdoc cref="SampledJsonType.UntypedNames"/>
+    public IEnumerable<string> UntypedNames => payloads.UntypedNames.Concat(root.UntypedNames);
+
+    /// <summary>Adds a record, and returns whether it may have changed the columns.</summary>
+    public bool Add(ReadOnlySpan<byte> record)
+    {
+        var json = csv is null ? JsonRowReader.Unframe(record) : csv.IsHeader(record) ? [] : csv.ToJson(record);
+        if (json is not [(byte)'{', ..])
+        {
+            return false;
+        }
+
+        if (root.Match(json, 0, depth: 0) == json.Length)
+        {
+            Objects++;
+            return false;
+        }
+
+        if (SqlJsonScanner.SkipValue(json, 0, depth: 0) != json.Length)
+        {
+            return false;
+        }
+
+        try
+        {
+            root.Add(JsonElement.Parse(json));
+            if (SqlEnvelope.PayloadOf(json) is { IsEmpty: false } payload)
+            {
+                payloads.Add(JsonElement.Parse(payload));
+            }
+
+            Objects++;
+            return true;
+        }
+        catch (InvalidOperationException)
+        {
+            // A property name is not valid Unicode.
+            return false;
+        }
+    }
+
+    public SqlRecordPart Describe(SqlRecordPart part)
+    {
+        var (outer, inner) = (root.Fields, payloads.Fields);
+        List<SqlField> columns = [.. inner.ExceptBy(outer.Select(static one => one.Name), static one => one.Name), .. outer];
+        return part with
+        {
+            Format = csv is null ? new(SqlFormatKind.Json) { WrapSingleValue = part.IsKey ? true : null } : part.Format,
+            Columns = columns,
+            IsSampled = true,
+            IsEnveloped = columns.Count > outer.Count,
+            Spellings = payloads.ListSpellings().Concat(root.ListSpellings()).DistinctBy(static one => one.Name).ToDictionary(),
+            Shape = this,
+            Csv = csv,
+        };
+    }
+}

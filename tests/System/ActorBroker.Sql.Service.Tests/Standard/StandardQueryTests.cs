@@ -1,0 +1,166 @@
+using ActorBroker.Client;
+
+namespace ActorBroker.Sql.Service.Tests.Standard;
+
+[Collection(nameof(StandardSqlNode))]
+public sealed class StandardQueryTests(StandardSqlNode node)
+{
+    private const string Loans = "library.loans-v1";
+
+    [Theory]
+    [InlineData($"SELECT shelf, COUNT(*) FROM {Loans} l JOIN books b ON l.book = b.book GROUP BY 1 ORDER BY 1", "[classic,1][sf,2]")]
+    [InlineData(
+        $"WITH books AS (FROM books WHERE shelf = 'sf') SELECT MAX(n) FROM (SELECT COUNT(*) n FROM `{Loans}` WHERE book IN "
+            + "(SELECT book FROM books) GROUP BY book) UNION ALL SELECT 9 ORDER BY 1",
+        "[2][9]")]
+    [InlineData(
+        $"SELECT ROW_NUMBER() OVER (PARTITION BY book ORDER BY id DESC), UPPER(reader.town), reader->town ILIKE 'a%' FROM {Loans} "
+            + "ORDER BY id LIMIT 2",
+        "[2,AYR,true][1,ELY,false]")]
+    [InlineData(
+        "SELECT PERCENTILE_CONT(0.25) WITHIN GROUP (ORDER BY days), MEDIAN(days), MAX_BY(id, days), COUNT(*) FILTER (WHERE days > 5), "
+            + $"SUM(days) / 4 FROM {Loans}",
+        "[4.5,7.0,2,2,7]")]
+    [InlineData(
+        $"SELECT DATE_TRUNC('hour', due), COUNT(*) FROM {Loans} WHERE due < TIMESTAMP '2026-05-02' - INTERVAL '1' HOUR GROUP BY 1",
+        "[2026-05-01T07:00:00.000,2]")]
+    [InlineData(
+        "SELECT EXTRACTJSONFIELD(ROWVAL, '$.tags[1]'), FORMAT_TIMESTAMP(TIMESTAMPADD(HOURS, 1, CAST(due AS TIMESTAMP)), 'HH:mm'), "
+            + "REGEXP_EXTRACT('u.', book), REGEXP_EXTRACT(book, '(n).', 1), list_transform(tags, x -> x || '!') "
+            + $"FROM {Loans} WHERE id = 1",
+        "[b,08:30,un,n,[a!,b!]]")]
+    [InlineData("SELECT * FROM (SELECT *, ROWOFFSET FROM books WHERE ROWTIME > 0) AS b", "[emma,classic,1]")]
+    [InlineData(
+        "VALUES (INTERVAL 26 HOUR + INTERVAL 14 MONTH, 1.50, MAP {'a': [NULL, 1]}, {x: DATE '2026-01-02'}, 'e'::BYTES IS NULL, "
+            + "'00000000-0000-0000-0000-00000000000a'::UUID)",
+        "[1 year 2 months 26:00:00,1.50,{a:[null,1]},{x:2026-01-02},false,00000000-0000-0000-0000-00000000000a]")]
+    public async Task Standard_SQL_is_answered(string sql, string rows) => Assert.Equal(rows, await node.RowsAsync(sql));
+
+    [Theory]
+    [InlineData("SELECT id FROM {0} WHERE book NOT IN ('dune') AND days NOT BETWEEN 5 AND 30", "[3]")]
+    [InlineData("SELECT COUNT(*) FROM {0} WHERE NOT (days > 5) OR id NOT IN (1, NULL)", "[1]")]
+    [InlineData("SELECT SUM(days), AVG(days), STDDEV_SAMP(id), MAX(book || '!') FROM {0} WHERE id = 4", "[null,null,null,null]")]
+    [InlineData("SELECT SUM(id + 4000000000000000000) FROM {0}", "[16000000000000000010]")]
+    [InlineData("SELECT ROUND(-2.5e0), REGEXP_REPLACE(book, '(u)', '<\\1>') FROM {0} LIMIT 1", "[-3.0,d\\u003Cu\\u003Ene]")]
+    public async Task A_topic_follows_the_standards_rules(string sql, string rows) =>
+        Assert.Equal(rows, await node.RowsAsync(string.Format(null, sql, Loans)));
+
+    [Theory]
+    [InlineData($"SELECT id * 9223372036854775807 FROM {Loans}", "overflow")]
+    [InlineData($"SELECT CAST(id * 3000000000 AS INT) FROM {Loans}", "overflow")]
+    [InlineData("SELECT * FROM books WHER shelf = 'sf'", "Did you mean WHERE?")]
+    [InlineData("SELECT shelv FROM books", "Did you mean SHELF?")]
+    [InlineData("SELECT a.shelv FROM books a JOIN books b USING (book)", "column 10: .*shelv")]
+    [InlineData("WITH `é` AS (SELECT 1) SELECT * FROM a-b WHERE", "column 47: Syntax error")]
+    [InlineData("SELECT * FROM (SELECT * FROM boks)", "column 30: .*Did you mean books")]
+    [InlineData("SELECT UPPER(book) FROM books WHERE shelf::INT > 0", "TRY_CAST")]
+    public async Task A_mistake_is_explained(string sql, string pattern) => Assert.Matches(pattern, await node.ErrorAsync(sql));
+
+    [Theory]
+    [InlineData("SELECT COUNT(DISTINCT code), SUM(price) FROM many", "[2,109999.5]")]
+    [InlineData("SELECT COUNT(DISTINCT code), SUM(price) FROM (FROM many)", "[2,109999.5]")]
+    [InlineData("SELECT COUNT(rare), MAX(unset) + 1, MAX(o->b) FROM many", "[1,4,2]")]
+    [InlineData("SELECT COUNT(*) FILTER (WHERE rare), MAX(o.b) FROM many", "[1,2]")]
+    [InlineData("SELECT o FROM many WHERE n = 55000", "[{A:1,B:2}]")]
+    [InlineData("SET 'schema.inference' = 'full'; SELECT * FROM many WHERE n = 55000", "[55000,007,0.5,3,{A:1,B:2},true]")]
+    public async Task A_record_outside_the_sample_widens_the_columns(string sql, string rows) =>
+        Assert.Equal(rows, await node.RowsAsync(sql));
+
+    [Theory]
+    [InlineData("SELECT * FROM many WHERE n = 55000", "RARE")]
+    [InlineData("SELECT code FROM many WHERE n = 55000", "CODE")]
+    [InlineData("SELECT COUNT(*) FROM many WHERE code > 5", "CODE")]
+    [InlineData("SELECT DISTINCT code FROM (FROM many)", "CODE")]
+    public async Task Or_fails_the_statement_with_the_columns_name(string sql, string column) =>
+        Assert.Matches($"offset 55000 .*{column}.*schema.inference", await node.ErrorAsync(sql));
+
+    [Theory]
+    [InlineData("", "'AVRO'")]
+    [InlineData("UNION ALL SELECT * FROM many LIMIT 55001", "'JSON'")]
+    public async Task A_copy_has_the_fields_that_no_sample_had(string rest, string format)
+    {
+        var copy = $"copy{rest.Length}";
+        await node.Client.RunAsync($"INSERT INTO {copy} WITH (VALUE_FORMAT={format}) SELECT * FROM many WHERE n IN (1, 55000) {rest}");
+        Assert.Equal("[007,2]", await node.RowsAsync($"SELECT code, o->b FROM {copy} WHERE rare LIMIT 1"));
+    }
+
+    [Fact]
+    public async Task An_insert_writes_keys_and_times_and_returns_its_count()
+    {
+        var sql = $"INSERT INTO per-shelf SELECT shelf AS ROWKEY, 5 AS ROWTIME, SUM(days) AS days FROM {Loans} JOIN books USING (book) "
+            + "GROUP BY shelf ORDER BY shelf";
+        Assert.Equal("[per-shelf,2]", await node.RowsAsync(sql));
+        Assert.Equal(
+            ["""classic 5 {"DAYS":2}""", """sf 5 {"DAYS":28}"""],
+            (await node.Kafka.RecordsAsync("per-shelf")).Select(static one => $"{one.KeyText} {one.TimestampMs} {one.ValueText}"));
+    }
+
+    [Fact]
+    public async Task A_script_with_a_syntax_error_in_an_insert_executes_nothing()
+    {
+        await node.Client.RejectAsync("CREATE TYPE early AS INT; INSERT INTO late SELECT * FROM (books WHERE", 40001, "column 65");
+        Assert.DoesNotContain("EARLY", $"{await node.Client.RunAsync("SHOW TYPES")}");
+    }
+
+    [Fact]
+    public async Task Streams_tables_and_latest_values_are_relations()
+    {
+        await node.Client.RunAsync("""
+            CREATE TABLE stock (book STRING PRIMARY KEY, n INT) WITH (KAFKA_TOPIC='stock', VALUE_FORMAT='JSON', PARTITIONS=2);
+            CREATE STREAM changes (book STRING KEY, n INT) WITH (KAFKA_TOPIC='stock', VALUE_FORMAT='JSON');
+            """);
+        await node.ProduceAsync(
+        [
+            new("stock", "dune", """{"n":1}"""), new("stock", "emma", """{"n":2}"""), new("stock", "gone", """{"n":3}"""),
+            new("stock", "dune", """{"n":4}"""), new ProducerRecord("stock", "gone", null),
+        ]);
+        await node.Client.RunAsync(
+            "SET 'auto.offset.reset' = 'earliest'; CREATE TABLE edits AS SELECT book, COUNT(*) AS c FROM changes GROUP BY book");
+        await Eventually.Holds(async () => await node.RowsAsync("SELECT c FROM edits WHERE book = 'dune'") == "[2]");
+
+        Assert.Equal("[6,4,10,2]", await node.RowsAsync("""
+            SELECT (SELECT SUM(n) FROM stock), (SELECT SUM(n) FROM LATEST(`stock`) WHERE n <> 2), (SELECT SUM(n) FROM changes),
+                (SELECT MAX(c) FROM edits)
+            """));
+    }
+
+    [Theory]
+    [InlineData("b.ROWOFFSET BETWEEN 10 AND 19", 10)]
+    [InlineData("b.ROWTIME >= '1970-01-02T06:33:10' AND (b.ROWPARTITION = 0 OR b.n < 0)", 10)]
+    [InlineData("FROM_UNIXTIME(b.ROWTIME) > TIMESTAMP '1970-01-02 06:33:20' - INTERVAL 6 SECOND", 5)]
+    [InlineData("b.ROWTIME > now() - INTERVAL 1 HOUR", 0)]
+    public async Task Conditions_skip_records_in_a_join(string condition, int count)
+    {
+        var sql = $"SELECT COUNT(*) FROM range(1) CROSS JOIN many b WHERE {condition}";
+        var (result, rows) = await StandardSqlNode.RunAsync(sql, node.Context);
+        Assert.Equal(($"{count}", count, "DuckDB"), (rows, result.Progress.Records, result.Engine));
+    }
+
+    [Theory]
+    [InlineData("visits", "town;nights;note\r\n", "\uFEFFAyr;2;\"a;b\"|Ely;;007", "TOWN,NIGHTS,NOTE", "Ayr 2 a;b; Ely null 007")]
+    [InlineData("bare", "Oban,1.5,x", "Ayr,2,y", "COLUMN_1,COLUMN_2,COLUMN_3", "Oban 1.5 x; Ayr 2.0 y")]
+    [InlineData("log", "09:00:01,250 INFO up", "09:00:02,001 WARN slow", "ROWVAL", "09:00:01,250 INFO up; 09:00:02,001 WARN slow")]
+    public async Task Lines_of_CSV_have_columns(string topic, string first, string others, string columns, string expected)
+    {
+        await node.FillAsync(topic, [first, .. others.Split('|')]);
+        var (result, rows) = await StandardSqlNode.RunAsync($"SELECT * FROM {topic}", node.Context);
+        Assert.Equal((columns, expected), (string.Join(',', result.Columns.Select(static column => column.Name)), rows));
+
+        await StandardSqlNode.RunAsync($"INSERT INTO {topic}-copy SELECT * FROM {topic}", node.Context);
+        Assert.Equal([first, .. others.Split('|')], (await node.Kafka.RecordsAsync($"{topic}-copy")).Select(static one => one.ValueText));
+    }
+
+    [Fact]
+    public async Task Every_format_counts_a_skipped_record_once()
+    {
+        var twice = $"SELECT COUNT(*) FROM {Loans} a JOIN {Loans} b USING (id)";
+        Assert.Contains("Skipped 1 record(s)", $"{(await node.Client.CallAsync("query", new { ksql = twice })).AsArray()[^1]}");
+        Assert.Equal(1, (int)(await node.Client.LinesAsync("query-stream", new { sql = $"SELECT id FROM {Loans}" }))[^1]!["skipped"]!);
+    }
+
+    [Theory]
+    [InlineData("SELECT * FROM books", "built-in")]
+    [InlineData("INSERT INTO never SELECT * FROM books UNION FROM books", "DuckDB")]
+    public async Task Explain_names_the_engine(string sql, string engine) =>
+        Assert.Equal(engine, (string?)(await node.Client.RunAsync($"EXPLAIN {sql}"))["queryDescription"]!["engine"]);
+}
