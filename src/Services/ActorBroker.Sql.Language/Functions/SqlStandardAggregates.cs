@@ -10,6 +10,10 @@ internal static class SqlStandardAggregates
     {
         _ when !call.IsStandard => aggregation,
         ("SUM", SqlTypeKind.Int or SqlTypeKind.BigInt) => aggregation with { Buffer = () => new AtLeast(1, new ExactSum(call)) },
+        ("SUM_LIST", SqlTypeKind.Int or SqlTypeKind.BigInt) =>
+            aggregation with { Buffer = () => new EachElement(new AtLeast(1, new ExactSum(call)), static item => item) },
+        ("SUM_LIST", _) =>
+            aggregation with { Buffer = () => new EachElement(new AtLeast(1, aggregation.CreateBuffer()), static item => new[] { item }) },
         ("SUM" or "AVG" or "CORRELATION", _) => aggregation with { Buffer = () => new AtLeast(1, aggregation.CreateBuffer()) },
         ("STDDEV_SAMP" or "STDDEV_SAMPLE", _) => aggregation with { Buffer = () => new AtLeast(2, aggregation.CreateBuffer()) },
         _ => aggregation,
@@ -28,6 +32,21 @@ internal static class SqlStandardAggregates
         }
 
         public object? Result() => count < minimum ? null : inner.Result();
+    }
+
+    private sealed class EachElement(ISqlAggregateBuffer inner, Func<object, object> toInput) : ISqlAggregateBuffer
+    {
+        public long Size => inner.Size;
+
+        public void Add(object? input)
+        {
+            foreach (var item in SqlCollectionFunctions.Items(input).OfType<object>())
+            {
+                inner.Add(toInput(item));
+            }
+        }
+
+        public object? Result() => inner.Result();
     }
 
     private sealed class ExactSum(SqlCallSite call) : ISqlAggregateBuffer

@@ -1,5 +1,6 @@
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Tests.Scans;
 
 namespace ActorBroker.Sql.Tests;
 
@@ -78,6 +79,17 @@ public sealed class MigratedStatementTests
     public void Sum_list_adds_and_subtracts_the_elements_of_arrays(string array, string output) => Assert.Equal(
         output,
         PlanRun.Of(catalog.Execute($"CREATE TABLE r AS SELECT tag, SUM_LIST({array}) FROM t GROUP BY tag").Query!.Plan, "t:k:p,2 t:k:p,5"));
+
+    [Fact]
+    public async Task Sum_list_over_a_topic_follows_the_standard_rules()
+    {
+        var session = new ScanSession();
+        session.Fill("fares", """{"id":1,"n":[2,3],"x":[0.5]}""", """{"id":2,"n":[],"x":[]}""", $$"""{"id":3,"n":[{{long.MaxValue}}]}""");
+
+        Assert.Equal("5 0.5", await session.QueryAsync("SELECT SUM_LIST(n), SUM_LIST(x) FROM fares WHERE id < 3"));
+        Assert.Equal("null null", await session.QueryAsync("SELECT SUM_LIST(n), SUM_LIST(x) FROM fares WHERE id = 2"));
+        await Assert.ThrowsAnyAsync<SqlException>(() => session.QueryAsync("SELECT SUM_LIST(n) FROM fares"));
+    }
 
     [Fact]
     public void The_avro_name_of_a_schema_is_its_full_name()
