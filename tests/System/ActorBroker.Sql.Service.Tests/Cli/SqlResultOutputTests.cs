@@ -1,3 +1,5 @@
+using System.Collections;
+using System.Globalization;
 using ActorBroker.Cli.Sql;
 using Parquet;
 using Parquet.Serialization;
@@ -58,9 +60,9 @@ public sealed class SqlResultOutputTests(SqlShellCommandTests.Broker broker) : I
     public async Task Every_type_is_exported(string source)
     {
         var (code, _, error) = await RunAsync($"""
-            SELECT city, n, n > 0 AS b, 1 AS i, n * 0.5e0 AS f, CAST(n AS DECIMAL(5, 2)) AS d, TO_BYTES('hi', 'utf8') AS y,
+            SELECT city, n, n > 0 AS b, 1 AS i, n * 0.5e0 AS f, CAST(n / 16e0 AS DECIMAL(5, 2)) AS d, TO_BYTES('hi', 'utf8') AS y,
                 DATE '2026-01-31' AS day, TIME '10:11:12.5' AS t, TIMESTAMP '2026-01-31T10:11:12.345' AS ts, CAST(NULL AS STRING) AS z,
-                ARRAY[n, NULL] AS a, MAP('k' := n) AS m, STRUCT(`a b` := ARRAY[STRUCT(x := city)]) AS s
+                ARRAY[n, 1] AS a, MAP('k' := n) AS m, STRUCT(`a b` := ARRAY[STRUCT(x := city)]) AS s, ARRAY[n, NULL] AS gaps
             FROM {source}
             """, "--parquet", Target);
 
@@ -72,7 +74,14 @@ public sealed class SqlResultOutputTests(SqlShellCommandTests.Broker broker) : I
         using var stream = new MemoryStream(await File.ReadAllBytesAsync(Target));
         var rows = (await ParquetSerializer.DeserializeUntypedAsync(stream)).Data;
         Assert.Equal([5L, -4L, 7L], rows.Select(static row => row["N"]));
-        Assert.Equal("EXPECTED", System.Text.Json.JsonSerializer.Serialize(rows[1]));
+        Assert.Equal(
+            "CITY:=1,2 N:-4 B:False I:1 F:-2 D:-0.25 Y:[104 105] DAY:2026-01-31T00:00:00.000 TS:2026-01-31T10:11:12.345 A:[-4 1] "
+            + "M:[k:-4] S:[a b:[[X:=1,2]]]",
+            string.Join(' ', "CITY N B I F D Y DAY TS A M S".Split(' ').Select(name => $"{name}:{Show(rows[1][name])}")));
+        Assert.Null(rows[1].GetValueOrDefault("Z"));
+
+        // The library's reader drops NULL elements, so the footer has to show them.
+        Assert.Equal(6, reader.Metadata!.RowGroups[0].Columns[^1].MetaData!.NumValues);
     }
 
     [Fact]
@@ -100,6 +109,16 @@ public sealed class SqlResultOutputTests(SqlShellCommandTests.Broker broker) : I
         Assert.Contains(message, error);
         Assert.Equal((1, "former"), (code, await File.ReadAllTextAsync(Assert.Single(folder.GetFiles()).FullName)));
     }
+
+    private static string? Show(object? value) => value switch
+    {
+        string or ReadOnlyMemory<char> => value.ToString(),
+        ReadOnlyMemory<byte> bytes => Show(bytes.ToArray()),
+        DateTime time => time.ToString("yyyy-MM-dd'T'HH:mm:ss.fff", CultureInfo.InvariantCulture),
+        IDictionary map => $"[{string.Join(' ', map.Keys.Cast<object>().Select(key => $"{key}:{Show(map[key])}"))}]",
+        IEnumerable items => $"[{string.Join(' ', items.Cast<object?>().Select(Show))}]",
+        _ => Convert.ToString(value, CultureInfo.InvariantCulture),
+    };
 
     private Task<(int Code, string Output, string Error)> RunAsync(string query, params string[] options) =>
         broker.RunAsync([], ["sql", broker.Service, "-e", Declare, "-e", query, .. options]);
