@@ -56,10 +56,13 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
             {
                 HasWindow = context.Catalog.Sources.GetValueOrDefault(reference.Name.Value)?.Window is not null,
             };
-            relations.Add(await finder.FindAsync(reference.Name, reference.IsLatest, await conditions.ExtractAsync(), cancellation));
+            var found = await finder.FindAsync(reference.Name, reference.IsLatest, await conditions.ExtractAsync(), cancellation);
+            relations.Add(CarryRecords(reference, found with { KeepsSpellings = text.UsesJson }));
         }
 
-        var (columns, labels) = await BindAsync(cancellation);
+        DuckDbTimeText.Rewrite(tree);
+        await CompleteCorrelatedAsync(cancellation);
+        var (columns, labels) = await ResolveAsync(cancellation);
         var readsStore = relations.Exists(static one => one.Materializer is not null);
         progress.Total = readsStore ? null : relations.Sum(static one => one.EstimatedRows);
         return new(SqlQueryKind.Pull, columns, progress, context.Time, RunAsync(columns, CancellationToken.None))
@@ -71,7 +74,10 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
             StandardPlan = new(
                 [.. relations.Select(static one => one.Source.Source.Name).Distinct()],
                 [.. relations.Select(static one => one.Source.Source.Topic).Distinct()],
-                ExplainAsync),
+                ExplainAsync)
+            {
+                RecordSource = relations.Find(static one => one.CarriesRecords)?.Source,
+            },
         };
 
         async Task<object?> EvaluateAsync(JsonNode constant) =>
@@ -127,6 +133,36 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
         }
     }
 
+    private DuckDbRelation CarryRecords(DuckDbReference reference, DuckDbRelation relation)
+    {
+        if (!context.CarriesRecords || relation.Source.Source.IsTable || !reference.IsSelectedWhole)
+        {
+            return relation;
+        }
+
+        foreach (var name in SqlCarriedRecords.Names)
+        {
+            ((JsonArray)reference.Select!["select_list"]!).Add(DuckDbNodes.Column(reference.Alias, name));
+        }
+
+        return finder.WithRecords(relation);
+    }
+
+    /// <summary>In a subquery, a name that no sample had would mean an outer relation's column, without any error.</summary>
+    private async Task CompleteCorrelatedAsync(CancellationToken cancellation)
+    {
+        for (var i = 0; i < relations.Count; i++)
+        {
+            var select = references[i].Select;
+            var isInner = relations.Index().ToLookup(one => references[one.Index].Select == select, static one => one.Item.Source);
+            if (!relations[i].HasExactColumns && references[i].CorrelatedNames.Any(name =>
+                isInner[true].All(source => source.IndexOf(name) < 0) && isInner[false].Any(source => source.IndexOf(name) >= 0)))
+            {
+                relations[i] = await finder.CompleteAsync(relations[i], cancellation);
+            }
+        }
+    }
+
     private Task DefineMacrosAsync(CancellationToken cancellation) =>
         dialect.NeedsTruncateMacro ? Session.QueryAsync(DuckDbDialect.TruncateMacro, cancellation) : Task.CompletedTask;
 
@@ -134,15 +170,20 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
         $"SELECT json_deserialize_sql({DuckDbTypes.Literal(node.ToJsonString(TreeFormat))})", cancellation))[0]!;
 
     /// <summary>Defines the relations, and returns the result's columns. A name that no sample has may be in another record.</summary>
-    private async Task<(List<SqlSourceColumn> Columns, List<string> Labels)> BindAsync(CancellationToken cancellation)
+    private async Task<(List<SqlSourceColumn> Columns, List<string> Labels)> ResolveAsync(CancellationToken cancellation)
     {
         try
         {
             await DescribeAsync(cancellation);
         }
-        catch (SqlStandardException error) when (!HasExactColumns && DuckDbErrors.MissingName(error) is { } name
-            && SqlSuggestions.Closest(name, relations.SelectMany(static one => one.Source.Names)) is null)
+        catch (SqlStandardException error) when (!HasExactColumns && DuckDbErrors.MissingName(error) is { } name)
         {
+            // A likely typo is not worth reading every record.
+            if (SqlSuggestions.Closest(name, relations.SelectMany(static one => one.Source.Names)) is not null)
+            {
+                throw new SqlStandardException(error.Failure, $"{error.Message} {SqlColumnDrift.Advice}", error.Span);
+            }
+
             await CompleteAsync(cancellation);
             await DescribeAsync(cancellation);
         }
@@ -165,7 +206,10 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
         foreach (var (index, relation) in relations.Index())
         {
             functions.Add(await Session.DefineAsync(relation, cancellation));
-            DuckDbReferences.Bind(references[index], ViewOf(index), relation.HiddenNames);
+            var shared = relation.Source.AllNames.Where(name => name is "ROWKEY" or "ROWKEY_BYTES"
+                && relations.Count(other => other.Source.AllNames.Contains(name)) > 1);
+            var incidental = relation.HiddenNames.Concat(shared).FirstOrDefault();
+            DuckDbReferences.Bind(references[index], ViewOf(index), relation.HiddenNames, incidental);
         }
 
         sql = await FormatAsync(tree, cancellation);
@@ -257,7 +301,7 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
 
         try
         {
-            SqlColumnDrift.Check(header, (await BindAsync(cancellation)).Columns, cause);
+            SqlColumnDrift.Check(header, (await ResolveAsync(cancellation)).Columns, cause);
         }
         catch (SqlStandardException error)
         {

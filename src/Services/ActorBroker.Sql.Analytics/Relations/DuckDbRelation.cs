@@ -33,13 +33,19 @@ internal sealed record DuckDbRelation(SqlScanSource Source, SqlOffsetRange[] Ran
     /// <summary>Gets whether the columns are declared, or were inferred from all of the records.</summary>
     public bool HasExactColumns { get; init; }
 
+    /// <summary>Gets whether the fields of structs are spelt as in the records, since a JSON path is case-sensitive.</summary>
+    public bool KeepsSpellings { get; init; }
+
+    /// <summary>Gets whether the relation has the columns of <see cref="SqlCarriedRecords"/>.</summary>
+    public bool CarriesRecords { get; init; }
+
     /// <summary>Gets the pseudo columns that the query names. A wildcard does not select them.</summary>
     public IReadOnlyList<string> HiddenNames { get; init; } = [];
 
     /// <summary>Gets the columns of the table function.</summary>
     public IReadOnlyList<DuckDbColumn> Columns =>
     [
-        .. Distinguish(Names).Zip(Names.Select(Source.IndexOf), (name, slot) => new DuckDbColumn(name, Source.Fields[slot].Type, slot)),
+        .. Distinguish(Names).Zip(Names.Select(SlotOf), (name, slot) => new DuckDbColumn(name, Source.Fields[slot].Type, slot)),
         .. IsLatest ? History : [],
     ];
 
@@ -51,8 +57,8 @@ internal sealed record DuckDbRelation(SqlScanSource Source, SqlOffsetRange[] Ran
     private IEnumerable<string> Names => Source.AllNames.Concat(HiddenNames);
 
     /// <summary>Returns a query that has the table function's columns and types.</summary>
-    public string DescribeColumns() =>
-        $"SELECT {string.Join(", ", Columns.Select(static column => $"NULL::{NameOf(column.Type)} AS {Quote(column.Name)}"))}";
+    public string DescribeColumns() => "SELECT " + string.Join(", ", Columns.Select(column =>
+        $"NULL::{NameOf(column.Type, KeepsSpellings ? Source.Value.Spell : null)} AS {Quote(column.Name)}"));
 
     /// <summary>Returns the query that stands for the relation.</summary>
     /// <param name="times">The names of the <see cref="TimeTexts"/> to convert.</param>
@@ -75,4 +81,8 @@ internal sealed record DuckDbRelation(SqlScanSource Source, SqlOffsetRange[] Ran
         static string Latest(string rows, string key, string order) =>
             $"(SELECT * FROM {rows} QUALIFY rank() OVER (PARTITION BY {key} ORDER BY {order}) = 1)";
     }
+
+    /// <summary>A query cannot name the raw columns of a stream, but a copy reads them.</summary>
+    private int SlotOf(string name) =>
+        Source.IndexOf(name) is >= 0 and var slot ? slot : Source.Fields.Index().First(field => field.Item.Name == name).Index;
 }

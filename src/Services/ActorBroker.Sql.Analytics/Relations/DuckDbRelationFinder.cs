@@ -39,6 +39,8 @@ internal sealed class DuckDbRelationFinder(SqlQueryContext context, IReadOnlySet
             ? WithSource(relation, await inference.CompleteAsync(relation.Ranges, cancellation))
             : relation;
 
+    public DuckDbRelation WithRecords(DuckDbRelation relation) => WithSource(relation with { CarriesRecords = true }, relation.Source);
+
     private DuckDbRelation WithSource(DuckDbRelation relation, SqlScanSource source)
     {
         var visible = source.AllNames.ToList();
@@ -56,7 +58,7 @@ internal sealed class DuckDbRelationFinder(SqlQueryContext context, IReadOnlySet
             throw new SqlException($"The records of {source.Source.Name} have too many different properties for *. Name the columns.");
         }
 
-        var hidden = source.Names.Except(visible).Where(words.Contains)
+        var hidden = source.Names.Where(words.Contains).Union(relation.CarriesRecords ? SqlCarriedRecords.Names : []).Except(visible)
             .Where(name => relation.Materializer is null || name is not ("ROWPARTITION" or "ROWOFFSET"));
         var isExact = source.Inference?.Covers(relation.Ranges) != false;
         return relation with { Source = source, HiddenNames = [.. hidden], HasExactColumns = isExact };

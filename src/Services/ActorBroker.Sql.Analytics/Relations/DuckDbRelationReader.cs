@@ -33,6 +33,9 @@ internal sealed class DuckDbRelationReader(
     /// <summary>Gets whether the result has every column, so that it must not miss one that was not sampled.</summary>
     public bool SelectsAll { get; init; }
 
+    /// <summary>Gets whether a record without a row removes its key. A table ignores a malformed one, as its store would.</summary>
+    private bool ReplacesRow => unusual is null && !(isMalformed && relation.Source.Source.IsTable);
+
     /// <summary>Returns batches that are valid until the next one. After the last row, every batch is empty.</summary>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -112,7 +115,7 @@ internal sealed class DuckDbRelationReader(
                 {
                     Skip(new("The record has no key, so it is no key's latest value."));
                 }
-                else if (decoder.TryRead(record, row, onMalformed) is var isRow && (isRow || (relation.IsLatest && !isMalformed)))
+                else if (decoder.TryRead(record, row, onMalformed) is var isRow && (isRow || (relation.IsLatest && ReplacesRow)))
                 {
                     Add(row, record, isDeleted: !isRow || record.Value is null);
                 }

@@ -35,7 +35,19 @@ internal sealed class DuckDbConditions(DuckDbReference reference, Func<JsonNode,
     /// <summary>Returns a condition that holds for every record that can reach the result, or null.</summary>
     public async Task<SqlExpression?> ExtractAsync()
     {
-        if (reference.Select?["where_clause"] is not { } where || reference.Node.Items("column_name_alias") is not [])
+        if (reference.Select is null || reference.Node.Items("column_name_alias") is not [])
+        {
+            return null;
+        }
+
+        var listed = reference.Select.Items("select_list").Concat(reference.Select.Items("group_expressions")).SelectMany(Descendants);
+        foreach (var node in listed.Where(static node => node.Text("class") is "COMPARISON" or "BETWEEN"
+            && ChildrenOf(node).Any(static operand => NamesOf(operand) is not [])).ToList())
+        {
+            await ConvertAsync(node);
+        }
+
+        if (reference.Select["where_clause"] is not { } where)
         {
             return null;
         }

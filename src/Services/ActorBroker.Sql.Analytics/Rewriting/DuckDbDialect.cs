@@ -16,8 +16,9 @@ internal sealed class DuckDbDialect(SqlFunctionRegistry functions, long nowMs, D
 
     /// <summary>DuckDB rounds when it casts to an integer. The lambda evaluates its argument only once.</summary>
     public const string TruncateMacro = $"""
-        CREATE MACRO {Truncate}(x) AS list_transform([x], lambda "#x": CASE
-            WHEN abs(TRY_CAST("#x" AS DOUBLE)) < 4e15 AND typeof("#x") <> 'VARCHAR' THEN trunc(TRY_CAST("#x" AS DOUBLE))::HUGEINT
+        CREATE MACRO {Truncate}(x, is_try) AS list_transform([x], lambda "#x": CASE
+            WHEN abs(TRY_CAST("#x" AS DOUBLE)) < 4e15 THEN trunc(TRY_CAST("#x" AS DOUBLE))::HUGEINT
+            WHEN is_try THEN TRY_CAST("#x" AS HUGEINT)
             ELSE "#x"::HUGEINT END)[1]
         """;
 
@@ -84,13 +85,14 @@ internal sealed class DuckDbDialect(SqlFunctionRegistry functions, long nowMs, D
         var (type, isTry) = (node["cast_type"].Text("id"), (bool?)node["try_cast"] == true);
 
         // The parser itself casts the count of an INTERVAL, after a call of trunc.
-        var isWhole = node["child"].Text("function_name") == "trunc" || StringOf(node["child"]!) is not null;
-        if (type is "INTEGER" or "BIGINT" && !isTry && !isWhole)
+        var literal = StringOf(node["child"]!);
+        var isWhole = node["child"].Text("function_name") == "trunc" || literal?.Contains('.') == false;
+        if (type is "TINYINT" or "SMALLINT" or "INTEGER" or "BIGINT" && !isWhole)
         {
             NeedsTruncateMacro = true;
-            node["child"] = Call(Truncate, node["child"]!);
+            node["child"] = Call(Truncate, node["child"]!, Constant("BOOLEAN", JsonValue.Create(isTry)));
         }
-        else if (type == "TIMESTAMP")
+        else if (type == "TIMESTAMP" || (type == "DATE" && literal?.Contains(':') != false))
         {
             // A direct cast would drop the offset of a text without applying it.
             node["child"] = Cast(node["child"]!, "TIMESTAMP WITH TIME ZONE", isTry);

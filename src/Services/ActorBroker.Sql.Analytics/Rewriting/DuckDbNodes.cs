@@ -40,6 +40,13 @@ internal static class DuckDbNodes
         ["value"] = new JsonObject { ["type"] = new JsonObject { ["id"] = type }, ["is_null"] = false, ["value"] = value },
     };
 
+    public static JsonObject Column(params IEnumerable<string> names) => new()
+    {
+        ["class"] = "COLUMN_REF",
+        ["type"] = "COLUMN_REF",
+        ["column_names"] = new JsonArray([.. names.Select(static name => JsonValue.Create(name))]),
+    };
+
     public static JsonObject Call(string function, params IEnumerable<JsonNode> arguments) => new()
     {
         ["class"] = "FUNCTION",

@@ -43,6 +43,11 @@ internal sealed class DuckDbQueryText
 
     public string Sql { get; }
 
+    /// <summary>Gets whether the query may use DuckDB's JSON type, operators or functions.</summary>
+    public bool UsesJson => tokens.Index().Any(one => one.Item.Is("->")
+        ? tokens.ElementAtOrDefault(one.Index + 1) is { } next && (next.Kind == SqlTokenKind.String || next.Is(">"))
+        : one.Item.Kind == SqlTokenKind.Word && one.Item.Value.Split('_').Contains("JSON"));
+
     /// <summary>Returns the token of the original text at a position in <see cref="Sql"/>, which counts code points.</summary>
     public SqlSpan SpanAt(int position)
     {

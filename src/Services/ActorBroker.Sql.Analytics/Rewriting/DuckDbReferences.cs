@@ -19,6 +19,19 @@ internal sealed record DuckDbReference(JsonObject Node, SqlName Name, bool IsLat
     /// <summary>Gets the joins around it, innermost first.</summary>
     public IEnumerable<JsonNode> Joins => Owners.TakeWhile(static owner => owner.Text("type") == "JOIN");
 
+    /// <summary>Gets the unqualified names in its SELECT, if that is a subquery in which they could mean an outer column.</summary>
+    public IEnumerable<string> CorrelatedNames => Select is { } select && Owners.Any(static owner => owner.Text("class") == "SUBQUERY")
+        ? Descendants(select).Select(NamesOf).Where(static names => names is [_]).Select(static names => names[0].ToUpperInvariant())
+        : [];
+
+    /// <summary>Gets whether the statement is <c>SELECT *</c> from this relation alone, so that each row is one of its records.</summary>
+    public bool IsSelectedWhole => Select is { } select && select == Node.Root["statements"]![0]!["node"] && !Joins.Any()
+        && select.Items("select_list") is [var item] && item.Text("class") == "STAR" && (bool?)item["columns"] != true
+        && ChildrenOf(item).OfType<JsonArray>().All(static list => list.Count == 0) && Node.Items("column_name_alias") is []
+        && select.Items("group_expressions") is [] && select.Text("aggregate_handling") == "STANDARD_HANDLING"
+        && !select.Items("modifiers").Exists(static one =>
+            one.Text("type") == "DISTINCT_MODIFIER" && one.Items("distinct_on_targets") is []);
+
     private IEnumerable<JsonNode> Owners
     {
         get
@@ -49,12 +62,13 @@ internal sealed class DuckDbReferences
     }
 
     /// <summary>Points a reference at a view, and keeps the view's pseudo columns out of the wildcards.</summary>
-    public static void Bind(DuckDbReference reference, string view, IReadOnlyList<string> hidden)
+    /// <param name="incidental">A column that a NATURAL JOIN would match on, although it is not in the data.</param>
+    public static void Bind(DuckDbReference reference, string view, IReadOnlyList<string> hidden, string? incidental)
     {
         reference.Node["table_name"] = view;
-        if (hidden.Count > 0 && reference.Joins.Any(static join => join.Text("ref_type") == "NATURAL"))
+        if (incidental is not null && reference.Joins.Any(static join => join.Text("ref_type") == "NATURAL"))
         {
-            throw new SqlException($"A NATURAL JOIN would match on {hidden[0]} too. Write JOIN … USING.", reference.Name.Span);
+            throw new SqlException($"A NATURAL JOIN would match on {incidental} too. Write JOIN … USING.", reference.Name.Span);
         }
 
         var stars = reference.Select.Items("select_list").Where(item => item.Text("class") == "STAR"

@@ -29,17 +29,19 @@ internal static class DuckDbTypes
     /// <summary>Returns whether a DECIMAL has too many digits after the point for DuckDB, which then gets a DOUBLE.</summary>
     public static bool IsApproximated(SqlType decimalType) => decimalType is { Precision: > MaxPrecision, Scale: > MaxNarrowedScale };
 
-    public static string NameOf(SqlType type) => type.Kind switch
+    /// <summary>Returns a type's name.</summary>
+    /// <param name="spell">Returns the name that a struct's field has in DuckDB.</param>
+    public static string NameOf(SqlType type, Func<string, string>? spell = null) => type.Kind switch
     {
         SqlTypeKind.Decimal => IsApproximated(type) ? "DOUBLE" : $"DECIMAL({Math.Min(type.Precision, MaxPrecision)}, {type.Scale})",
         SqlTypeKind.Bytes => "BLOB",
-        SqlTypeKind.Array => $"{NameOf(type.Element)}[]",
-        SqlTypeKind.Map => $"MAP({NameOf(type.Key)}, {NameOf(type.Value)})",
+        SqlTypeKind.Array => $"{NameOf(type.Element, spell)}[]",
+        SqlTypeKind.Map => $"MAP({NameOf(type.Key)}, {NameOf(type.Value, spell)})",
 
         // DuckDB has no struct without fields. All that such a value says is that it is present.
         SqlTypeKind.Struct when type.Fields.IsEmpty => "BOOLEAN",
-        SqlTypeKind.Struct => $"STRUCT({string.Join(", ", Distinguish(type.Fields.Select(static field => field.Name))
-            .Zip(type.Fields, static (name, field) => $"{Quote(name)} {NameOf(field.Type)}"))})",
+        SqlTypeKind.Struct => $"STRUCT({string.Join(", ", Distinguish(type.Fields.Select(field => spell?.Invoke(field.Name) ?? field.Name))
+            .Zip(type.Fields, (name, field) => $"{Quote(name)} {NameOf(field.Type, spell)}"))})",
         _ => type.BaseName,
     };
 

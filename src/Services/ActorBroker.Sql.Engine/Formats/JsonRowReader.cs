@@ -28,7 +28,7 @@ internal sealed class JsonRowReader(SqlRecordPart part, int[] slots) : SqlRowRea
         var json = Unframe(bytes);
         if (fields is not null && json is [(byte)'{', ..])
         {
-            if (enveloped is not null && SqlEnvelope.PayloadOf(json) is { IsEmpty: false } payload)
+            if (enveloped is not null && SqlEnvelope.PayloadOf(json, isRequired: part.IsEnveloped) is { IsEmpty: false } payload)
             {
                 enveloped.Read(payload, row);
             }

@@ -59,8 +59,8 @@ internal sealed partial class SampledCsvLayout(char delimiter, string[] names, b
             }
         }
 
-        // A sentence or a log line often has one comma, or a space after each.
-        var isProse = regular.TrueForAll(static row => row[1].StartsWith(' '))
+        // A sentence or a log line often has one comma, a space after each, or a quotation within a field.
+        var isProse = regular.TrueForAll(static row => row[1].StartsWith(' ') || row[0].Contains(" \""))
             || (width == 2 && regular.Exists(static row => Array.Exists(row, static text => text.Contains(' '))));
         return isProse ? null : new(delimiter, [.. Enumerable.Range(0, width).Select(NameAt)], null);
     }
@@ -77,8 +77,11 @@ internal sealed partial class SampledCsvLayout(char delimiter, string[] names, b
         return others.Count > 0 && (Enumerable.Range(0, candidate.Length).Any(IsNumberOrTime)
             || (isFirst && candidate.All(LowerCaseName().IsMatch) && !others.Exists(static row => row.All(LowerCaseName().IsMatch))));
 
-        bool IsNumberOrTime(int column) => others.Exists(row => row[column] is not "")
-            && others.TrueForAll(row => row[column].Trim() is "" or [>= '0' and <= '9', ..] or ['-', >= '0' and <= '9', ..]);
+        bool IsNumberOrTime(int column) => !IsMissing(candidate[column]) && others.Exists(row => !IsMissing(row[column]))
+            && others.TrueForAll(row => IsMissing(row[column]) || row[column].Trim().TrimStart('-', '.') is [>= '0' and <= '9', ..]);
+
+        static bool IsMissing(string text) =>
+            text.Trim().ToUpperInvariant() is "" or "-" or "?" or "NA" or "N/A" or "NAN" or "NULL" or "NONE";
     }
 
     private static string NameAt(int index) => $"COLUMN_{index + 1}";
@@ -102,10 +105,11 @@ internal sealed partial class SampledCsvLayout(char delimiter, string[] names, b
     {
         "" => json.Raw("null"u8),
         "true" or "false" => json.Raw(text),
+        ['.', ..] or ['-', '.', ..] when text.Replace(".", "0.") is var whole && Number().IsMatch(whole) => json.Raw(whole),
         _ => Number().IsMatch(text) ? json.Raw(text) : json.String(text),
     };
 
-    [GeneratedRegex(@"^-?(0|[1-9][0-9]*)(\.[0-9]+([eE][+-]?[0-9]{1,2})?)?\z")]
+    [GeneratedRegex(@"^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]{1,2})?\z")]
     private static partial Regex Number();
 
     [GeneratedRegex(@"^ ?[\p{L}_][\w .()/%-]{0,63}\z")]

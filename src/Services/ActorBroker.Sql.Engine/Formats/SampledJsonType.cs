@@ -30,6 +30,10 @@ internal sealed class SampledJsonType(int maxFields = 200)
     private SampledJsonType? firstMember;
     private SampledJsonType? nextSibling;
 
+    // An object that matches a member twice has names that differ only in case, and needs another column.
+    private long matchedObjects;
+    private long lastMatchedIn;
+
     public IReadOnlyList<SqlField> Fields => [.. members.Select(static member => new SqlField(member.Key, member.Value.Type))];
 
     public bool HasTooManyFields => others is not null;
@@ -175,6 +179,7 @@ internal sealed class SampledJsonType(int maxFields = 200)
             return position + 1;
         }
 
+        matchedObjects++;
         ref var predicted = ref firstMember;
         while (position != Invalid)
         {
@@ -188,11 +193,12 @@ internal sealed class SampledJsonType(int maxFields = 200)
                 position = Expect(json, end, ':');
             }
 
-            if (member is null)
+            if (member is null || (close == '}' && member != others && member.lastMatchedIn == matchedObjects))
             {
                 return Invalid;
             }
 
+            member.lastMatchedIn = matchedObjects;
             predicted = ref member.nextSibling;
             position = SkipSpace(json, member.Match(json, position, depth));
             if (At(json, position) == close)

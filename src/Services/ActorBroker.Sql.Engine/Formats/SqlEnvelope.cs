@@ -15,10 +15,12 @@ internal static class SqlEnvelope
     public static bool IsMember(string column) => column.ToUpperInvariant() is "SCHEMA" or "PAYLOAD";
 
     /// <summary>Returns the payload as plain JSON if it is an object, and otherwise nothing. It is valid until the next call.</summary>
-    public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> json)
+    /// <param name="isRequired">Whether an envelope that cannot be read throws <see cref="FormatException"/>.</param>
+    public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> json, bool isRequired = false)
     {
         var start = json.TrimStart("{ \t\r\n"u8);
-        if (!start.StartsWith("\"schema\""u8) || start[8..].TrimStart(": \t\r\n"u8) is not [(byte)'{' or (byte)'n', ..]
+        var schema = start.StartsWith("\"payload\""u8) ? start.LastIndexOf("\"schema\""u8) : start.StartsWith("\"schema\""u8) ? 0 : -1;
+        if (schema < 0 || start[(schema + 8)..].TrimStart(": \t\r\n"u8) is not [(byte)'{' or (byte)'n', ..]
             || json.IndexOf("\"payload\""u8) < 0)
         {
             return [];
@@ -30,9 +32,9 @@ internal static class SqlEnvelope
             budget.Reset();
             return writer.Payload(reader.Read(json)) is [(byte)'{', ..] payload ? payload : [];
         }
-        catch (ConnectDataException)
+        catch (ConnectDataException error)
         {
-            return [];
+            return isRequired ? throw new FormatException($"The payload does not match its schema: {error.Message}", error) : [];
         }
     }
 

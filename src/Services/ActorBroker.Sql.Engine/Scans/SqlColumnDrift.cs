@@ -10,7 +10,7 @@ internal static class SqlColumnDrift
 {
     public const string InferenceProperty = "schema.inference";
 
-    private const string Advice = $"To infer the columns from all records first, SET '{InferenceProperty}' = 'full'.";
+    public const string Advice = $"To infer the columns from all records first, SET '{InferenceProperty}' = 'full'.";
 
     /// <summary>Fails unless the rows of the wider columns still fit the header: numbers may widen, and structs may gain fields.</summary>
     public static void Check(IReadOnlyList<SqlSourceColumn> header, IReadOnlyList<SqlSourceColumn> wider, ConsumeResult cause)

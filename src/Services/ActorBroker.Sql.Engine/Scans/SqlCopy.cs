@@ -32,10 +32,11 @@ internal sealed class SqlCopy(SqlCopyEncoder encoder, string? source, NewTopic t
     {
         var declared = FindTarget(insert.Target!, insert.Properties, context);
         var input = await SqlEngineChoice.OpenStandardAsync(
-            insert.Query, parsed, insert.DialectError, context with { InfersFromAllRecords = true }, cancellation);
+            insert.Query, parsed, insert.DialectError, context with { InfersFromAllRecords = true, CarriesRecords = true }, cancellation);
         try
         {
-            var sources = await Task.WhenAll(input.StandardPlan!.Topics.Select(topic => context.Topics.DescribeAsync(topic, cancellation)));
+            var topics = input.StandardPlan!.Topics.OrderBy(topic => topic != input.StandardPlan.RecordSource?.Source.Topic);
+            var sources = await Task.WhenAll(topics.Select(topic => context.Topics.DescribeAsync(topic, cancellation)));
             input.MaxRows = null;
             var scan = SqlScan.Over(input, insert.Query, context);
             return await PlanAsync(

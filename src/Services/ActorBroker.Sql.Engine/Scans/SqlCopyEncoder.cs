@@ -85,12 +85,7 @@ internal sealed class SqlCopyEncoder
     }
 
     private RecordHeader[] HeadersOf(object?[] row) => RecordFrame.WithoutHeaders(
-        Array.ConvertAll((object?[])row[SourceHeaders]!, static header => ToHeader((SqlStruct)header!)),
-        key: writeKey is not null,
-        value: writeValue is not null);
-
-    private static RecordHeader ToHeader(SqlStruct header) =>
-        new((string)header.Values[0]!, SqlRowInserter.ToMemory((byte[]?)header.Values[1]));
+        SqlCarriedRecords.ToHeaders(row[SourceHeaders]), key: writeKey is not null, value: writeValue is not null);
 
     /// <summary>DuckDB's sum of integers is exact, even if it does not fit its BIGINT column.</summary>
     private static bool ExceedsType(object? value, SqlType type) => value switch

@@ -149,6 +149,9 @@ internal static class SqlEngineChoice
                     .Count(token => token.Span.Start > dialectError.Span.Start && token.Span.Start <= error.Span.Start) <= 1,
             (_, null) => false,
             (SqlStandardFailure.Syntax, _) => true,
+
+            // In standard SQL, the name before a dot can be a struct.
+            _ when dialectError.Message.StartsWith("The query has no source", StringComparison.Ordinal) => false,
             _ when parsed.Joins.Count > 0 || dialectError.Span == parsed.From.Name.Span => false,
             _ => !dialectError.Message.StartsWith("Unknown function", StringComparison.Ordinal)
                 || (error.Failure == SqlStandardFailure.UnknownFunction && dialectError.Span.Start == error.Span.Start),

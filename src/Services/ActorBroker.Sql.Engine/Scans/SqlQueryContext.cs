@@ -34,6 +34,9 @@ internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog,
     /// <summary>Gets whether a topic's columns are inferred from all records that the query reads, however many they are.</summary>
     public bool InfersFromAllRecords { get; init; }
 
+    /// <summary>Gets whether the query is for a copy, to which a <c>SELECT *</c> in standard SQL passes the records themselves.</summary>
+    public bool CarriesRecords { get; init; }
+
     /// <summary>Gets the engine for standard SQL, or null if it is turned off.</summary>
     public ISqlAnalytics? Analytics { get; init; } = ISqlAnalytics.Default;
 

@@ -19,7 +19,11 @@ internal readonly record struct SqlResultRow(object?[] Values, bool IsTombstone 
 /// <param name="Sources">The names of the topics, streams and tables.</param>
 /// <param name="ExplainAsync">Returns the plan as text. Call it instead of reading the rows.</param>
 internal sealed record SqlStandardPlan(
-    IReadOnlyList<string> Sources, IReadOnlyList<string> Topics, Func<CancellationToken, Task<string>> ExplainAsync);
+    IReadOnlyList<string> Sources, IReadOnlyList<string> Topics, Func<CancellationToken, Task<string>> ExplainAsync)
+{
+    /// <summary>Gets the topic or stream whose records the rows end with, if any. See <see cref="SqlCarriedRecords"/>.</summary>
+    public SqlScanSource? RecordSource { get; init; }
+}
 
 /// <summary>A validated transient query. It runs while its rows are read, so a slow reader slows it down.</summary>
 /// <param name="chunks">The rows. Each chunk is computed lazily from input that has already arrived.</param>

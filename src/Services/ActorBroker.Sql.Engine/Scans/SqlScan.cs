@@ -74,7 +74,9 @@ internal sealed class SqlScan
             : await scanner.PruneAsync(all, query.Where, declared?.TimestampColumn is null, cancellation);
         if (declared is not null)
         {
-            return new(query, new(declared), wanted, context);
+            // ksqlDB's rules apply only to the queries that it accepts.
+            var isAdHoc = !isPush && (query.Distinct || query.OrderBy.Count > 0 || SqlSelectList.IsGrouped(query, context.Functions));
+            return new(query, new(declared), wanted, context with { IsStandard = isAdHoc });
         }
 
         var inference = context.InferenceOf(topic.Name);
@@ -87,6 +89,11 @@ internal sealed class SqlScan
     /// <summary>Returns a scan that selects every column of another engine's result.</summary>
     public static SqlScan Over(SqlQueryResult input, SqlSpan span, SqlQueryContext context)
     {
+        if (input.StandardPlan?.RecordSource is { } source)
+        {
+            return new(new([new SelectAllColumns(null) { Span = span }], new(new(""), null)) { Span = span }, source, [], context, input);
+        }
+
         var columns = input.Columns.Select(static column =>
             column with { Role = column.Name is "ROWKEY" or "ROWKEY_BYTES" ? SqlColumnRole.Key : SqlColumnRole.Value });
         var table = new SqlSource("", true, "", [.. columns], new(SqlFormatKind.Kafka), new(SqlFormatKind.Json));
@@ -110,7 +117,9 @@ internal sealed class SqlScan
     public SqlQueryResult Select(SqlSelectList list, int[] carried, SqlLimit? maxRows)
     {
         var pipeline = new SqlScanPipeline(list, this, carried);
-        var rows = Source.Source.IsTable ? pipeline.RunAsync(ReadTableAsync()) : RunAsync(pipeline, list, carried);
+        var rows = Source.Source.IsTable ? pipeline.RunAsync(ReadTableAsync())
+            : Input is not null ? pipeline.RunAsync(SqlCarriedRecords.ReadAsync(Input, this, pipeline.Scope))
+            : RunAsync(pipeline, list, carried);
         if (Context.IsStandard && ReferenceEquals(list, SelectList) && SqlEngineChoice.MayBeStandard(query)
             && (pipeline.IsBlocking || query.Distinct))
         {
@@ -195,6 +204,11 @@ internal sealed class SqlScan
         if (changed.ToList() is not [var first, ..])
         {
             return pipeline;
+        }
+
+        if (!IsPush && !pipeline.IsBlocking && SelectList.FindIntegerDivision(Source, wider, Context) is { } division)
+        {
+            throw SqlColumnDrift.Failure(cause, $"{SqlFormatter.Format(division)} has a fraction here, but truncated the earlier rows.");
         }
 
         try

@@ -35,6 +35,9 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
     /// <summary>Gets what inferred the columns, or null if they were declared.</summary>
     public SqlTopicInference? Inference { get; init; }
 
+    /// <summary>Gets whether the query reads records that did not contribute to the columns.</summary>
+    public bool IsPartial { get; init; }
+
     public bool IsTopic => Samples is not null;
 
     /// <summary>Gets the layout of a row.</summary>
@@ -105,7 +108,7 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
 
     private string Advise(SqlColumnReference column) => SqlSuggestions.DidYouMean(column.Name, Names) switch
     {
-        [_, ..] suggestion => suggestion,
+        [_, ..] suggestion => IsPartial ? $"{suggestion} {SqlColumnDrift.Advice}" : suggestion,
         _ when column.Span is { Source: not null, Text: ['"', ..] } => " Double quotes enclose a name. Write a string in single quotes.",
         _ when Names.FirstOrDefault(name => name.Split('-', ' ')[0] == column.Name) is { } whole => $" Did you mean `{whole}`?",
         _ when Samples == 0 && !Value.Format.UsesRegistry => " The topic has no values from which to infer columns.",

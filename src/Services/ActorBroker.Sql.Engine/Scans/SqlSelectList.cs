@@ -48,6 +48,26 @@ internal sealed record SqlSelectList(SelectStatement Query, IReadOnlyList<SqlSel
             node is SqlColumnReference column && scan.IndexOf(column.Name) < 0 ? Named(node) : node as SqlLambda);
     }
 
+    /// <summary>Returns a division that truncates with one source's types and not with the other's, or null.</summary>
+    public SqlExpression? FindIntegerDivision(SqlScanSource narrow, SqlScanSource wide, SqlQueryContext context)
+    {
+        return ExpressionsOf(Query).SelectMany(SqlExpressionWalker.DescendantsAndSelf).FirstOrDefault(node =>
+            node is SqlBinary { Operator: SqlBinaryOperator.Divide } && Truncates(node, narrow) && !Truncates(node, wide));
+
+        bool Truncates(SqlExpression division, SqlScanSource source)
+        {
+            try
+            {
+                return new SqlScanScope(source, context).TypeOf(division).Kind is SqlTypeKind.Int or SqlTypeKind.BigInt;
+            }
+            catch (SqlException)
+            {
+                // It uses a lambda's parameter, or the wider column is not a number. The query's compilation reports the latter.
+                return true;
+            }
+        }
+    }
+
     private static IEnumerable<SqlExpression> ExpressionsOf(SelectStatement query) => query.Items
         .Select(static item => (item as SelectExpression)?.Expression ?? (item as SelectAllFields)?.Target)
         .Concat([query.Where, query.Having, .. query.GroupBy, .. query.PartitionBy, .. query.OrderBy.Select(static key => key.Expression)])

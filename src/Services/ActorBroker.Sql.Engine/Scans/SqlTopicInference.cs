@@ -70,7 +70,7 @@ internal sealed class SqlTopicInference(SqlQueryContext context)
 
         return readsAll || new[] { source.Key, source.Value }.Any(part => words.Overlaps(part.Shape?.UntypedNames ?? []))
             ? await CompleteAsync(wanted, cancellation)
-            : await DescribeAsync(cancellation);
+            : await DescribeAsync(cancellation) with { IsPartial = !Covers(wanted) };
     }
 
     /// <summary>Infers the columns of <c>SELECT *</c> on a whole topic, for CREATE STREAM and CREATE TABLE.</summary>

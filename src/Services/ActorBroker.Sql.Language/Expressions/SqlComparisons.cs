@@ -80,7 +80,7 @@ internal static class SqlComparisons
     private static Func<object?, object?[], bool> NumberTest<T>(SqlBinaryOperator op, Func<object?[], object?> other)
         where T : INumber<T> => (x, row) => x is not null && other(row) is { } y && Holds(op, (T)x, (T)y);
 
-    private static bool Holds<T>(SqlBinaryOperator op, T x, T y)
+    public static bool Holds<T>(SqlBinaryOperator op, T x, T y)
         where T : INumber<T> => op switch
         {
             SqlBinaryOperator.Equal => x == y,

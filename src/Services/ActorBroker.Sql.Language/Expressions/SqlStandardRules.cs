@@ -27,9 +27,14 @@ internal static partial class SqlStandardRules
         _ => null,
     };
 
-    /// <summary>Returns a cast to an integer that fails for a number out of range. Other casts are returned as they are.</summary>
+    /// <summary>Returns a cast that fails for an integer out of range, and that reads the date of a timestamp's text.</summary>
     public static Func<object, object> CheckCast(Func<object, object> cast, SqlType type, SqlSpan span)
     {
+        if (type == SqlType.Date)
+        {
+            return value => value is string text && text.Contains(':') ? DateOnly.FromDateTime(SqlTimes.ParseTimestamp(text)) : cast(value);
+        }
+
         var limit = type.Kind == SqlTypeKind.Int ? 1L << 31 : BigInteger.One << 63;
         return type.Kind is not (SqlTypeKind.Int or SqlTypeKind.BigInt) ? cast : value =>
         {
@@ -100,12 +105,26 @@ internal static partial class SqlStandardRules
         if (right.IsFolded)
         {
             var constant = SqlComparisons.CreateTest(op, left, right);
+            if (TimeOf(right, left) is { } time)
+            {
+                return (x, row) =>
+                    SqlTimeText.ToMicroseconds((string)x) is { } own ? SqlComparisons.Holds(op, own, time) : constant(x, row);
+            }
+
             return right.Value is null ? static (_, _) => null : (x, row) => constant(x, row);
         }
 
         var test = SqlComparisons.CreateTest(op, left, new(right.Syntax, right.Type, static values => values[0]));
-        return (x, row) => right.Evaluate(row) is { } y ? test(x, [y]) : null;
+        var leftTime = TimeOf(left, right);
+        return (x, row) => right.Evaluate(row) is not { } y ? null
+            : leftTime is { } time && SqlTimeText.ToMicroseconds((string)y) is { } other ? SqlComparisons.Holds(op, time, other)
+            : test(x, [y]);
     }
+
+    /// <summary>Returns the instant of a literal that is compared with a column or a field of text.</summary>
+    private static long? TimeOf(SqlOperand literal, SqlOperand column) =>
+        literal.Syntax is SqlLiteral { Value: string text } && column.Type == SqlType.String
+        && column.Syntax is SqlColumnReference or SqlFieldAccess ? SqlTimeText.ToMicroseconds(text) : null;
 
     private static SqlOperand Concat(SqlBinary node, SqlExpressionBinder binder)
     {

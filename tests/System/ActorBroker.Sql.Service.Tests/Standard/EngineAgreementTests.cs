@@ -113,7 +113,7 @@ public sealed class EngineAgreementTests(StandardSqlNode node)
             4 => Pick("f", "NOT f", "f = TRUE"),
             5 => $"{Integer(0)} {Pick("", "NOT")} BETWEEN {Pick("a", "0", "NULL")} AND {Pick("b", "5")}",
             6 => $"{Integer(0)} {Pick("", "NOT")} IN ({random.Next(3)}, {Pick("7", "a", "NULL")})",
-            7 => $"m {Pick("", "NOT")} IN ('1', '007')",
+            7 => Pick($"m {Pick("", "NOT")} IN ('1', '007')", $"t {Pick("<", "=", ">=")} '{Pick("2026-02-01 00:30", "2025-12-31")}'"),
             8 or 9 => $"NOT {Condition(depth - 1)}",
             _ => $"{Condition(depth - 1)} {Pick("AND", "OR")} {Condition(depth - 1)}",
         } + ")";

@@ -34,6 +34,9 @@ public sealed class StandardQueryTests(StandardSqlNode node)
         "VALUES (INTERVAL 26 HOUR + INTERVAL 14 MONTH, 1.50, MAP {'a': [NULL, 1]}, {x: DATE '2026-01-02'}, 'e'::BYTES IS NULL, "
             + "'00000000-0000-0000-0000-00000000000a'::UUID)",
         "[1 year 2 months 26:00:00,1.50,{a:[null,1]},{x:2026-01-02},false,00000000-0000-0000-0000-00000000000a]")]
+    [InlineData($"SELECT reader->>'town', json_extract_string(reader, '$.town') FROM {Loans} WHERE id = 2", "[Ely,Ely]")]
+    [InlineData("SELECT TRY_CAST(3.7 AS INT), 3.7::SMALLINT, '3.7'::INT, TRY_CAST('x' AS INT)", "[3,3,3,null]")]
+    [InlineData("SELECT COUNT(*) FILTER (WHERE ROWTIME > TIMESTAMP '1970-01-01 00:00:00') FROM books", "[1]")]
     public async Task Standard_SQL_is_answered(string sql, string rows) => Assert.Equal(rows, await node.RowsAsync(sql));
 
     [Theory]
@@ -54,6 +57,9 @@ public sealed class StandardQueryTests(StandardSqlNode node)
     [InlineData("WITH `é` AS (SELECT 1) SELECT * FROM a-b WHERE", "column 47: Syntax error")]
     [InlineData("SELECT * FROM (SELECT * FROM boks)", "column 30: .*Did you mean books")]
     [InlineData("SELECT UPPER(book) FROM books WHERE shelf::INT > 0", "TRY_CAST")]
+    [InlineData($"SELECT reader.towns FROM {Loans}", "key .towns")]
+    [InlineData("SELECT prize FROM many", "Did you mean PRICE.*schema.inference")]
+    [InlineData("SELECT COUNT(*) FROM (SELECT prize FROM many)", "(?s)prize.*schema.inference")]
     public async Task A_mistake_is_explained(string sql, string pattern) => Assert.Matches(pattern, await node.ErrorAsync(sql));
 
     [Theory]
@@ -63,6 +69,7 @@ public sealed class StandardQueryTests(StandardSqlNode node)
     [InlineData("SELECT COUNT(*) FILTER (WHERE rare), MAX(o.b) FROM many", "[1,2]")]
     [InlineData("SELECT o FROM many WHERE n = 55000", "[{A:1,B:2}]")]
     [InlineData("SET 'schema.inference' = 'full'; SELECT * FROM many WHERE n = 55000", "[55000,007,0.5,3,{A:1,B:2},true]")]
+    [InlineData("SELECT COUNT(*) FROM flags WHERE EXISTS (SELECT 1 FROM many WHERE rare AND n = 7)", "[0]")]
     public async Task A_record_outside_the_sample_widens_the_columns(string sql, string rows) =>
         Assert.Equal(rows, await node.RowsAsync(sql));
 
@@ -71,6 +78,7 @@ public sealed class StandardQueryTests(StandardSqlNode node)
     [InlineData("SELECT code FROM many WHERE n = 55000", "CODE")]
     [InlineData("SELECT COUNT(*) FROM many WHERE code > 5", "CODE")]
     [InlineData("SELECT DISTINCT code FROM (FROM many)", "CODE")]
+    [InlineData("SELECT price / 2 FROM many WHERE n IN (1, 55000)", "PRICE")]
     public async Task Or_fails_the_statement_with_the_columns_name(string sql, string column) =>
         Assert.Matches($"offset 55000 .*{column}.*schema.inference", await node.ErrorAsync(sql));
 
@@ -82,6 +90,71 @@ public sealed class StandardQueryTests(StandardSqlNode node)
         var copy = $"copy{rest.Length}";
         await node.Client.RunAsync($"INSERT INTO {copy} WITH (VALUE_FORMAT={format}) SELECT * FROM many WHERE n IN (1, 55000) {rest}");
         Assert.Equal("[007,2]", await node.RowsAsync($"SELECT code, o->b FROM {copy} WHERE rare LIMIT 1"));
+    }
+
+    [Theory]
+    [InlineData("SELECT id FROM {0} WHERE due BETWEEN '2026-05-01 07:00:00' AND '2026-05-01 07:40'", "[1]")]
+    [InlineData("SELECT id FROM {0} WHERE '2026-05-01T09:45:00+02:00' = due OR book > '2026-05-01' AND id = 3", "[2][3]")]
+    [InlineData("SELECT CAST(due AS DATE), CAST('2026-03-01T23:30:00-05:00' AS DATE) FROM {0} WHERE id = 1", "[2026-05-01,2026-03-02]")]
+    public async Task Both_engines_read_a_time_in_text_as_an_instant(string sql, string rows)
+    {
+        Assert.Equal(rows, await node.RowsAsync(string.Format(null, sql, Loans)));
+        Assert.Equal(rows, await node.RowsAsync(string.Format(null, sql, $"(FROM {Loans})")));
+    }
+
+    [Theory]
+    [InlineData("raw1", "SELECT * FROM raw1 WHERE ROWTIME < NOW() - INTERVAL 1 HOUR", new[] { 0, 1, 2 })]
+    [InlineData("raw2", "FROM LATEST(raw2)", new[] { 1 })]
+    [InlineData("raw3", "SELECT * FROM raw3 r WHERE userName IN (SELECT 'x') OR r.n = 2 ORDER BY n DESC", new[] { 1, 0 })]
+    [InlineData("raw4", "SELECT * FROM raw4_stream WHERE userName ILIKE 'X'", new[] { 0 })]
+    public async Task A_copy_of_all_columns_keeps_the_records(string topic, string query, int[] kept)
+    {
+        await node.ProduceAsync(
+        [
+            new(topic, "a", """{"userName":"x", "n":1}""") { Partition = 0, TimestampMs = 5, Headers = [new("h", "1"u8.ToArray())] },
+            new(topic, "b", """{"n":2}""") { Partition = 0, TimestampMs = 6 },
+            new ProducerRecord(topic, "a", null) { Partition = 0, TimestampMs = 7 },
+        ]);
+        await node.Client.RunAsync($"CREATE STREAM {topic}_stream (userName STRING) WITH (KAFKA_TOPIC='{topic}', VALUE_FORMAT='JSON')");
+        await node.Client.RunAsync($"INSERT INTO {topic}-copy {query}");
+
+        var source = (await node.Kafka.RecordsAsync(topic)).Select(Render).ToList();
+        Assert.Equal(kept.Select(index => source[index]), (await node.Kafka.RecordsAsync($"{topic}-copy")).Select(Render));
+
+        static string Render(ConsumeResult one) => $"{one.KeyText} {one.ValueText ?? "null"} {one.TimestampMs} {one.Headers.Count}";
+    }
+
+    [Fact]
+    public async Task An_envelope_is_read_in_either_order_or_skipped()
+    {
+        const string Schema = """ "schema":{"type":"struct","fields":[{"field":"n","type":"int32"}]}""";
+        string[] members = [Schema + ""","payload":{"n":1}""", """ "payload":{"n":2},""" + Schema, Schema + ""","payload":{}"""];
+        await node.FillAsync("wrapped", members.Select(static text => $"{{{text}}}"));
+        var (result, rows) = await StandardSqlNode.RunAsync("SELECT * FROM wrapped", node.Context);
+        Assert.Equal(("1; 2", 1), (rows, result.Progress.Skipped));
+    }
+
+    [Fact]
+    public async Task Names_that_differ_in_case_are_two_columns_once_a_record_has_both()
+    {
+        await node.FillAsync("cased", """{"userName":"a"}""", """{"username":"b"}""", """{"userName":"c","username":"d"}""");
+        Assert.Matches("c d$|d c$", (await StandardSqlNode.RunAsync("SELECT * FROM cased", node.Context)).Rows);
+    }
+
+    [Fact]
+    public async Task A_keys_malformed_record_hides_its_older_one_and_keys_do_not_join_naturally()
+    {
+        await node.ProduceAsync(
+            [new("stale", "a", """{"n":1}"""), new("stale", "b", """{"n":2}"""), new ProducerRecord("stale", "a", "{")]);
+        Assert.Equal("[2]", await node.RowsAsync("SELECT n FROM LATEST(stale)"));
+        Assert.Contains("would match on ROWKEY", await node.ErrorAsync("SELECT * FROM stale a NATURAL JOIN stale b"));
+    }
+
+    [Fact]
+    public async Task An_aggregate_over_a_stream_follows_the_standards_rules()
+    {
+        await node.Client.RunAsync($"CREATE STREAM lent (days INT) WITH (KAFKA_TOPIC='{Loans}', VALUE_FORMAT='JSON')");
+        Assert.Equal("[2]", await node.RowsAsync("SELECT COUNT(*) FROM lent WHERE days NOT IN (7)"));
     }
 
     [Fact]
@@ -140,6 +213,8 @@ public sealed class StandardQueryTests(StandardSqlNode node)
     [InlineData("visits", "town;nights;note\r\n", "\uFEFFAyr;2;\"a;b\"|Ely;;007", "TOWN,NIGHTS,NOTE", "Ayr 2 a;b; Ely null 007")]
     [InlineData("bare", "Oban,1.5,x", "Ayr,2,y", "COLUMN_1,COLUMN_2,COLUMN_3", "Oban 1.5 x; Ayr 2.0 y")]
     [InlineData("log", "09:00:01,250 INFO up", "09:00:02,001 WARN slow", "ROWVAL", "09:00:01,250 INFO up; 09:00:02,001 WARN slow")]
+    [InlineData("gaps", "Name,Score,Rate", "Ann,NA,.5|Bo,NA,1e3|Cy,7,-.25", "NAME,SCORE,RATE", "Ann NA 0.5; Bo NA 1000.0; Cy 7 -0.25")]
+    [InlineData("web", "a - \"GET /\" (X;Y;Z)", "b - \"PUT /\" (U;V;W)", "ROWVAL", "a - \"GET /\" (X;Y;Z); b - \"PUT /\" (U;V;W)")]
     public async Task Lines_of_CSV_have_columns(string topic, string first, string others, string columns, string expected)
     {
         await node.FillAsync(topic, [first, .. others.Split('|')]);

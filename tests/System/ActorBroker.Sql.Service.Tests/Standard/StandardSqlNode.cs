@@ -42,6 +42,7 @@ public sealed class StandardSqlNode : IAsyncLifetime
             """{"id":4,"book":null,"days":null}""",
             """{"id":5,""");
         await FillAsync("books", """{"book":"dune","shelf":"sf"}""", """{"book":"emma","shelf":"classic"}""");
+        await FillAsync("flags", """{"rare":true}""");
         await FillAsync("many", Enumerable.Range(0, ManyRecords).Select(static n => n == ManyRecords / 2
             ? $$$"""{"n":{{{n}}},"code":"007","price":0.5,"rare":true,"unset":3,"o":{"a":1,"b":2}}"""
             : $$$"""{"n":{{{n}}},"code":7,"price":1,"unset":null,"o":{"a":1}}"""));
