@@ -4,6 +4,8 @@ using ActorBroker.Client;
 using ActorBroker.Connect;
 using ActorBroker.Sql.Api;
 using ActorBroker.Sql.Commands;
+using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
 
@@ -19,6 +21,9 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
 
     public SqlOutputFormat Format { get; init; }
 
+    /// <summary>Gets the file for the result of the script's only query, if it is not printed.</summary>
+    public SqlExportFile? Export { get; init; }
+
     public SqlLocalEngine Local => local;
 
     public Dictionary<string, string> Variables { get; } = new(StringComparer.OrdinalIgnoreCase);
@@ -32,11 +37,11 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
         {
             foreach (var span in SqlScript.Split(script))
             {
-                var statement = SqlParser.ParseStatement(span, local.Limits, Variables);
+                var statement = SqlStandardParser.ParseStatement(span, local.Limits, Variables);
                 var isContinuous = statement is PrintStatement or SelectStatement { Emit: not SqlEmit.None };
-                using var output = new SqlOutput(context, Format, isContinuous);
+                using var output = new SqlOutput(context, Format, isContinuous) { Export = ExportFor(statement) };
                 await output.FollowAsync(
-                    token => ExecuteAsync(statement, span, output, token), statement is PrintStatement or SelectStatement, cancellation);
+                    token => ExecuteAsync(statement, span, output, token), SqlQueries.IsRead(statement), cancellation);
             }
 
             return ExitCode.Ok;
@@ -68,6 +73,11 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
         : new([.. (await local.Admin.ListTopicsAsync(cancellation: cancellation)).Select(static topic => topic.Name)], []);
 
     public void Dispose() => service?.Dispose();
+
+    private SqlExportFile? ExportFor(SqlStatement statement) =>
+        SqlQueries.IsInsert(statement) || !SqlQueries.IsTransient(statement, SqlCatalog.Empty) ? null
+        : Export is { IsComplete: true } ? throw new SqlException("--parquet writes one query, but this is the second.", statement.Span)
+        : Export;
 
     private async Task ExecuteAsync(SqlStatement statement, SqlSpan span, SqlOutput output, CancellationToken cancellation)
     {
@@ -125,6 +135,14 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
 
     private async Task<bool> RunsLocallyAsync(SqlStatement statement, CancellationToken cancellation)
     {
+        if (statement is ExplainStatement { Statement: SelectStatement { Emit: SqlEmit.None } or StandardStatement } or StandardStatement)
+        {
+            // Only DuckDB's parser knows which names are relations, so any word may be a stream or a table.
+            return await FindServiceAsync(cancellation) is null || (statement is StandardStatement
+                && await GetVocabularyAsync(cancellation) is var vocabulary && !vocabulary.NamesUserFunction(statement)
+                && !SqlStandardParser.CodeOf(statement.Span).Exists(token => vocabulary.Declares(new(token.Value))));
+        }
+
         SqlName[] names = statement switch
         {
             SelectStatement select => [select.From.Name, .. select.Joins.Select(static join => join.Source.Name)],
@@ -142,7 +160,8 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
         return names is not []
             && await GetVocabularyAsync(cancellation) is var known
             && known.Topics.Contains(names[0].Written, StringComparer.OrdinalIgnoreCase)
-            && !names.Any(known.Declares);
+            && !names.Any(known.Declares)
+            && !known.NamesUserFunction(statement);
     }
 
     private async Task SendAsync(SqlStatement statement, SqlSpan span, SqlOutput output, CancellationToken cancellation)
@@ -164,7 +183,7 @@ internal sealed class SqlShellSession(CommandContext context, SqlLocalEngine loc
             ["sessionVariables"] = JsonSerializer.SerializeToNode(Variables),
             ["commandSequenceNumber"] = sequenceNumber,
         };
-        if (statement is SelectStatement || await CopiesTopicAsync(statement, cancellation))
+        if (statement is SelectStatement or StandardStatement || await CopiesTopicAsync(statement, cancellation))
         {
             await service.QueryAsync(request, output, cancellation);
             return;

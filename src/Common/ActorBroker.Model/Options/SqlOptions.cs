@@ -67,10 +67,23 @@ internal sealed record SqlOptions
     public long MaxQueryMemoryBytes { get; init; } = 256 << 20;
 
     /// <summary>
-    /// The memory for the state of all persistent queries on a node. Above it, a growing query fails if it has more than an equal share.
+    /// The memory for the state of all persistent queries on a node. With RocksDB, it limits the caches. With state-in-memory, a growing
+    /// query fails above it if it has more than an equal share.
     /// </summary>
     [NodeSetting("state-budget", Min = 1024)]
     public long StateBudgetBytes { get; init; } = 1 << 30;
+
+    /// <summary>The directory for the RocksDB stores of persistent queries; empty means sql-state in the first data directory.</summary>
+    [NodeSetting("state-dir")]
+    public string? StateDir { get; init; }
+
+    /// <summary>Whether persistent queries hold their state in memory instead of RocksDB, as they do if RocksDB is unavailable.</summary>
+    [NodeSetting("state-in-memory")]
+    public bool StateInMemory { get; init; }
+
+    /// <summary>Directories with user-defined functions that are written in C#.</summary>
+    [NodeSetting("plugin-path")]
+    public IReadOnlyList<string> PluginPath { get; init; } = [];
 
     /// <summary>The memory for all push, pull and ad-hoc queries on a node, with the same rule as state-budget.</summary>
     [NodeSetting("transient-budget", Min = 1024)]
@@ -79,6 +92,22 @@ internal sealed record SqlOptions
     /// <summary>The maximum number of rows that a pull query or an ad-hoc query returns.</summary>
     [NodeSetting("max-result-rows", Min = 1)]
     public int MaxResultRows { get; init; } = 1_000_000;
+
+    /// <summary>Whether queries that the built-in engine cannot answer run on DuckDB, in a child process.</summary>
+    [NodeSetting("duckdb")]
+    public bool UsesDuckDb { get; init; } = true;
+
+    /// <summary>How long a query may run on DuckDB, including the time that its client takes to read the result.</summary>
+    [NodeSetting("max-query-time", Min = 100)]
+    public int MaxQueryTimeMs { get; init; } = 600_000;
+
+    /// <summary>The disk space that one query on DuckDB may use for state that does not fit max-query-memory.</summary>
+    [NodeSetting("max-spill-size")]
+    public long MaxSpillBytes { get; init; } = 8L << 30;
+
+    /// <summary>The directory for that state. The default is the system's temporary directory.</summary>
+    [NodeSetting("spill-directory")]
+    public string SpillDirectory { get; init; } = "";
 
     /// <summary>The maximum size of a string, byte array or collection that an expression builds.</summary>
     [NodeSetting("max-value-size", Min = 1024, Max = 256 << 20)]

@@ -13,10 +13,12 @@ internal sealed record SqlSelectedColumn(string Name, SqlExpression Expression, 
 /// <summary>A query whose wildcards are expanded, and whose clauses no longer refer to aliases or positions.</summary>
 internal sealed record SqlSelectList(SelectStatement Query, IReadOnlyList<SqlSelectedColumn> Items)
 {
-    public static bool IsGrouped(SelectStatement query) => query.GroupBy.Count > 0 || query.Having is not null || query.Window is not null
-        || ExpressionsOf(query).SelectMany(SqlExpressionWalker.DescendantsAndSelf).Any(IsAggregate);
+    public static bool IsGrouped(SelectStatement query, SqlFunctionRegistry functions) =>
+        query.GroupBy.Count > 0 || query.Having is not null || query.Window is not null
+        || ExpressionsOf(query).SelectMany(SqlExpressionWalker.DescendantsAndSelf).Any(node => IsAggregate(node, functions));
 
-    public static bool IsAggregate(SqlExpression node) => node is SqlCall call && SqlFunctionRegistry.Default.IsAggregate(call.Name);
+    public static bool IsAggregate(SqlExpression node, SqlFunctionRegistry functions) =>
+        node is SqlCall call && functions.IsAggregate(call.Name);
 
     public static SqlSelectList Expand(SelectStatement query, SqlScanSource scan, SqlQueryContext context)
     {
@@ -46,6 +48,26 @@ internal sealed record SqlSelectList(SelectStatement Query, IReadOnlyList<SqlSel
             node is SqlColumnReference column && scan.IndexOf(column.Name) < 0 ? Named(node) : node as SqlLambda);
     }
 
+    /// <summary>Returns a division that truncates with one source's types and not with the other's, or null.</summary>
+    public SqlExpression? FindIntegerDivision(SqlScanSource narrow, SqlScanSource wide, SqlQueryContext context)
+    {
+        return ExpressionsOf(Query).SelectMany(SqlExpressionWalker.DescendantsAndSelf).FirstOrDefault(node =>
+            node is SqlBinary { Operator: SqlBinaryOperator.Divide } && Truncates(node, narrow) && !Truncates(node, wide));
+
+        bool Truncates(SqlExpression division, SqlScanSource source)
+        {
+            try
+            {
+                return new SqlScanScope(source, context).TypeOf(division).Kind is SqlTypeKind.Int or SqlTypeKind.BigInt;
+            }
+            catch (SqlException)
+            {
+                // It uses a lambda's parameter, or the wider column is not a number. The query's compilation reports the latter.
+                return true;
+            }
+        }
+    }
+
     private static IEnumerable<SqlExpression> ExpressionsOf(SelectStatement query) => query.Items
         .Select(static item => (item as SelectExpression)?.Expression ?? (item as SelectAllFields)?.Target)
         .Concat([query.Where, query.Having, .. query.GroupBy, .. query.PartitionBy, .. query.OrderBy.Select(static key => key.Expression)])
@@ -73,6 +95,8 @@ internal sealed record SqlSelectList(SelectStatement Query, IReadOnlyList<SqlSel
             {
                 SelectExpression one => [new(one.Alias ?? NameOf(one.Expression), one.Expression)],
                 SelectAllFields all => FieldsOf(all.Target).Select(access => new SqlSelectedColumn(NameOf(access), access)),
+                _ when scan.Value.Shape?.HasTooManyColumns == true =>
+                    throw new SqlException("The records have too many different properties for *. Name the columns.", item.Span),
                 _ => scan.AllNames.Select(name =>
                     new SqlSelectedColumn(name, new SqlColumnReference(null, name) { Span = item.Span }, true)),
             };

@@ -1,7 +1,9 @@
 using System.Text.Json;
 using ActorBroker.Http;
+using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Queries;
@@ -27,9 +29,10 @@ internal sealed class SqlApiSession(SqlServer server, ServiceRequest request, Ca
 
     public Dictionary<string, string> Variables { get; } = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Gets the streams and tables whose topics the caller may describe.</summary>
+    /// <summary>Gets the streams and tables whose topics the caller may describe. A built-in stream appears with its topic.</summary>
     public IEnumerable<SqlSource> VisibleSources =>
-        server.Catalog.Sources.Values.Where(source => SqlServer.CanDescribe(Caller, source.Topic));
+        server.Catalog.Sources.Values.Where(source =>
+            SqlServer.CanDescribe(Caller, source.Topic) && (!source.IsBuiltIn || server.Context.FindTopic(source.Topic) is not null));
 
     /// <summary>Applies DEFINE or UNDEFINE, and returns false for any other statement.</summary>
     public static bool TryDefine(Dictionary<string, string> variables, SqlStatement statement)
@@ -88,7 +91,7 @@ internal sealed class SqlApiSession(SqlServer server, ServiceRequest request, Ca
     /// <summary>Applies the console's restrictions. A statement counts as a change unless it is listed here.</summary>
     public void Admit(SqlStatement statement)
     {
-        var returnsRecords = statement is SelectStatement or PrintStatement;
+        var returnsRecords = SqlQueries.IsRead(statement);
         var isRead = returnsRecords || statement is ShowStatement or DescribeSourceStatement or DescribeAllStatement
             or DescribeFunctionStatement or DescribeConnectorStatement or ExplainStatement or ExplainQueryStatement or SetStatement
             or UnsetStatement or DefineStatement or UndefineStatement or AssertTopicStatement or AssertSchemaStatement;
@@ -137,7 +140,7 @@ internal sealed class SqlApiSession(SqlServer server, ServiceRequest request, Ca
         {
             try
             {
-                statements.Add(SqlParser.ParseStatement(span, server.Limits, variables));
+                statements.Add(SqlStandardParser.ParseStatement(span, server.Limits, variables));
             }
             catch (SqlException error)
             {

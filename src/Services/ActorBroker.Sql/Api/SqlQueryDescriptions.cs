@@ -55,9 +55,16 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
     {
         var text = SqlFormatter.Format(statement);
         var isPersistent = !server.IsTransient(statement);
+        if (statement is CreateSourceStatement { Columns: [] })
+        {
+            session.Request.ApplyConsoleRestrictions("Inferring columns", changes: false, returnsRecords: true);
+        }
+
         var outline = statement switch
         {
             SelectStatement select => await OutlineAsync(select, text),
+            StandardStatement standard =>
+                await OutlineAsync(standard with { Target = null }, text) with { Sink = standard.Target?.Written },
             InsertSelectStatement insert when !isPersistent => await OutlineAsync(insert.Query, text) with { Sink = insert.Target.Written },
             InsertSelectStatement or CreateStatement
                 when (await server.PlanAsync(session.Caller, statement, text, session.Properties, session.Cancellation)).Query is { } query
@@ -82,6 +89,7 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
         sources = outline.Sources,
         sinks = new[] { outline.Sink }.OfType<string>(),
         topology = outline.Topology,
+        engine = outline.Engine,
         executionPlan = outline.Steps,
         overriddenProperties = status.Properties,
         ksqlHostQueryStatus = status.Nodes.ToDictionary(static node => $"node-{node.Key}:0", static node => node.Value),
@@ -97,15 +105,30 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
 
     private PlanOutline OutlineOf(SqlQueryPlan plan)
     {
-        var options = new SqlTopologyOptions(server.Limits) { Registry = server.RegistryOf(session.Caller), OnRow = static (_, _) => { } };
         return new(plan.Columns, plan.Sources.Select(static source => source.Name), SqlPlanText.Describe(plan))
         {
-            Sink = plan.Sink?.Name, Window = plan.Sink?.Window, Topology = SqlTopology.Build(plan, options).Topology.Describe(),
+            Sink = plan.Sink?.Name, Window = plan.Sink?.Window, Topology = DescribeTopology(plan),
         };
     }
 
+    private string DescribeTopology(SqlQueryPlan plan)
+    {
+        try
+        {
+            return SqlTopology.Build(plan, new(server.Limits)
+            {
+                Registry = server.RegistryOf(session.Caller), Functions = server.Functions, OnRow = static (_, _) => { },
+            }).Topology.Describe();
+        }
+        catch (SqlException error)
+        {
+            // A query whose function is missing must still be listed with its errors.
+            return error.Message;
+        }
+    }
+
     /// <summary>Opens the query without reading it. That can sample records, so the console's masks apply.</summary>
-    private async Task<PlanOutline> OutlineAsync(SelectStatement select, string text)
+    private async Task<PlanOutline> OutlineAsync(SqlStatement select, string text)
     {
         session.Admit(select);
         await using var query = await server.OpenQueryAsync(session.Caller, select, text, session.Properties, session.Cancellation);
@@ -115,15 +138,13 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
             return OutlineOf(plan);
         }
 
-        var source = server.Catalog.Sources.GetValueOrDefault(select.From.Name.Value);
-        var name = source?.Name ?? select.From.Name.Written;
-        var steps = result switch
+        var from = (select as SelectStatement)?.From.Name ?? new("");
+        var name = server.Catalog.Sources.GetValueOrDefault(from.Value)?.Name ?? from.Written;
+        return new(result.Columns, result.StandardPlan?.Sources ?? [name], await result.ExplainAsync(name, query.Closed))
         {
-            { Kind: SqlQueryKind.Push } => $"Follow {name}",
-            { Progress.Total: { } total } => $"Scan up to {total} offsets of {name}",
-            _ => $"Read the state store of {name}",
+            IsPull = result.Kind == SqlQueryKind.Pull,
+            Engine = result.Engine,
         };
-        return new(result.Columns, [name], steps) { IsPull = result.Kind == SqlQueryKind.Pull };
     }
 
     private sealed record PlanOutline(IReadOnlyList<SqlSourceColumn> Columns, IEnumerable<string> Sources, string Steps)
@@ -135,5 +156,7 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
         public string Topology { get; init; } = "";
 
         public bool IsPull { get; init; }
+
+        public string Engine { get; init; } = SqlQueryResult.BuiltInEngine;
     }
 }

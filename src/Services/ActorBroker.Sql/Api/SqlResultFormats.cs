@@ -12,10 +12,14 @@ internal sealed class SqlObjectRowsWriter(Stream body, bool isArray) : SqlResult
 
     public override void WriteHeader(string queryId)
     {
-        var schema = string.Join(", ", Columns.Select(static column =>
-            $"`{column.Name.Replace("`", "``")}` {column.Type}{(column.Role == SqlColumnRole.Key ? " KEY" : "")}"));
+        var schema = string.Join(", ", Columns.Select(column =>
+            $"`{column.Name.Replace("`", "``")}` {column.Type}{(MarksKeys && column.Role == SqlColumnRole.Key ? " KEY" : "")}"));
         object header = ReportsProgress
-            ? new { queryId, schema, columnNames = ColumnNames, columnTypes = ColumnTypes }
+            ? new
+            {
+                queryId, schema, columnNames = ColumnNames, columnTypes = ColumnTypes, columnLabels = Labels ?? ColumnNames,
+                timeColumns = TimeColumns,
+            }
             : new { queryId, schema };
         Append(isArray ? "["u8 : []);
         AppendJson(new { header }, Separator);
@@ -62,6 +66,12 @@ internal sealed class SqlArrayRowsWriter(Stream body, bool isArray) : SqlResultW
         }
     }
 
+    public override void WriteWarning(string warning, long skipped)
+    {
+        Append(isArray ? ","u8 : []);
+        AppendJson(new { warning, skipped }, "\n"u8);
+    }
+
     public override void WriteEnd(string message) => Append(isArray ? "]\n"u8 : []);
 
     public override void WriteError(ServiceException problem)
@@ -83,6 +93,8 @@ internal sealed class SqlWebSocketWriter(WebSocket socket) : SqlResultWriter
     public override void WriteHeader(string queryId) => AppendJson(Columns.Select(SqlColumnJson.Column), "\n"u8);
 
     public override void WriteRow(object?[] values, bool isTombstone) => AppendRowObject(values, isTombstone, "\n"u8);
+
+    public override void WriteWarning(string warning, long skipped) => AppendJson(new { warning, skipped }, "\n"u8);
 
     public override void WriteEnd(string message) => Outcome = (WebSocketCloseStatus.NormalClosure, "done");
 

@@ -13,6 +13,7 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
 
     private readonly SqlQueryResult result = query.Result;
     private long heartbeatDueMs = session.Server.Context.Time.NowMs() + ProgressIntervalMs;
+    private long reportedSkipped;
 
     private TimeProvider Time => session.Server.Context.Time;
 
@@ -23,6 +24,8 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
     public async Task RunAsync()
     {
         writer.Columns = result.Columns;
+        writer.MarksKeys = query.IsTablePull || writer.ReportsProgress;
+        (writer.Labels, writer.TimeColumns) = (result.Labels, result.TimeColumns);
         writer.WriteHeader(query.Id);
         if (IsEndless || writer.ReportsProgress)
         {
@@ -37,10 +40,18 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
                 WriteHeartbeat();
             }
 
-            writer.WriteEnd(message);
+            // The clients of ksqlDB take any further object of /query-stream for an error.
+            var warning = IsEndless ? null : result.Progress.Warning;
+            if (warning is not null && !query.IsKsqlDbPull)
+            {
+                writer.WriteWarning(warning, result.Progress.Skipped);
+            }
+
+            writer.WriteEnd(warning is null ? message : $"{message}. {warning}");
         }
         catch (Exception error) when (HasStarted && SqlApiErrors.Translate(error) is { } problem)
         {
+            ReportSkipped();
             writer.WriteError(problem);
         }
 
@@ -76,6 +87,7 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
 
     private async ValueTask WriteAsync(IReadOnlyList<SqlResultRow> rows)
     {
+        ReportSkipped();
         foreach (var row in rows)
         {
             writer.WriteRow(row.Values, row.IsTombstone);
@@ -108,9 +120,19 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
         return await next;
     }
 
+    /// <summary>Updates the count without delay, because a client may stop reading at any row.</summary>
+    private void ReportSkipped()
+    {
+        if (writer.ReportsProgress && result.Progress.Skipped != reportedSkipped)
+        {
+            WriteHeartbeat();
+        }
+    }
+
     private void WriteHeartbeat()
     {
         var now = result.Progress;
+        reportedSkipped = now.Skipped;
         writer.WriteHeartbeat(
             new { records = now.Records, bytes = now.Bytes, total = now.Total, skipped = now.Skipped, firstError = now.FirstError });
         heartbeatDueMs = Time.NowMs() + (writer.ReportsProgress ? ProgressIntervalMs : KeepAliveIntervalMs);

@@ -9,8 +9,10 @@ using ActorBroker.Services.Runtime.Standby;
 using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Export;
 using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Pull;
 using ActorBroker.Sql.Queries;
@@ -49,6 +51,8 @@ internal sealed class SqlServer : IDisposable
 
     public SqlLimits Limits => environment.Limits;
 
+    public SqlFunctionRegistry Functions => environment.Functions;
+
     public CancellationToken Stopping { get; }
 
     /// <summary>Gets this node's copy of the catalogue.</summary>
@@ -81,6 +85,7 @@ internal sealed class SqlServer : IDisposable
     [
         Log.Topic.RunAsync(stopping), Log.Topic.FailWhenDeletedAsync(stopping), host.RunAsync(stopping),
         new SqlQueryCleaner(environment).RunAsync(stopping), environment.ProcessingLog.RunAsync(stopping),
+        environment.Stores.RunAsync(stopping),
     ];
 
     /// <inheritdoc cref="IStandbyService.TakeOverAsync"/>
@@ -163,13 +168,25 @@ internal sealed class SqlServer : IDisposable
         Limits)
     {
         Registry = RegistryOf(caller),
+        Functions = Functions,
         FromBeginning = SqlProperties.StartsAtBeginning(EffectiveProperties(properties)),
+        InfersFromAllRecords = SqlProperties.InfersFromAllRecords(EffectiveProperties(properties)),
+        Analytics = Options.UsesDuckDb ? ISqlAnalytics.Default : null,
     };
+
+    /// <summary>Has DuckDB parse a query. While its process runs, it counts as a scan.</summary>
+    public async Task CheckSyntaxAsync(Caller caller, StandardStatement statement, CancellationToken cancellation)
+    {
+        var status = new SqlQueryStatus { Id = NewTransientId(), Text = statement.Text, Principal = caller.Principal };
+        await using var query = transients.Admit(SqlTransientKind.Scan, status, cancellation, Stopping);
+        await SqlEngineChoice.CheckSyntaxAsync(statement, ContextOf(caller, defaults), query.Closed);
+    }
 
     public async Task<SqlOpenQuery> OpenQueryAsync(
         Caller caller, SqlStatement statement, string text, QueryProperties properties, CancellationToken cancellation)
     {
-        var id = $"{SqlTransientQueries.IdPrefix}{Context.NodeId}_{Random.Shared.NextInt64()}";
+        await environment.ProcessingLog.PrepareAsync(caller, text, cancellation);
+        var id = NewTransientId();
         var context = ContextOf(caller, properties) with
         {
             IdleTimeout = SqlProperties.ToStreamsOptions(EffectiveProperties(properties)).IdleTimeout,
@@ -192,6 +209,7 @@ internal sealed class SqlServer : IDisposable
             context = context with
             {
                 OnResize = bytes => transients.Resize(query, bytes),
+                OnAnalytics = () => transients.Promote(query),
                 Tables = (owner, lookup, token) =>
                 {
                     // No broker sees a read from a table's store.
@@ -200,6 +218,10 @@ internal sealed class SqlServer : IDisposable
                 },
             };
             query.Attach(await SqlQueries.OpenAsync(statement, context, query.Closed));
+            query.IsTablePull = source is { IsTable: true } && statement is SelectStatement { Emit: SqlEmit.None }
+                && query.Result.StandardPlan is null;
+            query.IsKsqlDbPull = source is not null && query.Result.StandardPlan is null
+                && statement is SelectStatement { GroupBy: [], OrderBy: [], Distinct: false };
             query.IsKeyLookup = query.Kind == SqlTransientKind.Pull && SqlTableLookup.For(source!, select!.Where, context).Keys is [_];
             return query;
         }
@@ -208,6 +230,14 @@ internal sealed class SqlServer : IDisposable
             await query.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Replaces a query's rows with the pieces of a Parquet file. Returns the former result, which the caller disposes.</summary>
+    public SqlQueryResult ExportAsParquet(SqlOpenQuery query)
+    {
+        var rows = query.Result;
+        query.Attach(SqlParquetExport.Of(rows, Context.Time, bytes => transients.Resize(query, bytes)));
+        return rows;
     }
 
     /// <summary>Cancels a transient query on any node. Returns false if there is none with the id.</summary>
@@ -247,7 +277,9 @@ internal sealed class SqlServer : IDisposable
         }
     }
 
-    private SqlCommandExecutor ExecutorOf(Caller caller) => new(environment, host, caller);
+    private string NewTransientId() => $"{SqlTransientQueries.IdPrefix}{Context.NodeId}_{Random.Shared.NextInt64()}";
+
+    private SqlCommandExecutor ExecutorOf(Caller caller) => new(environment, host, caller, () => ContextOf(caller, defaults));
 
     private async Task<T> WithDeadlineAsync<T>(Func<CancellationToken, Task<T>> run, string? hint, CancellationToken cancellation)
     {
