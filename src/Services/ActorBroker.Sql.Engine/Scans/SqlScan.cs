@@ -165,7 +165,8 @@ internal sealed class SqlScan
         for (ConsumeResult? examined = null; ; (examined, unusual) = (unusual, null))
         {
             running = pipeline;
-            await foreach (var chunk in pipeline.RunAsync(ReadTopicAsync(pipeline.Scope, positions, selectsAll, examined), cancellation))
+            var input = ReadTopicAsync(pipeline.Scope, positions, selectsAll, examined, cancellation);
+            await foreach (var chunk in pipeline.RunAsync(input, cancellation))
             {
                 yield return chunk;
                 if (unusual is not null)
