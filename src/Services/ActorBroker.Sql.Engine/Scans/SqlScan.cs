@@ -74,9 +74,7 @@ internal sealed class SqlScan
             : await scanner.PruneAsync(all, query.Where, declared?.TimestampColumn is null, cancellation);
         if (declared is not null)
         {
-            // ksqlDB's rules apply only to the queries that it accepts.
-            var isAdHoc = !isPush && (query.Distinct || query.OrderBy.Count > 0 || SqlSelectList.IsGrouped(query, context.Functions));
-            return new(query, new(declared), wanted, context with { IsStandard = isAdHoc });
+            return new(query, new(declared), wanted, context);
         }
 
         var inference = context.InferenceOf(topic.Name);
