@@ -113,7 +113,7 @@ internal sealed class DuckDbRelationReader(
 
                 if (relation.IsLatest && record.Key is null)
                 {
-                    Skip(new("The record has no key, so it is no key's latest value."));
+                    Skip(new("The record has no key, which LATEST and tables require."));
                 }
                 else if (decoder.TryRead(record, row, onMalformed) is var isRow && (isRow || (relation.IsLatest && ReplacesRow)))
                 {

@@ -30,7 +30,7 @@ internal static class DuckDbTimeText
     private static bool Applies(JsonNode? column, JsonNode? literal) =>
         NamesOf(column) is not [] && StringOf(literal!) is { } text && SqlTimeText.ToMicroseconds(text) is not null;
 
-    /// <summary>A value that is no time is compared as it is.</summary>
+    /// <summary>A value that is not a valid time is compared as it is.</summary>
     private static JsonObject Compare(string type, JsonNode left, JsonNode right)
     {
         var plain = Node("COMPARISON", type, ("left", left.DeepClone()), ("right", right.DeepClone()));
