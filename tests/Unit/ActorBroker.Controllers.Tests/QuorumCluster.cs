@@ -22,6 +22,7 @@ internal sealed class QuorumClusterNode(NodeId id, DirectoryInfo directory, int 
           stdout-loglevel = OFF
           log-dead-letters = off
           actor.provider = remote
+          remote.use-passive-connections = off
           remote.dot-netty.tcp { hostname = "127.0.0.1", maximum-frame-size = 4MiB }
         }
         """;

@@ -166,6 +166,8 @@ public sealed class PromptDowningActorTests : IAsyncLifetime
           loglevel = OFF
           actor.provider = cluster
           remote.retry-gate-closed-for = 100ms
+          # As on a node. With passive connections, a peer that restarts during a connection attempt can stay unreachable.
+          remote.use-passive-connections = off
           remote.dot-netty.tcp { hostname = 127.0.0.1, port = {{ports[index]}} }
           cluster {
             roles = [controller, node-{{index + 1}}]

@@ -74,6 +74,7 @@ public sealed class BootstrapActorTests
         akka {
           loglevel = OFF
           actor.provider = cluster
+          remote.use-passive-connections = off
           remote.dot-netty.tcp { hostname = 127.0.0.1, port = {{port}} }
           cluster.downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster"
           coordinated-shutdown.exit-clr = off
