@@ -41,6 +41,7 @@ internal sealed class CheckpointRecorder(FollowingSession session)
         }
 
         await StandbyLog.AppendAsync(local, StandbyLog.RecordOf(session.Link.Id), cancellation).ConfigureAwait(false);
+        count = (await StandbyLog.ReadAsync(local, cancellation).ConfigureAwait(false)).NextNumberOf(session.Link.Id);
         (opened, last) = (session.Image.FindTopic(StandbyLog.Topic)?.Id, null);
     }
 

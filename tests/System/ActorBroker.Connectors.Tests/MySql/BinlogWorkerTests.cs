@@ -68,12 +68,14 @@ public sealed class BinlogWorkerTests(BinlogServers servers) : BinlogTestBase(se
         await Eventually.Holds(async () => (await ReadAsync("history")).Count == (await east.RecordsAsync("history")).Count);
         await WaitForCheckpointAsync();
 
-        // The restart ends the fetch that was in flight at the pause.
+        // The restart ends the fetch that was in flight at the pause. Only the checkpoints from before it match the history.
         await LinkAsync("/pause", new { topic = "history" });
+        var stored = (await ReadAsync("__standby")).Count;
         await west.Nodes[0].KillAsync();
-        await west.Nodes[0].StartAsync();
         await SqlAsync("ALTER TABLE t ADD w INT FIRST; INSERT INTO t (id) VALUES (2)");
-        await WaitForCheckpointAsync();
+        await ExpectAsync(east, 2);
+        await west.Nodes[0].StartAsync();
+        await WaitForCheckpointAsync(more: 2 * stored);
         await east.Nodes[0].KillAsync();
         var result = "";
         await Eventually.Holds(async () => JsonNode.Parse(result = await LinkAsync("/failover", new { }))!["pending"] is JsonArray and []);
@@ -84,7 +86,7 @@ public sealed class BinlogWorkerTests(BinlogServers servers) : BinlogTestBase(se
         Assert.Equal([1, 2, 3], (await west.RecordsAsync(Topic)).Select(Id).Distinct());
 
         // Waits until the standby has the newest offset, and has stored a checkpoint after it.
-        async Task WaitForCheckpointAsync()
+        async Task WaitForCheckpointAsync(int more = 1)
         {
             var gtids = $"\"{await SqlAsync("SELECT @@global.gtid_binlog_pos")}\"";
             await Eventually.Holds(async () =>
@@ -94,7 +96,7 @@ public sealed class BinlogWorkerTests(BinlogServers servers) : BinlogTestBase(se
             await Eventually.Holds(async () =>
             {
                 await producer.ProduceAsync(new("_actorbroker-connect-status", "unused", "{}"));
-                return (await ReadAsync("__standby")).Count > count + 1;
+                return (await ReadAsync("__standby")).Count > count + more;
             });
         }
 

@@ -43,4 +43,20 @@ public sealed class StandbyLogTests
             "100 99 98 96 88 80 64 0", string.Join(' ', log.CheckpointsOf(Guid.AllBitsSet, "connect").Select(one => one.GroupPattern)));
         Assert.Empty(log.CheckpointsOf(Guid.AllBitsSet, "sql"));
     }
+
+    [Fact]
+    public void A_restarted_writer_continues_with_the_same_slots()
+    {
+        var (log, checkpoint) = (new StandbyLog(), new SourceCheckpoint([], [], "", false));
+        for (var number = 0; number <= 70_000; number++)
+        {
+            var (key, value) = StandbyLog.RecordOf(Guid.AllBitsSet, log.NextNumberOf(Guid.AllBitsSet), checkpoint);
+            Assert.Equal(StandbyLog.RecordOf(Guid.AllBitsSet, number, checkpoint).Key, key);
+            log.Apply(key, value, number);
+        }
+
+        log.Apply(Stored[1].Key, Stored[1].Value, 70_001);
+
+        Assert.Equal(0, log.NextNumberOf(Guid.AllBitsSet));
+    }
 }

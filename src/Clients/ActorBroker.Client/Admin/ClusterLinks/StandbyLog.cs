@@ -26,7 +26,7 @@ internal sealed class StandbyLog
     public static (string Key, string Value) RecordOf(Guid link) => ($"link/{link:N}", "{}");
 
     /// <summary>Returns a record in a slot. Each is reused half as often as the one before, so checkpoints of all ages remain.</summary>
-    /// <param name="number">The number of checkpoints that the writer has stored. Its first is kept longest.</param>
+    /// <param name="number">The number of checkpoints that the link has stored. Its first is kept longest.</param>
     public static (string Key, string Value) RecordOf(Guid link, long number, SourceCheckpoint checkpoint) => (
         $"checkpoint/{link:N}/{Math.Min(BitOperations.TrailingZeroCount(number), Slots - 1)}",
         JsonSerializer.Serialize(checkpoint, StandbyJson.Default.SourceCheckpoint));
@@ -87,6 +87,25 @@ internal sealed class StandbyLog
                    where entry.Key.StartsWith(prefix, StringComparison.Ordinal) && entry.Value.Offset > since
                    orderby entry.Value.Offset descending
                    select JsonSerializer.Deserialize(entry.Value.Value, StandbyJson.Default.SourceCheckpoint)!];
+    }
+
+    /// <summary>Returns the number of a link's next checkpoint, so that a new writer does not overwrite the oldest ones first.</summary>
+    public long NextNumberOf(Guid link)
+    {
+        var since = entries.Where(static entry => entry.Key.StartsWith(KeyOf(""), StringComparison.Ordinal))
+            .Select(static entry => entry.Value.Offset).DefaultIfEmpty(-1).Max();
+
+        // A bit of the last number is set if its slot was written after all higher slots.
+        long? last = null;
+        for (var slot = Slots - 1; slot >= 0; slot--)
+        {
+            if (entries.TryGetValue($"checkpoint/{link:N}/{slot}", out var entry) && entry.Offset > since)
+            {
+                (last, since) = ((last ?? 0) + (1L << slot), entry.Offset);
+            }
+        }
+
+        return last + 1 ?? 0;
     }
 
     private static string KeyOf(string service) => $"takeover/{service}";
