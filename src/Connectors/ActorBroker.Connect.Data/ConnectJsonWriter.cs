@@ -5,6 +5,7 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
 {
     private readonly JacksonOutput output = new();
     private readonly ConnectSchemaCache<EncodedSchema> schemas = new(static schema => new(schema, null), cacheSize);
+    private LargeJsonValues? heldBack;
 
     /// <summary>Gets whether Decimals are numbers rather than base64.</summary>
     public bool NumericDecimals { get; init; }
@@ -14,19 +15,27 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
     /// <summary>Gets whether a decimal or an instant without a schema is written as a number. Java's converter rejects them.</summary>
     public bool AcceptsSchemalessLogicals { get; init; }
 
+    /// <summary>Gets what receives the large values of a payload. If it is set, it must complete each result.</summary>
+    public LargeJsonValues? LargeValues { get; init; }
+
     public ReadOnlySpan<byte> Payload(ConnectData data)
     {
         output.Clear();
-        Write(data.Schema is null ? null : schemas.Get(data.Schema), data.Schema, data.Value);
-        return output.Written;
+        return WritePayload(data).Written;
     }
 
     public ReadOnlySpan<byte> Envelope(ConnectData data)
     {
         output.Clear();
         output.Raw(EnvelopePrefix(data.Schema));
-        Write(data.Schema is null ? null : schemas.Get(data.Schema), data.Schema, data.Value);
-        return output.Raw('}').Written;
+        return WritePayload(data).Raw('}').Written;
+    }
+
+    private JacksonOutput WritePayload(ConnectData data)
+    {
+        LargeValues?.Clear();
+        heldBack = LargeValues;
+        return Write(data.Schema is null ? null : schemas.Get(data.Schema), data.Schema, data.Value);
     }
 
     /// <summary>Returns the cached bytes that precede the payload in an envelope.</summary>
@@ -40,6 +49,7 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
         var encoded = schemas.Get(schema);
         if (encoded.Prefix is null)
         {
+            heldBack = null;
             output.Clear();
             output.Raw("{\"schema\":"u8);
             WriteSchema(encoded, schema, null);
@@ -61,6 +71,7 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
         return value switch
         {
             null => output.Raw("null"u8),
+            string { Length: >= LargeJsonValues.MinLength } when heldBack is not null => heldBack.Add(output, value),
             string text => output.String(text),
             long number => output.Integer(number),
             int number => output.Integer(number),
@@ -77,6 +88,7 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
                 NumericDecimals ? output.Raw(number.ToString()) : output.Bytes(ConnectValues.Encode(schema, number)),
             ConnectDecimal number when AcceptsSchemalessLogicals => output.Raw(number.ToString()),
             ConnectInstant instant when AcceptsSchemalessLogicals => output.Integer(instant.Milliseconds),
+            byte[] { Length: >= LargeJsonValues.MinLength } when heldBack is not null => heldBack.Add(output, value),
             byte[] bytes => output.Bytes(bytes),
             IReadOnlyList<object?> list => WriteArray(encoded?.Values, schema?.ValueSchema, list),
             _ => throw new ConnectDataException($"Cannot write {ConnectValues.Describe(value)} as JSON without a schema."),

@@ -28,6 +28,8 @@ internal abstract class ByteStream : IDisposable
 /// <param name="busyPolls">See <see cref="ClientOptions.EnableBusyPolling"/>.</param>
 internal sealed class SocketByteStream(Socket socket, bool busyPolls) : ByteStream
 {
+    private const int MaxGatheredBytes = 4 << 20;
+
     private readonly byte[] gathered = new byte[4 * 1024];
     private readonly SocketTransport? receiving = busyPolls ? new SocketTransport(socket) : null;
 
@@ -45,14 +47,17 @@ internal sealed class SocketByteStream(Socket socket, bool busyPolls) : ByteStre
     public override async Task SendAllAsync(List<ArraySegment<byte>> buffers)
     {
         Gather(buffers);
+
+        // After a gathered write, the socket references the arrays until the next one.
+        var isHuge = buffers.Exists(static buffer => buffer.Count > MaxGatheredBytes);
         var next = 0;
         while (next < buffers.Count)
         {
             var rest = next == 0 ? buffers : buffers.GetRange(next, buffers.Count - next);
-            var sent = rest.Count == 1
+            var sent = rest.Count == 1 || isHuge
                 ? await socket.SendAsync(rest[0].AsMemory(), SocketFlags.None).ConfigureAwait(false)
                 : await socket.SendAsync(rest, SocketFlags.None).ConfigureAwait(false);
-            while (sent > 0)
+            while (next < buffers.Count && (sent > 0 || buffers[next].Count == 0))
             {
                 if (sent >= buffers[next].Count)
                 {

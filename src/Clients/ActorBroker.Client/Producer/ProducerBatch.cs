@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
@@ -23,6 +24,8 @@ internal sealed record ProducerIdentity(long ProducerId, short Epoch, int Genera
 [SuppressMessage("Design", "CA1001", Justification = "The last reference disposes the builder.")]
 internal sealed class ProducerBatch : RecordsPayload
 {
+    private const int MaxPooledRecordBytes = 4 << 20;
+
     private readonly RecordBatchBuilder builder;
     private static readonly TaskCompletionSource Finished = CreateFinished();
 
@@ -221,7 +224,17 @@ internal sealed class ProducerBatch : RecordsPayload
 
     public override void CopyTo(Span<byte> destination) => built.Span.CopyTo(destination);
 
-    protected override void OnReleased() => builder.Dispose();
+    protected override void OnReleased()
+    {
+        var size = builder.UncompressedSize;
+        builder.Dispose();
+        if (size > MaxPooledRecordBytes && Count == 1)
+        {
+            // Takes the array out of the shared pool again, which would keep one of that size for each thread.
+            _ = ArrayPool<byte>.Shared.Rent(size);
+            built = default;
+        }
+    }
 
     private static TaskCompletionSource CreateFinished()
     {

@@ -26,6 +26,7 @@ internal sealed class ConnectJsonOptions : PlainConverterOptions
 internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
 {
     private readonly ImpliedValueBudget budget = new();
+    private readonly LargeJsonValues largeValues = new();
     private ConnectJsonWriter writer = null!;
     private ConnectJsonReader payloads = null!;
     private JsonEnvelopeReader envelopes = null!;
@@ -34,7 +35,10 @@ internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
     protected override void Configure()
     {
         var useDefaults = Options.ReplaceNullWithDefault;
-        writer = new(Options.CacheSize) { NumericDecimals = Options.DecimalFormat == "NUMERIC", ReplaceNullWithDefault = useDefaults };
+        writer = new(Options.CacheSize)
+        {
+            NumericDecimals = Options.DecimalFormat == "NUMERIC", ReplaceNullWithDefault = useDefaults, LargeValues = largeValues,
+        };
         payloads = new() { ReplaceNullWithDefault = useDefaults, Budget = budget, KeepsLargeIntegers = Context.NeedsExactNumbers };
         envelopes = new(payloads, Options.CacheSize);
         try
@@ -54,9 +58,7 @@ internal sealed class ConnectJsonConverter : LocalConverter<ConnectJsonOptions>
     {
         // For a large value, the buffer then grows once, and the record's headers do not double it.
         const int HeaderBytes = 1024;
-        var json = Options.HasEnvelope ? writer.Envelope(data) : writer.Payload(data);
-        json.CopyTo(output.GetSpan(json.Length + HeaderBytes));
-        output.Advance(json.Length);
+        largeValues.Complete(Options.HasEnvelope ? writer.Envelope(data) : writer.Payload(data), output, HeaderBytes);
     }
 
     protected override ConnectData Read(ReadOnlySpan<byte> bytes)

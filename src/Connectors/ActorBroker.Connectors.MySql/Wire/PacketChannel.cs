@@ -13,12 +13,22 @@ internal sealed class PacketChannel(Stream stream) : IDisposable
     private const int MaxPartBytes = 0xFFFFFF;
     private const int BufferBytes = 64 << 10;
 
+    /// <summary>The shared pool would round a larger array up to a power of two, and keep one for each thread.</summary>
+    private const int MaxPooledBytes = 4 << 20;
+
+    /// <summary>The size from which the buffer grows by more than the next part of a packet.</summary>
+    private const int MaxExactBytes = 64 << 20;
+
+    /// <summary>The number of small reads for which a large buffer is kept. The next packet's header is one.</summary>
+    private const int ReadsUntilShrinking = 16;
+
     // Pooled, so that each wide row does not leave a large buffer behind.
     private byte[] buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
     private volatile bool isReceiving;
     private int start;
     private int end;
     private int needed;
+    private int smallReads;
     private byte sequence;
 
     public Stream Stream { get; set; } = stream;
@@ -72,8 +82,9 @@ internal sealed class PacketChannel(Stream stream) : IDisposable
     {
         var unread = end - start;
         var wanted = Math.Max(needed, unread + 1);
-        var target = wanted > buffer.Length ? ArrayPool<byte>.Shared.Rent(wanted)
-            : buffer.Length > 16 * BufferBytes && wanted <= BufferBytes ? ArrayPool<byte>.Shared.Rent(BufferBytes)
+        smallReads = wanted > BufferBytes ? 0 : Math.Min(smallReads + 1, ReadsUntilShrinking);
+        var target = wanted > buffer.Length ? Allocate(wanted)
+            : buffer.Length > 16 * BufferBytes && smallReads == ReadsUntilShrinking ? ArrayPool<byte>.Shared.Rent(BufferBytes)
             : buffer;
         if (start > 0 || target != buffer)
         {
@@ -133,11 +144,19 @@ internal sealed class PacketChannel(Stream stream) : IDisposable
         }
     }
 
+    private static byte[] Allocate(int size) => size <= MaxPooledBytes
+        ? ArrayPool<byte>.Shared.Rent(size)
+        : GC.AllocateUninitializedArray<byte>(size + (size < MaxExactBytes ? BufferBytes : size / 2));
+
     private void Replace(byte[] target)
     {
         if (target != buffer)
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            if (buffer.Length <= MaxPooledBytes)
+            {
+                ArrayPool<byte>.Shared.Return(buffer);
+            }
+
             buffer = target;
         }
     }

@@ -9,6 +9,12 @@ internal sealed class TaskMemoryBudget(long totalBytes)
     /// <summary>The size in bytes from which a record's text or buffers can be on the large object heap.</summary>
     private const long WideRecordBytes = 32 << 10;
 
+    /// <summary>The size in bytes from which a few records fill the budget before a background collection ends.</summary>
+    private const long HugeRecordBytes = 4 << 20;
+
+    /// <summary>The size of the small objects from which a blocking collection would pause the node for too long.</summary>
+    private const long MaxBlockedHeapBytes = 64 << 20;
+
     private readonly Lock gate = new();
     private long smallestHeapBytes = long.MaxValue;
     private int tasks;
@@ -21,14 +27,23 @@ internal sealed class TaskMemoryBudget(long totalBytes)
 
     private long ShareBytes => Math.Max(MinShareBytes, totalBytes / Math.Max(1, Volatile.Read(ref tasks)));
 
+    public static bool IsHuge(int records, long bytes) => records > 0 && bytes / records >= HugeRecordBytes;
+
     /// <summary>
-    /// Starts a background collection when wide records have left enough garbage. Only a full collection frees large objects, and the
-    /// runtime would first let them grow to several times the budget.
+    /// Starts a collection when wide records have left enough garbage. Only a full collection frees large objects, and the runtime
+    /// would first let them grow to several times the budget.
     /// </summary>
     public void Reclaim(int records, long bytes)
     {
         if (records == 0 || bytes / records < WideRecordBytes)
         {
+            return;
+        }
+
+        if (IsHuge(records, bytes) && GC.GetGCMemoryInfo().GenerationInfo[GC.MaxGeneration].SizeAfterBytes < MaxBlockedHeapBytes)
+        {
+            // Other modes keep the freed regions, which rarely fit the next record.
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
             return;
         }
 

@@ -80,7 +80,8 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     public bool IsWritten(SinkRecord record) => record.Offset < partitions[record.Origin].Written;
 
     /// <summary>Marks records as written, filtered out or skipped.</summary>
-    public void Advance(ReadOnlySpan<ConsumeResult> records)
+    /// <returns>Their size in bytes.</returns>
+    public long Advance(ReadOnlySpan<ConsumeResult> records)
     {
         var bytes = 0L;
         for (int first = 0, i = 0; i < records.Length; i++)
@@ -98,8 +99,8 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         }
 
         run.Statistics.Add(TaskCounter.Bytes, bytes);
-        run.Runtime.Memory.Reclaim(records.Length, bytes);
         UpdateGauges();
+        return bytes;
     }
 
     /// <summary>Moves past transaction markers, so that the lag reaches zero. All consumed records must have been processed.</summary>

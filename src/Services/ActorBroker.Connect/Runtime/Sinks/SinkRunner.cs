@@ -177,9 +177,10 @@ internal sealed class SinkRunner : IRebalanceListener
         var hasAdvanced = hasWritten && convertedCount > 0;
         if (hasAdvanced)
         {
-            progress.Advance(CollectionsMarshal.AsSpan(consumed)[..convertedCount]);
+            var bytes = progress.Advance(CollectionsMarshal.AsSpan(consumed)[..convertedCount]);
             consumed.RemoveRange(0, convertedCount);
             batch.Clear();
+            run.Runtime.Memory.Reclaim(convertedCount, bytes);
             convertedCount = 0;
         }
 

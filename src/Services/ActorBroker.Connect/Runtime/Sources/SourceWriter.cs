@@ -17,11 +17,12 @@ internal sealed class SourceWriter(
     private readonly RecordErrorPolicy errors = new(run, clients.Spec.Common);
     private readonly ReplayFilter replay = new(clients, options.Partitioner, run.Log);
     private readonly int maxRequestBytes = options.MaxRequestBytes;
-    private readonly ArrayBufferWriter<byte> buffer = new();
     private readonly List<ProducerRecord> staged = [];
     private readonly Dictionary<int, string> stagedPlaces = [];
     private readonly HashSet<string> readyTopics = [];
     private readonly Queue<(Task Done, long Bytes)> inFlight = [];
+    private ArrayBufferWriter<byte> buffer = new();
+    private (int Records, long Bytes) lastSent;
     private long inFlightBytes;
     private string? checkedTopic;
 
@@ -48,6 +49,8 @@ internal sealed class SourceWriter(
                 await producer.FlushAsync(run.Aborting);
             }
 
+            // Only now has the source released the previous records.
+            run.Runtime.Memory.Reclaim(lastSent.Records, lastSent.Bytes);
             try
             {
                 next = await StageAsync(batch, next, limit);
@@ -61,6 +64,13 @@ internal sealed class SourceWriter(
 
             bytes = buffer.WrittenCount;
             await run.WriteAsync(() => SendAsync(delivery));
+            if (TaskMemoryBudget.IsHuge(lastSent.Records, lastSent.Bytes))
+            {
+                // The copies of this record must be gone before the source reads the next one.
+                buffer = new();
+                await producer.FlushAsync(run.Aborting);
+                run.Runtime.Memory.Reclaim(lastSent.Records, lastSent.Bytes);
+            }
         }
 
         var done = delivery.Seal();
@@ -172,7 +182,7 @@ internal sealed class SourceWriter(
         {
             delivery.AddSent(sent);
             run.Statistics.Add(TaskCounter.Bytes, buffer.WrittenCount);
-            run.Runtime.Memory.Reclaim(sent, buffer.WrittenCount);
+            lastSent = (sent, buffer.WrittenCount);
             ClearStaged();
         }
 
