@@ -113,8 +113,10 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     public void Start(int id)
     {
         var node = new NodeId(id);
-        StartProcess(node);
+
+        // As in a real node, the replicas start after the registration. They would otherwise answer in the name of the dead process.
         Change(Registration(node, image.Brokers[node].Epoch.Value + 1));
+        StartProcess(node);
     }
 
     public Task HasOnAll(params string[] values) => Eventually.Holds(
