@@ -19,7 +19,9 @@ public sealed class MonitoredNode : IAsyncLifetime
     {
         await Node.InitializeAsync();
         BeginAllMeters();
-        using var all = new MetricsCollector(null);
+
+        // Other tests run nodes in this process too, with links or connectors whose metrics are documented elsewhere.
+        using var all = new MetricsCollector(Node.Parts.Start.Meters);
         Metrics = [.. all.Metrics.Where(static metric => !metric.Name.StartsWith("dotnet_", StringComparison.Ordinal)).Distinct()];
     }
 
