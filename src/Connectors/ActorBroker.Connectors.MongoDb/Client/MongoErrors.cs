@@ -10,6 +10,7 @@ internal static partial class MongoErrors
 {
     public const int Unauthorized = 13;
     public const int NamespaceExists = 48;
+    public const int InvalidOptions = 72;
     public const int DuplicateKey = 11000;
 
     /// <summary>Returns whether the operation can succeed after an election, a restart or a network outage.</summary>
@@ -39,6 +40,14 @@ internal static partial class MongoErrors
 
     /// <summary>ChangeStreamFatalError and ChangeStreamHistoryLost: the oplog does not have the position.</summary>
     public static bool IsHistoryLost(Exception error) => error is MongoCommandException { Code: 280 or 286 };
+
+    /// <summary>
+    /// Returns whether the server cannot read at a past time: it no longer has that state or its routing, or it is older than 5.0,
+    /// for which the driver rejects the session.
+    /// </summary>
+    public static bool IsSnapshotUnavailable(Exception error) =>
+        error is MongoCommandException { Code: InvalidOptions or 239 or 246 or 250 }
+        || (error is MongoClientException && error.Message.StartsWith("Snapshot reads require", StringComparison.Ordinal));
 
     /// <summary>BSONObjectTooLarge.</summary>
     public static bool IsTooLarge(Exception error) => error is MongoCommandException { Code: 10334 };

@@ -82,10 +82,13 @@ internal sealed class MongoBatchWriter(
             var plan = group.Key;
             var writes = group.SelectMany(static collection => collection)
                 .SelectMany(static record => record.Writes.Select(write => (record, write))).ToArray();
-            for (var next = 0; next < writes.Length;)
+            var maxCount = plan.Options.MaxBatchSize > 0 ? Math.Min(plan.Options.MaxBatchSize, writes.Length) : writes.Length;
+            for (var (next, count) = (0, maxCount); next < writes.Length;)
             {
-                var count = Math.Min(writes.Length - next, plan.Options.MaxBatchSize > 0 ? plan.Options.MaxBatchSize : int.MaxValue);
-                next += await SendAsync(new(writes, next, count), cancellationToken);
+                var (done, needsSingleWrite) = await SendAsync(new(writes, next, Math.Min(writes.Length - next, count)), cancellationToken);
+
+                // The router can blame an earlier write than the one that moves a document, so the requests grow again gradually.
+                (next, count) = (next + done, needsSingleWrite ? 1 : Math.Min(count * 2, maxCount));
                 if (plan.Options.RateLimitRequests > 0 && ++requests % plan.Options.RateLimitRequests == 0)
                 {
                     await Task.Delay(plan.Options.RateLimitDelay, context.Time, cancellationToken);
@@ -96,8 +99,8 @@ internal sealed class MongoBatchWriter(
         MarkWritten();
     }
 
-    /// <returns>The number of writes that were applied or skipped.</returns>
-    private async Task<int> SendAsync(
+    /// <returns>The number of writes that were applied or skipped, and whether the next one needs a separate request.</returns>
+    private async Task<(int Done, bool NeedsSingleWrite)> SendAsync(
         ArraySegment<(PendingRecord Record, WriteModel<BsonDocument> Write)> writes, CancellationToken cancellationToken)
     {
         await task.ConfirmLeaseAsync(cancellationToken);
@@ -109,15 +112,18 @@ internal sealed class MongoBatchWriter(
         }
 
         MarkWritten();
-        if (rejection is null)
+
+        // A write that moves a document to another shard is an invalid option unless it is the only one in its request.
+        if (rejection is null || (rejection.Code == MongoErrors.InvalidOptions && writes.Count > 1))
         {
-            return count;
+            return (count, rejection is not null);
         }
 
-        // An insert that was repeated after an outage or a restart has found its own document.
+        // A repeated insert has found its own document. So has a repeated upsert whose filter has the old shard key.
         var (record, write) = writes[count];
-        if (rejection.Code != MongoErrors.DuplicateKey || write is not InsertOneModel<BsonDocument> insert
-            || !await IsStoredAsync(record.Name, insert.Document, cancellationToken))
+        var document = (write as InsertOneModel<BsonDocument>)?.Document ?? (write as ReplaceOneModel<BsonDocument>)?.Replacement;
+        if (rejection.Code != MongoErrors.DuplicateKey || document is null
+            || !await IsStoredAsync(record.Name, document, cancellationToken))
         {
             var cause =
                 new ConnectDataException($"MongoDB rejected the write to {record.Name} with code {rejection.Code}: {rejection.Message}");
@@ -126,7 +132,7 @@ internal sealed class MongoBatchWriter(
 
         var skipped = record.Remaining;
         record.Remaining = 0;
-        return count + skipped;
+        return (count + skipped, false);
     }
 
     private void MarkWritten()
