@@ -31,6 +31,9 @@ internal readonly record struct RawElement(BsonType Type, ReadOnlyMemory<byte> N
     public RawDocument Children => Type is BsonType.Document or BsonType.Array ? new(Value) : default;
 
     public bool HasValueOf(RawElement other) => Type == other.Type && Value.Span.SequenceEqual(other.Value.Span);
+
+    /// <summary>Returns the value as the driver's type.</summary>
+    public BsonValue ToDriver() => RawDocument.Of([this]).ToDriver()[0];
 }
 
 /// <summary>

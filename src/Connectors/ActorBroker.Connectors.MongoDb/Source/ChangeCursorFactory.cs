@@ -10,10 +10,17 @@ internal sealed class ChangeCursorFactory(MongoSourceSettings settings, IMongoCl
     /// <summary>The <c>operationType</c> of what remains of an event that is skipped for its size.</summary>
     public const string Oversized = "oversized";
 
+    private const string SplitStage = "$changeStreamSplitLargeEvent";
+
     // Leaves room for the rest of an event within 16 MiB.
     private const int MaxEventContentBytes = (16 << 20) - (64 << 10);
 
     private readonly MongoSourceOptions options = settings.Options;
+
+    /// <summary>Gets whether the server looks up the current document for each update.</summary>
+    public bool LooksUpDocuments => HasFullUpdates && options.FullUpdateType == "lookup";
+
+    private bool HasFullUpdates => options.CaptureMode.Contains("update_full", StringComparison.Ordinal);
 
     public static RawDocument TokenOf(IChangeStreamCursor<RawDocument> cursor) =>
         cursor.GetResumeToken() is { } token ? new(token.ToBson()) : default;
@@ -43,6 +50,9 @@ internal sealed class ChangeCursorFactory(MongoSourceSettings settings, IMongoCl
         return WatchAsync(stream, deletesOnly ? ["delete", "invalidate"] : null, cancellationToken);
     }
 
+    /// <summary>Returns the stream's stages that filter and reshape events. They also work in an ordinary aggregation.</summary>
+    public IEnumerable<BsonDocument> EventStages() => Stages(null).Where(static stage => !stage.Contains(SplitStage));
+
     private static BsonDocument SizeOf(string field) => new("$ifNull", new BsonArray { new BsonDocument("$bsonSize", field), 0 });
 
     private static BsonDocument Exceeds(BsonValue size, int limit) => new("$gt", new BsonArray { size, limit });
@@ -53,9 +63,9 @@ internal sealed class ChangeCursorFactory(MongoSourceSettings settings, IMongoCl
     private Task<IChangeStreamCursor<RawDocument>> WatchAsync(
         ChangeStreamOptions stream, string[]? onlyOperations, CancellationToken cancellationToken)
     {
-        if (options.CaptureMode.Contains("update_full", StringComparison.Ordinal))
+        if (HasFullUpdates)
         {
-            stream.FullDocument = options.FullUpdateType == "lookup"
+            stream.FullDocument = LooksUpDocuments
                 ? ChangeStreamFullDocumentOption.UpdateLookup
                 : ChangeStreamFullDocumentOption.WhenAvailable;
         }
@@ -88,7 +98,7 @@ internal sealed class ChangeCursorFactory(MongoSourceSettings settings, IMongoCl
 
         if (options.OversizeMode != "fail")
         {
-            stages.Add(options.OversizeMode == "split" ? new("$changeStreamSplitLargeEvent", new BsonDocument()) : ShrinkOversized());
+            stages.Add(options.OversizeMode == "split" ? new(SplitStage, new BsonDocument()) : ShrinkOversized());
         }
 
         return stages;

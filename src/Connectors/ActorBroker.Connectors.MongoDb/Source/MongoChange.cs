@@ -8,6 +8,7 @@ internal struct MongoChange
     public RawDocument Token;
     public RawElement Operation;
     public RawDocument Namespace;
+    public RawDocument Key;
     public RawElement Id;
     public long ClusterTime;
     public long? WallTime;
@@ -62,7 +63,7 @@ internal struct MongoChange
                     ClusterTime = field.Number;
                     break;
                 case 11 when name.SequenceEqual("documentKey"u8):
-                    Id = field.Children["_id"u8];
+                    (Key, Id) = (field.Children, field.Children["_id"u8]);
                     break;
                 case 12 when name.SequenceEqual("fullDocument"u8):
                     After = field.Children;

@@ -3,7 +3,6 @@ using ActorBroker.Connect;
 using ActorBroker.Connectors.MongoDb.Bson;
 using ActorBroker.Connectors.MongoDb.Client;
 using MongoDB.Driver;
-using MongoDB.Driver.Core.Clusters;
 
 namespace ActorBroker.Connectors.MongoDb.Source;
 
@@ -20,11 +19,13 @@ internal sealed class MongoChangeStream(MongoCapture capture)
     private readonly ChangeCursorFactory cursors = new(capture.Settings, capture.Connection.Client);
     private readonly MongoIncrementalSnapshot incremental = new(capture);
     private readonly string skipped = string.Concat(capture.Options.SkippedOperations.Except(["none"]));
-    private MongoChange change;
+    private MongoChange incomplete;
     private RawDocument session;
     private RawDocument yieldedToken;
     private long yieldedAt;
     private long? heartbeatAt;
+
+    private ShardKeyChanges ShardKeys => field ??= new(capture, cursors);
 
     /// <summary>Reads until cancelled.</summary>
     public async IAsyncEnumerable<SourceBatch> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -37,26 +38,31 @@ internal sealed class MongoChangeStream(MongoCapture capture)
             var next = cursor.MoveNextAsync(reading.Token);
             try
             {
-                change = default;
+                incomplete = default;
                 for (var isFirst = true; await next; isFirst = false)
                 {
                     // The next events are fetched while these are converted and delivered, unless these fill the buffer.
                     var (events, token) = (cursor.Current, ChangeCursorFactory.TokenOf(cursor));
                     var isLarge = events.Sum(static each => (long)each.Bytes.Length) > capture.Settings.MaxBatchBytes;
                     next = isLarge ? next : cursor.MoveNextAsync(reading.Token);
-                    foreach (var fragment in events)
+                    var changes = Assemble(events);
+                    var affected = capture.Connection.IsSharded ? await ShardKeys.FindAffectedAsync(changes, cancellationToken) : null;
+                    foreach (var (index, change) in changes.Index())
                     {
-                        if (!change.Add(fragment))
-                        {
-                            continue;
-                        }
-
-                        if (IsSignal())
+                        if (IsSignal(change))
                         {
                             await incremental.HandleSignalAsync(change.After, cancellationToken);
                         }
 
-                        Accept();
+                        if (affected?.Contains(index) == true)
+                        {
+                            Accept(await ShardKeys.CorrectAsync(change, cancellationToken));
+                        }
+                        else
+                        {
+                            Accept(change);
+                        }
+
                         if (records.IsFull)
                         {
                             yield return TakeBatch();
@@ -95,13 +101,9 @@ internal sealed class MongoChangeStream(MongoCapture capture)
             using var cursor = await cursors.OpenAsync(offset, deletesOnly: true, cancellationToken);
             while (!isDone && await cursor.MoveNextAsync(cancellationToken))
             {
-                foreach (var fragment in cursor.Current)
+                foreach (var change in Assemble(cursor.Current))
                 {
-                    if (change.Add(fragment))
-                    {
-                        Accept();
-                    }
-
+                    Accept(change);
                     if (records.IsFull)
                     {
                         yield return TakeBatch();
@@ -110,22 +112,48 @@ internal sealed class MongoChangeStream(MongoCapture capture)
 
                 FinishResponse(ChangeCursorFactory.TokenOf(cursor), isDrained: false);
                 var reached = MongoOffset.TimeOf(ChangeCursorFactory.TokenOf(cursor));
-                isDone = change.Bytes == 0 && (reached > endTime || ((reached == endTime || reached == 0) && !cursor.Current.Any()));
+                isDone = incomplete.Bytes == 0 && (reached > endTime || ((reached == endTime || reached == 0) && !cursor.Current.Any()));
             }
         }
 
         EndTransaction();
     }
 
-    private bool IsSignal() => capture.Settings.Collections.Signals is { } signals
+    /// <summary>Returns the events that a response completes. The fragments of an event can span responses.</summary>
+    private List<MongoChange> Assemble(IEnumerable<RawDocument> fragments)
+    {
+        var changes = new List<MongoChange>(fragments.Count());
+        foreach (var fragment in fragments)
+        {
+            if (incomplete.Add(fragment))
+            {
+                changes.Add(incomplete);
+                incomplete = default;
+            }
+        }
+
+        return changes;
+    }
+
+    private bool IsSignal(in MongoChange change) => capture.Settings.Collections.Signals is { } signals
         && change.After.Exists && change.Code == "c" && capture.Find(change.Namespace)?.Name == signals;
 
-    /// <summary>Adds the records of the complete event, and moves the offset past it.</summary>
-    private void Accept()
+    /// <summary>Adds the records of the changes that stand for one event, and moves the offset past that event.</summary>
+    private void Accept(params ReadOnlySpan<MongoChange> changes)
+    {
+        foreach (ref readonly var change in changes)
+        {
+            Convert(change);
+        }
+
+        offset.MoveTo(changes[0].Token, changes[0].ClusterTime == 0 ? null : changes[0].ClusterTime);
+    }
+
+    private void Convert(in MongoChange change)
     {
         if (change.Code is not { } operation)
         {
-            Report();
+            Report(change);
         }
         else if (!change.Namespace.Exists || !change.Id.Exists)
         {
@@ -134,14 +162,11 @@ internal sealed class MongoChangeStream(MongoCapture capture)
         }
         else if (capture.Find(change.Namespace) is { } collection)
         {
-            AddRecords(collection, operation);
+            AddRecords(collection, change, operation);
         }
-
-        offset.MoveTo(change.Token, change.ClusterTime == 0 ? null : change.ClusterTime);
-        change = default;
     }
 
-    private void AddRecords(CapturedCollection collection, string operation)
+    private void AddRecords(CapturedCollection collection, in MongoChange change, string operation)
     {
         if (skipped.Contains(operation[0]))
         {
@@ -173,7 +198,7 @@ internal sealed class MongoChangeStream(MongoCapture capture)
         }
     }
 
-    private void Report()
+    private void Report(in MongoChange change)
     {
         var operation = change.Operation.Text;
         if (operation.Length == 0)
@@ -200,10 +225,10 @@ internal sealed class MongoChangeStream(MongoCapture capture)
     private bool FinishResponse(RawDocument token, bool isDrained)
     {
         // The token must not point between the fragments of an event.
-        if (change.Bytes == 0 && token.Exists)
+        if (incomplete.Bytes == 0 && token.Exists)
         {
-            // All changes of a transaction have one time. A router can hold some of them back while it waits for another shard.
-            var isSharded = capture.Connection.Client.Cluster.Description.Type is ClusterType.Sharded or ClusterType.LoadBalanced;
+            // A transaction's changes on one shard have one time. A router can hold some back while it waits for another shard.
+            var isSharded = capture.Connection.IsSharded;
             if (offset.Transaction is not null && (MongoOffset.TimeOf(token) > offset.Time || (isDrained && !isSharded)))
             {
                 EndTransaction();

@@ -15,6 +15,8 @@ namespace ActorBroker.Connectors.MongoDb.Source;
 /// </summary>
 internal sealed class MongoIncrementalSnapshot(MongoCapture capture)
 {
+    private const int MaxChunkBytes = 16 << 20;
+
     private readonly IncrementalQueue queue = capture.Offset.Incremental;
     private readonly ExtendedJsonWriter json = new(JsonDialect.Update);
 
@@ -76,12 +78,11 @@ internal sealed class MongoIncrementalSnapshot(MongoCapture capture)
             var chunk = await ReadChunkAsync(request, cancellationToken);
             var collection = capture.Find(MongoName.Parse(request.Table));
             var source = collection is null ? null : capture.Records.SnapshotSource(collection, "incremental");
-            foreach (var (index, document) in chunk.Documents.Index())
+            foreach (var (index, (id, documents)) in chunk.Groups.Index())
             {
-                var id = document["_id"u8];
-                capture.AddRead(collection!, document, id, source!);
+                documents.ForEach(document => capture.AddRead(collection!, document, document["_id"u8], source!));
                 queue.LastKey = Bounds(id, chunk.MaxKey);
-                if (capture.Records.IsFull && index < chunk.Documents.Count - 1)
+                if (capture.Records.IsFull && index < chunk.Groups.Count - 1)
                 {
                     yield return capture.TakeBatch();
                 }
@@ -134,21 +135,25 @@ internal sealed class MongoIncrementalSnapshot(MongoCapture capture)
 
             // A token can be one tick ahead of the last write, and the server rejects a time in its future.
             var now = await capture.Connection.GetOperationTimeAsync(cancellationToken);
-            var time = new BsonTimestamp(capture.Offset.Time > 0 ? Math.Min(capture.Offset.Time, now) : now);
+            var time = capture.Offset.Time > 0 ? Math.Min(capture.Offset.Time, now) : now;
+            var reader = new PointInTimeReader(capture.Connection, name, time);
             var (last, max) = queue.LastKey is [var from, var to]
                 ? (RawDocument.FromBase64(from)["_id"u8], RawDocument.FromBase64(to)["_id"u8])
-                : (default, (await FindAsync(name, time, Query(-1, 1, default, null), cancellationToken)).FirstOrDefault()["_id"u8]);
-            var query = Query(1, capture.Options.ChunkSize + (last.Exists ? 1 : 0), last, request.Filter);
-            var documents = max.Exists ? await FindAsync(name, time, query, cancellationToken) : [];
-            if (documents is [var only] && only["_id"u8].HasValueOf(last))
+                : (default, await FindMaxKeyAsync(reader, cancellationToken));
+            var filter = string.IsNullOrWhiteSpace(request.Filter) ? [] : BsonCodec.Parse(request.Filter, "The condition");
+            var scan = new FindOptions<BsonDocument, RawDocument>
             {
-                // The next document may not have fitted into the response.
-                documents = await FindAsync(name, time, query.Add("skip", 1), cancellationToken);
-            }
+                Sort = MongoSnapshot.ById,
+                Hint = MongoSnapshot.ById,
+                Min = last.Exists ? RawDocument.Of([last]).ToDriver() : null,
+                Projection = new RawProjection(null),
 
-            documents.RemoveAll(document => document["_id"u8].HasValueOf(last));
-            var end = documents.FindIndex(document => document["_id"u8].HasValueOf(max));
-            var chunk = new Chunk(end < 0 ? documents : documents[..(end + 1)], max, end >= 0 || documents.Count == 0);
+                // The scan also reads the last delivered document, and the one that shows where the chunk's last id ends.
+                BatchSize = int.CreateSaturating(capture.Options.ChunkSize + 2L),
+            };
+            var chunk = max.Exists
+                ? await reader.FindAsync(filter, scan, cursor => FillChunkAsync(cursor, last, max, cancellationToken), cancellationToken)
+                : new([], max, IsLast: true);
             if (chunk.IsLast)
             {
                 capture.Logger.CollectionReadAgain(request.Table);
@@ -164,38 +169,31 @@ internal sealed class MongoIncrementalSnapshot(MongoCapture capture)
         }
     }
 
-    private static BsonDocument Query(int direction, int limit, RawElement from, string? filter) => new()
+    private static async Task<RawElement> FindMaxKeyAsync(PointInTimeReader reader, CancellationToken cancellationToken)
     {
-        { "filter", string.IsNullOrWhiteSpace(filter) ? [] : BsonCodec.Parse(filter, "The condition") },
-        { "sort", new BsonDocument("_id", direction) },
-        { "hint", MongoSnapshot.ById },
-        { "min", () => RawDocument.Of([from]).ToDriver(), from.Exists },
-        { "limit", limit },
-        { "batchSize", limit },
-        { "singleBatch", true },
-    };
+        var last = await reader.FindAsync(
+            [], MongoSnapshot.MaxKeyQuery, cursor => cursor.FirstOrDefaultAsync(cancellationToken), cancellationToken);
+        return last["_id"u8];
+    }
 
-    private async Task<List<RawDocument>> FindAsync(
-        MongoName name, BsonTimestamp time, BsonDocument query, CancellationToken cancellationToken)
+    private async Task<Chunk> FillChunkAsync(
+        IAsyncCursor<RawDocument> cursor, RawElement last, RawElement max, CancellationToken cancellationToken)
     {
-        try
+        List<IdGroup> groups = [];
+        var bytes = 0L;
+        await foreach (var group in IdGroups.ReadAsync(cursor, last, max, cancellationToken))
         {
-            return await RunAsync(new() { { "level", "snapshot" }, { "atClusterTime", time } });
-        }
-        catch (MongoCommandException error) when (error.Code is 72 or 239 or 246)
-        {
-            // The server no longer has that state. With a newer one, the stream's next changes still bring each document up to date.
-            return await RunAsync(new() { { "level", "majority" }, { "afterClusterTime", time } });
+            groups.Add(group);
+            bytes += group.Documents.Sum(static document => (long)document.Bytes.Length);
+            if (groups.Count >= capture.Options.ChunkSize || bytes >= MaxChunkBytes)
+            {
+                return new(groups, max, IsLast: IdGroups.AreEqual(group.Id, max));
+            }
         }
 
-        async Task<List<RawDocument>> RunAsync(BsonDocument readConcern)
-        {
-            var command = new BsonDocument("find", name.Collection).AddRange(query).Add("readConcern", readConcern);
-            var response = await capture.Connection.ReadAsync(name.Database, command, cancellationToken);
-            return response["cursor"u8].Children["firstBatch"u8].Children.ToList().ConvertAll(static document => document.Children);
-        }
+        return new(groups, max, IsLast: true);
     }
 
     /// <param name="MaxKey">The largest id when the collection's snapshot started. Later documents arrive through the stream.</param>
-    private sealed record Chunk(List<RawDocument> Documents, RawElement MaxKey, bool IsLast);
+    private sealed record Chunk(List<IdGroup> Groups, RawElement MaxKey, bool IsLast);
 }

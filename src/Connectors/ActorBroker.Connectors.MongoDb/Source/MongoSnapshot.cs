@@ -23,6 +23,10 @@ internal sealed class MongoSnapshot(MongoCapture capture)
     /// </summary>
     public static BsonDocument ById => new("_id", 1);
 
+    /// <summary>Gets the options of the query for the largest id.</summary>
+    public static FindOptions<BsonDocument, RawDocument> MaxKeyQuery =>
+        new() { Sort = new BsonDocument("_id", -1), Limit = 1, Projection = new RawProjection(ById) };
+
     public async IAsyncEnumerable<SourceBatch> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         if (offset.SnapshotCollection is null)
@@ -111,36 +115,22 @@ internal sealed class MongoSnapshot(MongoCapture capture)
         }
 
         using var cursor = await FindAsync(session, collection, isOrdered: true, cancellationToken);
-        var (count, isDone) = (0L, false);
-        var hasSeenMax = resumeKey.Exists && resumeKey.HasValueOf(offset.SnapshotMaxKey);
-        while (!isDone && await cursor.MoveNextAsync(cancellationToken))
+        var count = 0L;
+        await foreach (var (id, group) in IdGroups.ReadAsync(cursor, resumeKey, offset.SnapshotMaxKey, cancellationToken))
         {
-            foreach (var document in cursor.Current)
+            // A batch ends only before another document, so that the last record can still be marked.
+            if (records.IsFull)
             {
-                var id = document["_id"u8];
-                if (count == 0 && resumeKey.Exists && id.HasValueOf(resumeKey))
-                {
-                    continue;
-                }
-
-                // Two shards can hold the largest id, so the scan ends at the first other one.
-                var isMax = id.Exists && id.HasValueOf(offset.SnapshotMaxKey);
-                (isDone, hasSeenMax) = (hasSeenMax && !isMax, hasSeenMax || isMax);
-                if (isDone)
-                {
-                    break;
-                }
-
-                // A batch ends only before another document, so that the last record can still be marked.
-                if (records.IsFull)
-                {
-                    yield return capture.TakeBatch();
-                }
-
-                capture.AddRead(captured, document, id, source);
-                offset.SnapshotKey = id;
-                count++;
+                yield return capture.TakeBatch();
             }
+
+            foreach (var document in group)
+            {
+                capture.AddRead(captured, document, document["_id"u8], source);
+            }
+
+            offset.SnapshotKey = id;
+            count += group.Count;
         }
 
         Finish(captured, count);
@@ -181,14 +171,8 @@ internal sealed class MongoSnapshot(MongoCapture capture)
     private static async Task<RawElement> FindMaxKeyAsync(
         IClientSessionHandle session, IMongoCollection<BsonDocument> collection, CancellationToken cancellationToken)
     {
-        var find = new FindOptions<BsonDocument, RawDocument>
-        {
-            Sort = new BsonDocument("_id", -1),
-            Limit = 1,
-            Projection = new RawProjection(ById),
-        };
         BsonDocument all = [];
-        using var cursor = await collection.WithReadConcern(ReadConcern.Majority).FindAsync(session, all, find, cancellationToken);
+        using var cursor = await collection.WithReadConcern(ReadConcern.Majority).FindAsync(session, all, MaxKeyQuery, cancellationToken);
         var last = await cursor.FirstOrDefaultAsync(cancellationToken);
         return last["_id"u8];
     }
@@ -209,12 +193,5 @@ internal sealed class MongoSnapshot(MongoCapture capture)
 
         var filter = capture.Settings.SnapshotFilters.GetValueOrDefault(collection.CollectionNamespace.FullName) ?? [];
         return collection.WithReadConcern(ReadConcern.Majority).FindAsync(session, filter, find, cancellationToken);
-    }
-
-    /// <param name="fields">Null for the whole document.</param>
-    private sealed class RawProjection(BsonDocument? fields) : ProjectionDefinition<BsonDocument, RawDocument>
-    {
-        public override RenderedProjectionDefinition<RawDocument> Render(RenderArgs<BsonDocument> args) =>
-            new(fields, RawDocument.Serializer);
     }
 }
