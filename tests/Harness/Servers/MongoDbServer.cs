@@ -2,19 +2,23 @@ using System.Diagnostics;
 
 namespace ActorBroker.Harness.Servers;
 
-/// <summary>A member of the replica set <c>rs</c> on a free port of 127.0.0.1 and 127.0.0.2. The caller initiates the set.</summary>
+/// <summary>A member of a replica set on a free port of 127.0.0.1 and 127.0.0.2. The caller initiates the set.</summary>
 public sealed class MongoDbServer(params string[] options) : ForegroundServer("Waiting for connections")
 {
     public int Port { get; } = FreePorts.One();
 
-    protected override Task<ProcessStartInfo> PrepareAsync()
+    public string ReplicaSet { get; init; } = "rs";
+
+    internal static ProcessStartInfo Command(string program, int port, params string[] arguments)
     {
         var servers = Environment.GetEnvironmentVariable("CONNECTOR_SERVERS") ?? "/var/tmp/actorbroker-servers";
-        string[] arguments =
+        return new(Path.Combine(servers, "mongodb", "bin", program),
         [
-            "--dbpath", Folder, "--bind_ip", "127.0.0.1,127.0.0.2", "--port", $"{Port}", "--nounixsocket", "--replSet", "rs",
-            "--wiredTigerCacheSizeGB", "0.25", "--setParameter", "diagnosticDataCollectionEnabled=false", .. options,
-        ];
-        return Task.FromResult(new ProcessStartInfo(Path.Combine(servers, "mongodb", "bin", "mongod"), arguments));
+            "--bind_ip", "127.0.0.1,127.0.0.2", "--port", $"{port}", "--nounixsocket",
+            "--setParameter", "diagnosticDataCollectionEnabled=false", .. arguments,
+        ]);
     }
+
+    protected override Task<ProcessStartInfo> PrepareAsync() => Task.FromResult(
+        Command("mongod", Port, ["--dbpath", Folder, "--replSet", ReplicaSet, "--wiredTigerCacheSizeGB", "0.25", .. options]));
 }

@@ -7,21 +7,23 @@ using MongoDB.Driver;
 
 namespace ActorBroker.Connectors.Tests.MongoDb;
 
+/// <summary>A replica set or a sharded cluster, with a client for the test.</summary>
+public abstract class MongoDeployment(string uri)
+{
+    public string Uri { get; } = uri;
+
+    public MongoClient Client { get; } =
+        new(uri + "&heartbeatFrequencyMS=500&serverSelectionTimeoutMS=120000&w=majority&wtimeoutMS=120000");
+}
+
 /// <summary>A replica set whose elections take about a second.</summary>
-public sealed class MongoReplicaSet : IAsyncDisposable
+public sealed class MongoReplicaSet : MongoDeployment, IAsyncDisposable
 {
     private MongoReplicaSet(MongoDbServer[] members)
-    {
+        : base($"mongodb://{string.Join(',', members.Select(static member => $"127.0.0.1:{member.Port}"))}/?replicaSet=rs") =>
         Members = members;
-        Uri = $"mongodb://{string.Join(',', members.Select(static member => $"127.0.0.1:{member.Port}"))}/?replicaSet=rs";
-        Client = new MongoClient(Uri + "&heartbeatFrequencyMS=500&serverSelectionTimeoutMS=120000&w=majority&wtimeoutMS=120000");
-    }
 
     public MongoDbServer[] Members { get; }
-
-    public string Uri { get; }
-
-    public MongoClient Client { get; }
 
     public static async Task<MongoReplicaSet> StartAsync(int size, params string[] options)
     {
@@ -80,15 +82,20 @@ public sealed class SharedMongo : ICollectionFixture<SharedMongo>, IAsyncLifetim
 public abstract class MongoTestBase : IAsyncLifetime
 {
     protected MongoTestBase(SharedMongo mongo)
+        : this(mongo.Set)
     {
-        Set = mongo.Set;
+    }
+
+    protected MongoTestBase(MongoDeployment deployment)
+    {
+        Set = deployment;
         Settings = new() { ["mongodb.connection.string"] = Set.Uri, ["topic.prefix"] = "p", ["database.include.list"] = Database };
         Source = new(() => PluginHarness.Create<MongoCdcConnector>(Settings));
     }
 
     protected static Dictionary<string, object?> Partition { get; } = new() { ["server_id"] = "p" };
 
-    protected MongoReplicaSet Set { get; set; }
+    protected MongoDeployment Set { get; set; }
 
     protected string Database { get; } = $"d{Guid.NewGuid():N}";
 

@@ -8,6 +8,7 @@ namespace ActorBroker.Connectors.Tests.MongoDb;
 public sealed class MongoTlsTests(SharedMongo mongo) : MongoTestBase(mongo)
 {
     private readonly TestCertificates certificates = mongo.Certificates;
+    private readonly int port = mongo.Set.Members[0].Port;
 
     private string KeyStore =>
         field ??= certificates.WriteKeyStore(Database + ".pem", certificates.Issue($"CN={Database}", isClient: true));
@@ -48,7 +49,7 @@ public sealed class MongoTlsTests(SharedMongo mongo) : MongoTestBase(mongo)
     private MongoSinkConnector CreateSink(string host, string options) => PluginHarness.Create<MongoSinkConnector>(new()
     {
         ["connection.uri"] =
-            $"mongodb://{host}:{Set.Members[0].Port}/?directConnection=true&tls=true&tlsCertificateKeyFile={KeyStore}&{options}",
+            $"mongodb://{host}:{port}/?directConnection=true&tls=true&tlsCertificateKeyFile={KeyStore}&{options}",
         ["database"] = Database,
     });
 }
