@@ -46,7 +46,10 @@ public sealed partial class Partition
             var end = view.EndOffsetForEpoch(lastFetchedEpoch);
             if (end.EndOffset == Offset.Unknown || end.Epoch == LeaderEpoch.Unknown)
             {
-                return PartitionRead.Failed(ReplicaError.OffsetOutOfRange);
+                // A leader lacks its own epoch only between a mirror's truncation and the next epoch. An error about the offset
+                // would make the client drop its epoch, and skip the records that refill the log.
+                var isBetweenEpochs = IsLeader && lastFetchedEpoch <= LeaderEpoch && view.LatestEpoch < LeaderEpoch;
+                return PartitionRead.Failed(isBetweenEpochs ? ReplicaError.NotLeader : ReplicaError.OffsetOutOfRange);
             }
 
             if (end.Epoch < lastFetchedEpoch || end.EndOffset < from)
