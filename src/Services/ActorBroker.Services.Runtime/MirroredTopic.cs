@@ -24,6 +24,9 @@ internal sealed record MirroredTopic(string Name, Guid Id, Guid LinkId, string S
     /// <summary>Gets the end of the mirrored records at the last switch, by partition.</summary>
     public IReadOnlyDictionary<int, long> SwitchOffsets { get; init; } = ReadOnlyDictionary<int, long>.Empty;
 
+    /// <summary>Gets the leader epoch and the offset of the last truncation, for each partition that has had one.</summary>
+    public IReadOnlyDictionary<int, (int Epoch, long Offset)> Truncations { get; init; } = ReadOnlyDictionary<int, (int, long)>.Empty;
+
     /// <summary>Gets whether the last switch aborted a transaction.</summary>
     public bool HasAbortedTransactions { get; init; }
 }

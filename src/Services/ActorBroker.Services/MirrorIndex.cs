@@ -34,6 +34,8 @@ internal sealed class MirrorIndex(ClusterImage image, string registryTopic)
             SealEpoch = mirror.PartitionOf(0).SwitchOffset < 0 ? -1 : mirror.PartitionOf(0).SealEpoch,
             SwitchOffsets = mirror.Partitions.Where(static entry => entry.Value.SwitchOffset >= 0)
                 .ToDictionary(static entry => entry.Key, static entry => entry.Value.SwitchOffset),
+            Truncations = mirror.Partitions.Where(static entry => entry.Value.TruncateEpoch >= 0)
+                .ToDictionary(static entry => entry.Key, static entry => (entry.Value.TruncateEpoch, entry.Value.TruncateTo)),
             HasAbortedTransactions = mirror.Partitions.Values.Any(static partition => partition.AbortedTransactions > 0),
         };
 }

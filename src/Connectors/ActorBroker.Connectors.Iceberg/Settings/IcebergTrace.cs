@@ -47,4 +47,9 @@ internal static partial class IcebergTrace
 
     [LoggerMessage(7752, LogLevel.Warning, "The catalog's metadata file of {Table} no longer exists; continuing from {Location}")]
     public static partial void PointerOutdated(ILogger logger, string table, string location);
+
+    [LoggerMessage(7753, LogLevel.Warning,
+        "The tables have the offsets {First} to {Last} of {Partition} from another cluster or from before a truncation; "
+        + "treating the records at these offsets as new")]
+    public static partial void LogDiverged(ILogger logger, long first, long last, SinkPartition partition);
 }

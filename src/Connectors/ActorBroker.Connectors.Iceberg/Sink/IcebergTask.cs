@@ -51,6 +51,13 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     public async Task WriteAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
         cursors.NoteStarts(records);
+        if (!mustResume && cursors.IsAnyTruncated)
+        {
+            // The rows in memory may be the last copy of their records.
+            await GuardAsync(() => CommitAsync(cancellationToken));
+            mustResume = true;
+        }
+
         if (outage is null)
         {
             await GuardAsync(() => mustResume ? ResumeAsync(cancellationToken) : AppendAsync(records, cancellationToken));

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Iceberg.Tables;
 
 namespace ActorBroker.Connectors.Iceberg.Sink;
 
@@ -16,8 +17,17 @@ internal sealed class PartitionCursor(SinkPartition partition)
     /// <summary>Gets or sets whether the topic was created again while the task had it.</summary>
     public bool IsRecreated { get; set; }
 
-    /// <inheritdoc cref="Tables.TableOffset.Origin"/>
+    /// <inheritdoc cref="TableOffset.Origin"/>
     public string Origin { get; set; } = "";
+
+    /// <summary>Gets or sets the log as it was when the partition was resumed.</summary>
+    public LogVersion Log { get; set; }
+
+    /// <summary>Gets or sets where <see cref="Log"/> comes from, if the topic is or was a mirror.</summary>
+    public MirrorHistory? Mirror { get; set; }
+
+    /// <summary>Gets or sets the group's offset when the partition was resumed, or 0.</summary>
+    public long GroupOffset { get; set; }
 
     /// <summary>Gets or sets where to start again if the group has no offset.</summary>
     public long? First { get; set; }
@@ -37,11 +47,31 @@ internal sealed class PartitionCursor(SinkPartition partition)
     public long TimestampMs { get; set; } = -1;
 
     /// <summary>Gets the metadata of the group's offset.</summary>
-    public string Metadata => FormattableString.Invariant($"{Marker} {Origin} {Stored}");
+    public string Metadata => FormattableString.Invariant($"{Marker} {Origin} {Stored} {Log.TopicId} {Log.TruncationEpoch}");
 
     /// <summary>Returns null for an offset that another program or an operator has set.</summary>
-    public static (string Origin, long Stored)? ParseMetadata(string? metadata) =>
-        metadata?.Split(' ') is [Marker, var origin, var text] && long.TryParse(text, CultureInfo.InvariantCulture, out var stored)
-            ? (origin, stored)
+    public static (string Origin, long Stored, LogVersion? Log)? ParseMetadata(string? metadata) => metadata?.Split(' ') switch
+    {
+        [Marker, var origin, var text] when Parse(text) is { } stored => (origin, stored, null),
+        [Marker, var origin, var text, var id, var last] when (Parse(text), Parse(last)) is ({ } stored, { } epoch) =>
+            (origin, stored, new(id, (int)epoch)),
+        _ => null,
+    };
+
+    /// <summary>Returns the offset up to which a table has this log's records, or null if its offset is of an unrelated topic.</summary>
+    public long? Translate(TableOffset stored) =>
+        stored.Origin == Origin || (stored.Log?.TopicId ?? stored.Origin) is var id && (id == Log.TopicId || id == Mirror?.SourceId)
+            ? Math.Min(stored.Next, FindSharedEnd(stored.Log) ?? GroupOffset)
             : null;
+
+    /// <summary>Returns the offset up to which another log has the same records as this one, or null if that is unknown.</summary>
+    public long? FindSharedEnd(LogVersion? other) => other switch
+    {
+        null => long.MaxValue,
+        var (id, epoch) when id == Log.TopicId => epoch < Log.TruncationEpoch ? Mirror!.TruncationOffset : long.MaxValue,
+        var (id, _) when id == Mirror?.SourceId => Mirror.SwitchOffset ?? long.MaxValue,
+        _ => null,
+    };
+
+    private static long? Parse(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

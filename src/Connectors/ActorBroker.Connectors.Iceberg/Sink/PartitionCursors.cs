@@ -8,8 +8,12 @@ namespace ActorBroker.Connectors.Iceberg.Sink;
 internal sealed class PartitionCursors(Lakehouse lake, SinkTaskContext task)
 {
     private readonly Dictionary<SinkPartition, PartitionCursor> cursors = [];
+    private readonly IMirrorHistory? mirrors = lake.Context.Services?.GetService(typeof(IMirrorHistory)) as IMirrorHistory;
 
     public IReadOnlyCollection<PartitionCursor> All => cursors.Values;
+
+    /// <summary>Gets whether a cluster link has truncated one of the partitions since it was resumed.</summary>
+    public bool IsAnyTruncated => All.Any(cursor => FindMirror(cursor)?.TruncationEpoch > cursor.Log.TruncationEpoch);
 
     public PartitionCursor this[SinkPartition partition] => cursors[partition];
 
@@ -62,27 +66,7 @@ internal sealed class PartitionCursors(Lakehouse lake, SinkTaskContext task)
         await FindRecreatedAsync(cancellationToken);
         foreach (var cursor in All)
         {
-            // A group loses its offsets with their topic. If they name another id, they came with a mirror or a backup of it.
-            var checkpoint = await task.GetCheckpointAsync(cursor.Partition, cancellationToken);
-            var known = PartitionCursor.ParseMetadata(checkpoint?.Metadata);
-            (checkpoint, known) = cursor.IsRecreated && known?.Origin != cursor.TopicId ? (null, null) : (checkpoint, known);
-            (cursor.Origin, cursor.Committed, cursor.Confirmed, cursor.TimestampMs) = (known?.Origin ?? cursor.TopicId!, null, null, -1);
-            cursor.Stored = StoredIn(listed, cursor);
-            if (listed.Exists(table => table.Offsets.ContainsKey(cursor.Partition) && table.StoredOffset(cursor) is null))
-            {
-                IcebergTrace.TopicRecreated(lake.Context.Logger, cursor.Partition);
-            }
-            else if (cursor.Stored < 0 && known?.Stored >= 0 && checkpoint?.Offset is { } offset)
-            {
-                IcebergTrace.TableEmptied(lake.Context.Logger, cursor.Partition, offset);
-            }
-
-            var wasRolledBack = broadcasts && cursor.Stored >= 0 && cursor.Stored < known?.Stored && cursor.Stored < checkpoint?.Offset;
-            cursor.Next = wasRolledBack || (checkpoint is null && cursor.Stored >= 0) ? cursor.Stored : checkpoint?.Offset ?? cursor.First;
-            if (cursor.Next is { } start)
-            {
-                task.Seek(cursor.Partition, start);
-            }
+            await ResumeAsync(cursor, listed, broadcasts, cancellationToken);
         }
     }
 
@@ -103,6 +87,53 @@ internal sealed class PartitionCursors(Lakehouse lake, SinkTaskContext task)
             throw new PermanentConnectException(
                 $"The offsets {expected} to {end - 1} of {cursor.Partition} were deleted before they reached the table. To continue "
                 + $"without them, stop the connector and set its offset to {end}, or set {IcebergSinkOptions.GapSetting}.");
+        }
+    }
+
+    private MirrorHistory? FindMirror(PartitionCursor cursor) => cursor.TopicId is { } id ? mirrors?.Find(cursor.Partition, id) : null;
+
+    private async Task ResumeAsync(PartitionCursor cursor, List<TableWriter> listed, bool broadcasts, CancellationToken cancellationToken)
+    {
+        // A group loses its offsets with their topic. If they name another id, they came with a mirror or a backup of it.
+        var checkpoint = await task.GetCheckpointAsync(cursor.Partition, cancellationToken);
+        var known = PartitionCursor.ParseMetadata(checkpoint?.Metadata);
+        (checkpoint, known) = cursor.IsRecreated && known?.Origin != cursor.TopicId ? (null, null) : (checkpoint, known);
+        (cursor.Origin, cursor.Committed, cursor.Confirmed, cursor.TimestampMs) = (known?.Origin ?? cursor.TopicId!, null, null, -1);
+
+        var (previous, mirror) = (cursor.Log, FindMirror(cursor));
+        (cursor.Log, cursor.Mirror) = (new(cursor.TopicId!, mirror?.TruncationEpoch ?? -1), mirror);
+        cursor.First = previous.TopicId == cursor.TopicId ? Limit(cursor.First, previous) : cursor.First;
+        var committed = Limit(checkpoint?.Offset, known?.Log);
+        cursor.GroupOffset = committed ?? 0;
+        cursor.Stored = StoredIn(listed, cursor);
+        WarnAboutTables(cursor, listed, known?.Stored >= 0 ? committed : null);
+
+        var wasRolledBack = broadcasts && cursor.Stored >= 0 && cursor.Stored < known?.Stored && cursor.Stored < committed;
+        cursor.Next = wasRolledBack || (committed is null && cursor.Stored >= 0) ? cursor.Stored : committed ?? cursor.First;
+        if (cursor.Next is { } start)
+        {
+            task.Seek(cursor.Partition, start);
+        }
+
+        long? Limit(long? offset, LogVersion? log) => cursor.FindSharedEnd(log) is { } end && end < offset ? end : offset;
+    }
+
+    /// <param name="written">The group's offset, if all listed tables have had the records before it.</param>
+    private void WarnAboutTables(PartitionCursor cursor, List<TableWriter> listed, long? written)
+    {
+        var offsets = listed.Where(table => table.Offsets.ContainsKey(cursor.Partition))
+            .Select(table => (Stored: table.Offsets[cursor.Partition], Usable: table.StoredOffset(cursor))).ToList();
+        if (offsets.Exists(static offset => offset.Usable is null))
+        {
+            IcebergTrace.TopicRecreated(lake.Context.Logger, cursor.Partition);
+        }
+        else if (offsets.Find(static offset => offset.Usable < offset.Stored.Next) is ({ } stored, { } end))
+        {
+            IcebergTrace.LogDiverged(lake.Context.Logger, end, stored.Next - 1, cursor.Partition);
+        }
+        else if (cursor.Stored < 0 && written is { } offset)
+        {
+            IcebergTrace.TableEmptied(lake.Context.Logger, cursor.Partition, offset);
         }
     }
 }

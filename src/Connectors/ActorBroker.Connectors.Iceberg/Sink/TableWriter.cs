@@ -56,11 +56,11 @@ internal sealed class TableWriter
 
     /// <summary>Returns the offset up to which the table had a partition when it was loaded, or null.</summary>
     public long? StoredOffset(PartitionCursor cursor) =>
-        Offsets.TryGetValue(cursor.Partition, out var stored) && stored.Origin == cursor.Origin ? stored.Next : null;
+        Offsets.TryGetValue(cursor.Partition, out var stored) ? cursor.Translate(stored) : null;
 
     /// <summary>
-    /// Returns whether an earlier commit has a record. A copy of a topic can end early, and reuse offsets for later
-    /// records.
+    /// Returns whether an earlier commit has a record. Its timestamp can reveal a reused offset that no mirror's history
+    /// explains, as after an unclean election.
     /// </summary>
     public bool Contains(PartitionCursor cursor, in SinkRecord record) => !written.ContainsKey(cursor)
         && record.Offset < StoredOffset(cursor) && (record.Record.Timestamp ?? -1) <= Offsets[cursor.Partition].TimestampMs;
@@ -142,7 +142,8 @@ internal sealed class TableWriter
         if (next is not null)
         {
             var earlier = StoredOffset(cursor) is null ? -1 : offsets[cursor.Partition].TimestampMs;
-            offsets[cursor.Partition] = new(cursor.Origin, next.Value, Math.Max(earlier, cursor.TimestampMs));
+            offsets[cursor.Partition] =
+                new(cursor.Origin, next.Value, Math.Max(earlier, cursor.TimestampMs), cursor.TopicId == "" ? null : cursor.Log);
         }
     }
 

@@ -8,7 +8,13 @@ namespace ActorBroker.Connectors.Iceberg.Tables;
 /// <summary>How much of a partition a table has.</summary>
 /// <param name="Origin">The id of the topic in which the offsets were assigned. Copies of that topic have the same offsets.</param>
 /// <param name="TimestampMs">No record before <paramref name="Next"/> in the table is later than this.</param>
-internal readonly record struct TableOffset(string Origin, long Next, long TimestampMs);
+/// <param name="Log">The log that the records were read from, or null if the table does not say.</param>
+internal readonly record struct TableOffset(string Origin, long Next, long TimestampMs, LogVersion? Log = null);
+
+/// <summary>Identifies a partition's log for as long as none of its offsets is reused.</summary>
+/// <param name="TopicId">The topic's id in its cluster.</param>
+/// <param name="TruncationEpoch">The leader epoch of a mirror's last truncation, or -1.</param>
+internal readonly record struct LogVersion(string TopicId, int TruncationEpoch);
 
 /// <summary>Stores a connector's offsets in a table. See docs/formats/iceberg.md.</summary>
 internal static class TableOffsets
@@ -24,19 +30,30 @@ internal static class TableOffsets
     public static Dictionary<SinkPartition, TableOffset> Parse(string json) => JsonNode.Parse(json)!.AsArray()
         .SelectMany(static topic => topic!["next"]!.AsObject(), static (topic, entry) => (
             new SinkPartition((string)topic!["topic"]!, int.Parse(entry.Key, CultureInfo.InvariantCulture)),
-            new TableOffset((string)topic["id"]!, (long)entry.Value!, (long)topic["timestamp"]!)))
+            new TableOffset(
+                (string)topic["id"]!, (long)entry.Value!, (long)topic["timestamp"]!,
+                (string?)topic["log"] is { } log ? new LogVersion(log, (int?)topic["truncated"] ?? -1) : null)))
         .ToDictionary();
 
     public static string Format(Dictionary<SinkPartition, TableOffset> offsets) => new JsonArray(
     [
         .. offsets.OrderBy(static entry => entry.Key.Topic, StringComparer.Ordinal).ThenBy(static entry => entry.Key.Partition)
-            .GroupBy(static entry => (entry.Key.Topic, entry.Value.Origin)).Select(static topic => new JsonObject
+            .GroupBy(static entry => (entry.Key.Topic, entry.Value.Origin, entry.Value.Log)).Select(static topic =>
             {
-                ["topic"] = topic.Key.Topic,
-                ["id"] = topic.Key.Origin,
-                ["timestamp"] = topic.Max(static entry => entry.Value.TimestampMs),
-                ["next"] = new JsonObject(topic.Select(static entry =>
-                    KeyValuePair.Create(ManifestFiles.Text(entry.Key.Partition), (JsonNode?)entry.Value.Next))),
+                var json = new JsonObject
+                {
+                    ["topic"] = topic.Key.Topic,
+                    ["id"] = topic.Key.Origin,
+                    ["timestamp"] = topic.Max(static entry => entry.Value.TimestampMs),
+                    ["next"] = new JsonObject(topic.Select(static entry =>
+                        KeyValuePair.Create(ManifestFiles.Text(entry.Key.Partition), (JsonNode?)entry.Value.Next))),
+                };
+                if (topic.Key.Log is { } log)
+                {
+                    (json["log"], json["truncated"]) = (log.TopicId, log.TruncationEpoch);
+                }
+
+                return json;
             }),
     ]).ToJsonString();
 }

@@ -82,6 +82,11 @@ internal sealed class ConnectTakeover(ServiceContext context, ConnectWorker work
             return Stop($"the link did not mirror its topic {input.Name}", "Create the topic, and resume the connector.");
         }
 
+        if (CheckCatalog(connector, resources) is { } verdict)
+        {
+            return verdict;
+        }
+
         if (takeover.Latest is { GroupPattern: var pattern }
             && !Regex.IsMatch(group, $@"\A(?:{pattern})\z", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1)))
         {
@@ -99,6 +104,27 @@ internal sealed class ConnectTakeover(ServiceContext context, ConnectWorker work
             ? new($"continues. The switch aborted transactions in {topics}. If the source cluster had committed them, the connector "
                 + "may have delivered their records already.")
             : null;
+    }
+
+    private Verdict? CheckCatalog(StoredConnector connector, List<InventoryResource> resources)
+    {
+        var catalog = context.Options.Connect.IcebergTopic;
+        if (!resources.Exists(one => one.Use == InventoryUse.Writes && one.Name == catalog))
+        {
+            return null;
+        }
+
+        // A table that gets every record shows by its own offsets what it lacks. A routed one cannot.
+        var routes = !string.IsNullOrWhiteSpace(connector.Settings.GetValueOrDefault("iceberg.tables.route-field"));
+        return !takeover.Carries(catalog)
+            ? Stop(
+                $"the link did not mirror the Iceberg catalog's topic {catalog}",
+                "If it has written tables, copy that topic. Otherwise it creates them anew when you resume it.")
+            : routes && takeover.IsFailover && takeover.FindCovered([catalog]) != takeover.Latest
+                ? Stop(
+                    "its offsets may be ahead of the mirrored Iceberg catalog",
+                    "Set them to the lowest offsets that its tables have recorded, and resume it.")
+                : null;
     }
 
     private async Task<Verdict?> RecoverSourceAsync(StoredConnector connector, CancellationToken cancellation)

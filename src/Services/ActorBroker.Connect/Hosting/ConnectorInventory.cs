@@ -22,12 +22,14 @@ internal static class ConnectorInventory
         {
             var group = Values("consumer.override.group.id").FirstOrDefault() ?? options.Defaults.GetValueOrDefault("consumer.group.id");
             var topics = Values("topics").SelectMany(static list => list.Split(',', StringSplitOptions.TrimEntries));
+            var usesCatalog = Values("iceberg.catalog.type").Contains("actorbroker", StringComparer.OrdinalIgnoreCase);
             return
             [
                 new(Owns, Group, group ?? ConnectorSpec.DefaultGroupOf(connector.Name)),
                 .. InventoryResource.Topics(Reads, topics.Where(static topic => topic != "")),
                 .. Values("topics.regex").Select(static pattern => new InventoryResource(Reads, Topic, pattern, InventoryMatch.Pattern)),
                 .. InventoryResource.Topics(Writes, Values(SinkFrameworkOptions.DeadLetterSetting)),
+                .. InventoryResource.Topics(Writes, usesCatalog ? [options.IcebergTopic] : []),
             ];
         }
 

@@ -8,5 +8,6 @@ internal sealed class NodePluginServices(ServiceContext context, Caller caller) 
     public object? GetService(Type serviceType) =>
         serviceType == typeof(RecordCodec) ? NodeSchemaStore.CreateCodec(context, caller, NodeSchemaStore.TaskRetries)
         : serviceType == typeof(ITablePointers) ? new NodeTablePointers(context, caller)
+        : serviceType == typeof(IMirrorHistory) ? new NodeMirrorHistory(context)
         : null;
 }
