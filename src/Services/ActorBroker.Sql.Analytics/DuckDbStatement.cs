@@ -42,14 +42,17 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
     {
         (finder, dialect) = (new(context, words), new(context.Functions, context.Time.GetUtcNow().ToUnixTimeMilliseconds(), text));
         tree = await ParseAsync(cancellation);
+
+        // This copies some subqueries, so it comes before their relations are found.
+        dialect.Rewrite(tree);
         references = DuckDbReferences.Find(tree, text);
         if (references.Count > MaxRelations)
         {
             throw new SqlLimitException($"A query can name topics, streams and tables at most {MaxRelations} times. Use WITH.", query);
         }
 
-        dialect.Rewrite(tree);
         await DefineMacrosAsync(cancellation);
+        var path = context.CarriesRecords ? DuckDbRecordPath.Of(tree) : null;
         foreach (var reference in references)
         {
             var conditions = new DuckDbConditions(reference, EvaluateAsync)
@@ -57,18 +60,20 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
                 HasWindow = context.Catalog.Sources.GetValueOrDefault(reference.Name.Value)?.Window is not null,
             };
             var found = await finder.FindAsync(reference.Name, reference.IsLatest, await conditions.ExtractAsync(), cancellation);
-            relations.Add(CarryRecords(reference, found with { KeepsSpellings = text.UsesJson }));
+            found = found with { KeepsSpellings = text.UsesJson };
+            relations.Add(reference.Node == path?.Relation && !found.Source.Source.IsTable ? finder.WithRecords(found) : found);
         }
 
-        DuckDbTimeText.Rewrite(tree);
         await CompleteCorrelatedAsync(cancellation);
         var (columns, labels) = await ResolveAsync(cancellation);
+        var carried = path is null ? null : await CarryRecordsAsync(path, columns, cancellation);
+        var isWindowed = relations.Exists(static one => one.Source.Source.Window is not null);
         var readsStore = relations.Exists(static one => one.Materializer is not null);
         progress.Total = readsStore ? null : relations.Sum(static one => one.EstimatedRows);
         return new(SqlQueryKind.Pull, columns, progress, context.Time, RunAsync(columns, CancellationToken.None))
         {
             Labels = labels,
-            TimeColumns = SqlHeadings.FindTimes(columns, text.SelectList(columns.Count) ?? labels),
+            TimeColumns = SqlHeadings.FindTimes(columns, text.SelectList(columns.Count) ?? labels, isWindowed),
             MaxRows = context.Limits.ResultRows,
             Resources = this,
             StandardPlan = new(
@@ -76,7 +81,7 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
                 [.. relations.Select(static one => one.Source.Source.Topic).Distinct()],
                 ExplainAsync)
             {
-                RecordSource = relations.Find(static one => one.CarriesRecords)?.Source,
+                Carried = carried,
             },
         };
 
@@ -133,19 +138,28 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
         }
     }
 
-    private DuckDbRelation CarryRecords(DuckDbReference reference, DuckDbRelation relation)
+    /// <summary>Makes each row end with its record. Returns null if the query aggregates, so that a row has no single record.</summary>
+    private async Task<SqlCarriedRecords?> CarryRecordsAsync(
+        DuckDbRecordPath path, List<SqlSourceColumn> columns, CancellationToken cancellation)
     {
-        if (!context.CarriesRecords || relation.Source.Source.IsTable || !reference.IsSelectedWhole)
+        if (relations.Find(static one => one.CarriesRecords)?.Source is not { } source)
         {
-            return relation;
+            return null;
         }
 
-        foreach (var name in SqlCarriedRecords.Names)
+        var kept = columns.Select(static one => one.Name).Where(name => source.IndexOf(name) >= 0 && path.Keeps(name)).ToHashSet();
+        path.Carry(columns.Count);
+        try
         {
-            ((JsonArray)reference.Select!["select_list"]!).Add(DuckDbNodes.Column(reference.Alias, name));
+            var carrying = await FormatQueryAsync(cancellation);
+            await Session.QueryAsync($"SELECT * FROM ({carrying}) LIMIT 0", cancellation);
+            sql = carrying;
+            return new(source, kept, path.SelectsAll);
         }
-
-        return finder.WithRecords(relation);
+        catch (SqlStandardException error) when (error.Message.Contains("must appear in the GROUP BY clause", StringComparison.Ordinal))
+        {
+            return null;
+        }
     }
 
     /// <summary>In a subquery, a name that no sample had would mean an outer relation's column, without any error.</summary>
@@ -163,8 +177,22 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
         }
     }
 
-    private Task DefineMacrosAsync(CancellationToken cancellation) =>
-        dialect.NeedsTruncateMacro ? Session.QueryAsync(DuckDbDialect.TruncateMacro, cancellation) : Task.CompletedTask;
+    private async Task DefineMacrosAsync(CancellationToken cancellation)
+    {
+        foreach (var macro in DuckDbTimeOrder.Macros.Concat(dialect.NeedsTruncateMacro ? [DuckDbDialect.TruncateMacro] : []))
+        {
+            await Session.QueryAsync(macro, cancellation);
+        }
+    }
+
+    /// <summary>The rewriting of times depends on the relations' columns, which can still change, so it works on a copy.</summary>
+    private Task<string> FormatQueryAsync(CancellationToken cancellation)
+    {
+        var copy = tree.DeepClone();
+        DuckDbTimeText.Rewrite(copy);
+        DuckDbTimeOrder.Rewrite(copy, relations.SelectMany(static one => one.NamesWithTimes));
+        return FormatAsync(copy, cancellation);
+    }
 
     private async Task<string> FormatAsync(JsonNode node, CancellationToken cancellation) => (string)(await Session.QueryAsync(
         $"SELECT json_deserialize_sql({DuckDbTypes.Literal(node.ToJsonString(TreeFormat))})", cancellation))[0]!;
@@ -212,7 +240,7 @@ internal sealed class DuckDbStatement(SqlSpan query, SqlQueryContext context, Sq
             DuckDbReferences.Bind(references[index], ViewOf(index), relation.HiddenNames, incidental);
         }
 
-        sql = await FormatAsync(tree, cancellation);
+        sql = await FormatQueryAsync(cancellation);
         HashSet<string> times = [.. relations.SelectMany(static one => one.TimeTexts).Select(static one => one.Name).Where(words.Contains)];
         var singly = times.Take(times.Count > 1 ? MaxTimeColumns : 0).Select(static HashSet<string> (name) => [name]);
         HashSet<string>[] attempts = times.Count == 0 ? [[]] : [[], times, .. singly];

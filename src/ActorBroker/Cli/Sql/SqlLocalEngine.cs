@@ -66,7 +66,8 @@ internal sealed class SqlLocalEngine(ClientOptions cluster, CommandCodecs codecs
 
     private static SqlCell ToCell(object? value, SqlType type) => value switch
     {
-        null or string => new((string?)value),
+        null => default,
+        string text => new(SqlSurrogates.Repair(text)),
         int or long => new(Convert.ToString(value, CultureInfo.InvariantCulture), IsString: false),
         _ => SqlJson.ToText(value, type) switch
         {
@@ -134,13 +135,13 @@ internal sealed class SqlLocalEngine(ClientOptions cluster, CommandCodecs codecs
             OnError = Report,
         };
         await using var result = await SqlQueries.OpenAsync(statement, context, cancellation);
-        output.Progress = () => new(result.Progress.Records, result.Progress.Total, result.Progress.Skipped);
+        output.Progress = () => new(result.Progress.Records, result.Progress.Total, result.Progress.Skipped, result.Progress.Failures);
         await (output.Export is null ? PrintAsync(result, output, cancellation) : ExportAsync(result, output, cancellation));
 
         // Calls that fail inside DuckDB belong to no record.
-        if (result.Progress is { Failures: > 0, Warning: { } warning })
+        if (Interlocked.Read(ref errors) == 0 && result.Progress.FirstError is { } cause)
         {
-            output.Warn(warning);
+            output.Warn(cause);
         }
 
         void Report(Exception error, ConsumeResult? record)

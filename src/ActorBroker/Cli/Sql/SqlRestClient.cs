@@ -1,11 +1,13 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Registry;
 using ActorBroker.Cli.Services;
 using ActorBroker.Client;
 using ActorBroker.Sql.Engine.Export;
+using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Cli.Sql;
 
@@ -77,7 +79,7 @@ internal sealed class SqlRestClient(Uri address, ClientOptions cluster, int conn
             {
                 if (line.Trim('[', ']', ',', ' ') is { Length: > 0 } element)
                 {
-                    Print(JsonSerializer.Deserialize<JsonElement>(element, Json));
+                    Print(JsonSerializer.Deserialize<JsonElement>(SqlSurrogates.RepairJson(Encoding.UTF8.GetBytes(element)), Json));
                 }
             }
 

@@ -52,6 +52,11 @@ internal sealed record DuckDbRelation(SqlScanSource Source, SqlOffsetRange[] Ran
     /// <summary>Gets the text columns in which every known value is a date or a timestamp, with that type.</summary>
     public IEnumerable<SqlField> TimeTexts => Source.Value.Shape?.TimeFields ?? [];
 
+    /// <summary>Gets the names of the columns and fields that may have times in text. With a schema, that is any text.</summary>
+    public IEnumerable<string> NamesWithTimes => Source.Value.Shape is { } shape
+        ? shape.NamesWithTimes.Concat(Source.Key.Shape?.NamesWithTimes ?? [])
+        : NamesWithText(Source.Key.Columns.Concat(Source.Value.Columns));
+
     public long EstimatedRows => Materializer is null ? Ranges.Sum(static range => range.Length) : 100_000;
 
     private IEnumerable<string> Names => Source.AllNames.Concat(HiddenNames);
@@ -81,6 +86,10 @@ internal sealed record DuckDbRelation(SqlScanSource Source, SqlOffsetRange[] Ran
         static string Latest(string rows, string key, string order) =>
             $"(SELECT * FROM {rows} QUALIFY rank() OVER (PARTITION BY {key} ORDER BY {order}) = 1)";
     }
+
+    private static IEnumerable<string> NamesWithText(IEnumerable<SqlField> fields) =>
+        fields.Where(static field => field.Type.Contains(SqlTypeKind.String)).SelectMany(static field =>
+            NamesWithText((field.Type.Kind == SqlTypeKind.Array ? field.Type.Element : field.Type).Fields).Append(field.Name));
 
     /// <summary>A query cannot name the raw columns of a stream, but a copy reads them.</summary>
     private int SlotOf(string name) =>

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Sql.Analytics.Wire;
+using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Expressions;
 using ActorBroker.Sql.Language.Functions;
@@ -124,7 +125,8 @@ internal sealed class DuckDbDialect(SqlFunctionRegistry functions, long nowMs, D
 
         if (function.Origin is not null)
         {
-            throw new SqlException($"{name} is a user-defined function, which a query in standard SQL cannot call.", text.SpanOf(name));
+            var message = $"{name} is a user-defined function, which a query in standard SQL cannot call.";
+            throw new SqlStandardException(SqlStandardFailure.UserFunction, message, text.SpanOf(name));
         }
 
         var results = function.Overloads.Where(overload => overload.Match([.. arguments.Select(static _ => SqlType.Null)]) is not null)

@@ -70,6 +70,20 @@ internal static class DuckDbNodes
     {
         replacement["alias"] = node.Text("alias");
         node["alias"] = "";
+        Substitute(node, replacement);
+    }
+
+    /// <summary>Makes an expression the first argument of a call, without copying it.</summary>
+    public static void Wrap(JsonNode node, string function, params IEnumerable<JsonNode> others)
+    {
+        var call = Call(function, others);
+        Replace(node, call);
+        ((JsonArray)call["children"]!).Insert(0, node);
+    }
+
+    /// <summary>Puts another node in a node's place.</summary>
+    public static void Substitute(JsonNode node, JsonObject replacement)
+    {
         if (node.Parent is JsonArray items)
         {
             items[node.GetElementIndex()] = replacement;

@@ -24,14 +24,6 @@ internal sealed record DuckDbReference(JsonObject Node, SqlName Name, bool IsLat
         ? Descendants(select).Select(NamesOf).Where(static names => names is [_]).Select(static names => names[0].ToUpperInvariant())
         : [];
 
-    /// <summary>Gets whether the statement is <c>SELECT *</c> from this relation alone, so that each row is one of its records.</summary>
-    public bool IsSelectedWhole => Select is { } select && select == Node.Root["statements"]![0]!["node"] && !Joins.Any()
-        && select.Items("select_list") is [var item] && item.Text("class") == "STAR" && (bool?)item["columns"] != true
-        && ChildrenOf(item).OfType<JsonArray>().All(static list => list.Count == 0) && Node.Items("column_name_alias") is []
-        && select.Items("group_expressions") is [] && select.Text("aggregate_handling") == "STANDARD_HANDLING"
-        && !select.Items("modifiers").Exists(static one =>
-            one.Text("type") == "DISTINCT_MODIFIER" && one.Items("distinct_on_targets") is []);
-
     private IEnumerable<JsonNode> Owners
     {
         get

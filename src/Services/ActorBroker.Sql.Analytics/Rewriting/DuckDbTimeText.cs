@@ -4,7 +4,7 @@ using static ActorBroker.Sql.Analytics.Rewriting.DuckDbNodes;
 
 namespace ActorBroker.Sql.Analytics.Rewriting;
 
-/// <summary>Makes a comparison between a column of text and a literal time compare instants, as the built-in engine does.</summary>
+/// <summary>Makes a comparison between a column of text, or its MIN or MAX, and a literal time compare instants.</summary>
 internal static class DuckDbTimeText
 {
     private const string Instant = "TIMESTAMP WITH TIME ZONE";
@@ -28,7 +28,8 @@ internal static class DuckDbTimeText
     }
 
     private static bool Applies(JsonNode? column, JsonNode? literal) =>
-        NamesOf(column) is not [] && StringOf(literal!) is { } text && SqlTimeText.ToMicroseconds(text) is not null;
+        (NamesOf(column) is not [] || column.Text("function_name") is "min" or "max")
+        && StringOf(literal!) is { } text && SqlTimeText.ToMicroseconds(text) is not null;
 
     /// <summary>A value that is not a valid time is compared as it is.</summary>
     private static JsonObject Compare(string type, JsonNode left, JsonNode right)

@@ -24,6 +24,10 @@ internal sealed record SqlCatalog
     /// <summary>Gets the number of streams, tables and types that commands have defined.</summary>
     public int EntryCount => Sources.Values.Count(static source => !source.IsBuiltIn) + Types.Count;
 
+    /// <summary>Returns the catalogue with another declaration of each stream and table.</summary>
+    public SqlCatalog WithSources(Func<SqlSource, SqlSource> change) =>
+        this with { Sources = Sources.SetItems(Sources.Select(entry => KeyValuePair.Create(entry.Key, change(entry.Value)))) };
+
     /// <summary>Returns the catalogue before the first command.</summary>
     public static SqlCatalog Create(SqlSource? builtIn) =>
         builtIn is null ? Empty : new() { BuiltIn = builtIn, Sources = Empty.Sources.Add(builtIn.Name, builtIn) };

@@ -1,3 +1,4 @@
+using System.Numerics;
 using ActorBroker.Connect;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
@@ -17,9 +18,12 @@ internal sealed class SqlExportRows
     private const long MaxExactInteger = (1L << 53) - 1;
 
     private readonly SqlType rowType;
+    private readonly IReadOnlyList<string>? labels;
 
-    public SqlExportRows(IReadOnlyList<SqlSourceColumn> columns)
+    /// <param name="labels">The expression of each column without a name, for errors.</param>
+    public SqlExportRows(IReadOnlyList<SqlSourceColumn> columns, IReadOnlyList<string>? labels = null)
     {
+        this.labels = labels;
         if (columns.GroupBy(static column => column.Name).FirstOrDefault(static same => same.Count() > 1) is { } repeated)
         {
             throw new SqlException($"The result has two columns named {repeated.Key}. Rename one with AS.");
@@ -45,8 +49,14 @@ internal sealed class SqlExportRows
             }
             catch (FormatException error)
             {
-                var name = SqlFormatter.Name(column.Name);
-                var wider = row[i] switch { double => "DOUBLE", SqlDecimal number => $"DECIMAL(38, {number.Scale})", _ => "STRING" };
+                var name = labels?[i] is { } label && label != column.Name ? label : SqlFormatter.Name(column.Name);
+                var wider = row[i] switch
+                {
+                    double => "DOUBLE",
+                    SqlDecimal number when BigInteger.Abs(number.Unscaled) < BigInteger.Pow(10, SqlExportTypes.MaxPrecision) =>
+                        $"DECIMAL({SqlExportTypes.MaxPrecision}, {number.Scale})",
+                    _ => "STRING",
+                };
                 throw new SqlException(
                     $"Failed to export the column {name}: a value does not fit its type, {column.Type}. "
                     + $"Cast the column or its input, as in CAST({name} AS {wider}).", default, error);
@@ -58,7 +68,8 @@ internal sealed class SqlExportRows
 
     private static object? Convert(object? value, SqlType type, ConnectSchema schema) => (value, type.Kind) switch
     {
-        (null, _) or (string, SqlTypeKind.String) or (long, SqlTypeKind.BigInt) or (int, SqlTypeKind.Int) => value,
+        (string text, SqlTypeKind.String) => SqlSurrogates.Repair(text),
+        (null, _) or (long, SqlTypeKind.BigInt) or (int, SqlTypeKind.Int) => value,
         (double, SqlTypeKind.Double) or (bool, SqlTypeKind.Boolean) or (byte[], SqlTypeKind.Bytes) => value,
         (DateOnly date, SqlTypeKind.Date) => ConnectInstant.From(date),
         (DateTime, SqlTypeKind.Timestamp) or (TimeOnly, SqlTypeKind.Time) => new ConnectInstant(SqlWireValues.ToInteger(value)!.Value),

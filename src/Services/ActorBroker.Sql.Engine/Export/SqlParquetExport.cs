@@ -25,6 +25,9 @@ internal static class SqlParquetExport
     private const long MaxRowGroupBytes = 16 << 20;
     private const int MaxPieceBytes = 192 << 10;
 
+    /// <summary>The size of the rows that are read before the file's types are fixed.</summary>
+    private const int PreviewBytes = 8 << 20;
+
     /// <param name="source">The query, which the caller still has to dispose.</param>
     /// <param name="onResize">Receives the changes in the encoder's memory, in bytes.</param>
     public static SqlQueryResult Of(SqlQueryResult source, TimeProvider time, Action<long>? onResize = null)
@@ -40,8 +43,9 @@ internal static class SqlParquetExport
             throw new SqlException(problem);
         }
 
-        var rows = new SqlExportRows(source.Columns);
-        return new(SqlQueryKind.Pull, Columns, source.Progress, time, EncodeAsync(source, rows, CreateEncoder(rows.Schema), onResize));
+        // A column that the format cannot hold fails the statement before its first row.
+        CreateEncoder(new SqlExportRows(source.Columns).Schema).Dispose();
+        return new(SqlQueryKind.Pull, Columns, source.Progress, time, EncodeAsync(source, onResize));
     }
 
     private static IRowFileEncoder CreateEncoder(ConnectSchema schema)
@@ -58,15 +62,27 @@ internal static class SqlParquetExport
         }
     }
 
+    private static SqlSourceColumn Widen(SqlSourceColumn column, IEnumerable<object?> values) =>
+        column with { Type = values.Where(SqlExportTypes.HasDecimal).Aggregate(column.Type, SqlExportTypes.Widen) };
+
     private static SqlException Failed(Exception cause) => new($"Failed to write the result as Parquet: {cause.Message}", default, cause);
 
     private static async IAsyncEnumerable<IEnumerable<SqlResultRow>> EncodeAsync(
-        SqlQueryResult source, SqlExportRows rows, IRowFileEncoder encoder, Action<long>? onResize,
-        [EnumeratorCancellation] CancellationToken cancellation = default)
+        SqlQueryResult source, Action<long>? onResize, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        using var owned = encoder;
+        await using var batches = source.ReadAsync(cancellation).GetAsyncEnumerator(cancellation);
+        List<SqlResultRow> first = [];
         var (count, heldBytes) = (0L, 0L);
-        await foreach (var batch in source.ReadAsync(cancellation))
+        while (heldBytes < PreviewBytes && await batches.MoveNextAsync())
+        {
+            first.AddRange(batches.Current);
+            Hold(heldBytes + batches.Current.Sum(static row => SqlValues.EstimateSize(row.Values)));
+        }
+
+        var columns = source.Columns.Select((column, i) => Widen(column, first.Select(row => row.Values[i])));
+        var rows = new SqlExportRows([.. columns], source.Labels);
+        using var encoder = CreateEncoder(rows.Schema);
+        for (IReadOnlyList<SqlResultRow>? batch = first; batch is not null; batch = await batches.MoveNextAsync() ? batches.Current : null)
         {
             try
             {
@@ -80,14 +96,21 @@ internal static class SqlParquetExport
                 throw Failed(error);
             }
 
-            onResize?.Invoke(encoder.WorkingBytes - heldBytes);
-            (count, heldBytes) = (count + batch.Count, encoder.WorkingBytes);
+            count += batch.Count;
+            first.Clear();
+            Hold(encoder.WorkingBytes);
             yield return TakePieces();
         }
 
         var skipped = source.Progress.Skipped.ToString(CultureInfo.InvariantCulture);
         await encoder.FinishAsync(new Dictionary<string, string> { [SkippedKey] = skipped });
         yield return TakePieces();
+
+        void Hold(long bytes)
+        {
+            onResize?.Invoke(bytes - heldBytes);
+            heldBytes = bytes;
+        }
 
         IEnumerable<SqlResultRow> TakePieces()
         {

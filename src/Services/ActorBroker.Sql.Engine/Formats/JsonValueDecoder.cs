@@ -48,7 +48,7 @@ internal sealed class JsonValueDecoder(SqlType type, JsonStrictness strictness)
     {
         try
         {
-            var reader = new Utf8JsonReader(quoted);
+            var reader = new Utf8JsonReader(SqlSurrogates.RepairJson(quoted));
             reader.Read();
             return reader.GetString()!;
         }

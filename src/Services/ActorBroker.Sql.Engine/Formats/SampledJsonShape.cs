@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorBroker.Connect;
 using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Formats;
@@ -11,6 +12,9 @@ internal sealed class SampledJsonShape(SampledCsvLayout? csv = null)
     private readonly SampledJsonType root = new(MaxColumns);
     private readonly SampledJsonType payloads = new(MaxColumns);
 
+    /// <summary>An envelope has a decimal in Base64, so only its decoded payload shows that the scale has grown.</summary>
+    private bool hasDecimals;
+
     /// <summary>Gets the number of records that were objects.</summary>
     public long Objects { get; private set; }
 
@@ -18,6 +22,9 @@ internal sealed class SampledJsonShape(SampledCsvLayout? csv = null)
 
     /// <inheritdoc cref="SampledJsonType.TimeFields"/>
     public IEnumerable<SqlField> TimeFields => payloads.TimeFields.Concat(root.TimeFields);
+
+    /// <inheritdoc cref="SampledJsonType.NamesWithTimes"/>
+    public IEnumerable<string> NamesWithTimes => payloads.NamesWithTimes.Concat(root.NamesWithTimes);
 
     /// <inheritdoc cref="SampledJsonType.UntypedNames"/>
     public IEnumerable<string> UntypedNames => payloads.UntypedNames.Concat(root.UntypedNames);
@@ -31,7 +38,7 @@ internal sealed class SampledJsonShape(SampledCsvLayout? csv = null)
             return false;
         }
 
-        if (root.Match(json, 0, depth: 0) == json.Length)
+        if (root.Match(json, 0, depth: 0) == json.Length && (!hasDecimals || MatchesPayload(json)))
         {
             Objects++;
             return false;
@@ -44,10 +51,11 @@ internal sealed class SampledJsonShape(SampledCsvLayout? csv = null)
 
         try
         {
-            root.Add(JsonElement.Parse(json));
-            if (SqlEnvelope.PayloadOf(json) is { IsEmpty: false } payload)
+            root.Add(JsonElement.Parse(SqlSurrogates.RepairJson(json)));
+            if (SqlEnvelope.PayloadOf(json, isRequired: false, out var schema) is { IsEmpty: false } payload)
             {
-                payloads.Add(JsonElement.Parse(payload));
+                payloads.Add(JsonElement.Parse(payload), schema);
+                hasDecimals |= HasDecimals(schema);
             }
 
             Objects++;
@@ -75,4 +83,10 @@ internal sealed class SampledJsonShape(SampledCsvLayout? csv = null)
             Csv = csv,
         };
     }
+
+    private static bool HasDecimals(ConnectSchema? schema) => schema is not null && (schema.LogicalType == ConnectLogicalType.Decimal
+        || HasDecimals(schema.ValueSchema) || schema.Fields.Any(static member => HasDecimals(member.Schema)));
+
+    private bool MatchesPayload(ReadOnlySpan<byte> json) =>
+        SqlEnvelope.PayloadOf(json) is var payload && (payload.IsEmpty || payloads.Match(payload, 0, depth: 0) == payload.Length);
 }

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using ActorBroker.Connect;
 using ActorBroker.Sql.Language.Types;
 using static ActorBroker.Sql.Engine.Formats.SqlJsonScanner;
 
@@ -13,6 +14,9 @@ internal sealed class SampledJsonType(int maxFields = 200)
 {
     private const int MaxIntegerDigits = 64;
 
+    /// <summary>The largest precision that Parquet and DuckDB have.</summary>
+    private const int PortableDigits = 38;
+
     private readonly OrderedDictionary<string, SampledJsonType> members = [];
     private readonly Dictionary<string, SampledJsonType> bySpelling = [];
     private SampledJsonType? element;
@@ -22,6 +26,12 @@ internal sealed class SampledJsonType(int maxFields = 200)
 
     /// <summary>DATE or TIMESTAMP while all values are such text, and STRING after any other.</summary>
     private SqlTypeKind textKind = SqlTypeKind.Null;
+
+    private bool hasTimestampText;
+
+    /// <summary>The largest scale that a Connect schema has declared for the values.</summary>
+    private int scale;
+    private int decimalLength;
 
     /// <summary>The type of the members whose names did not fit.</summary>
     private SampledJsonType? others;
@@ -48,6 +58,12 @@ internal sealed class SampledJsonType(int maxFields = 200)
     public IEnumerable<string> UntypedNames => members.Where(static one => one.Value.IsUntyped).Select(static one => one.Key)
         .Concat(members.Values.Append(element).SelectMany(static child => child?.UntypedNames ?? []));
 
+    /// <summary>Gets the names, at all levels, that have or contain any ISO 8601 timestamp.</summary>
+    public IEnumerable<string> NamesWithTimes => members.Where(static one => one.Value.HasTimes).Select(static one => one.Key)
+        .Concat(members.Values.Append(element).SelectMany(static child => child?.NamesWithTimes ?? []));
+
+    private bool HasTimes => hasTimestampText || members.Values.Append(element).Append(others).Any(static child => child?.HasTimes == true);
+
     private bool IsUntyped => kind switch
     {
         SqlTypeKind.Array => element?.IsUntyped != false,
@@ -59,7 +75,8 @@ internal sealed class SampledJsonType(int maxFields = 200)
     {
         SqlTypeKind.Boolean => SqlType.Boolean,
         SqlTypeKind.BigInt => SqlType.BigInt,
-        SqlTypeKind.Decimal => SqlType.Decimal(MaxIntegerDigits, 0),
+        SqlTypeKind.Decimal =>
+            SqlType.Decimal(scale > 0 && IsPortable(decimalLength) ? PortableDigits : Math.Max(MaxIntegerDigits, scale), scale),
         SqlTypeKind.Double => SqlType.Double,
         SqlTypeKind.Array => SqlType.Array(element?.Type ?? SqlType.String),
         SqlTypeKind.Struct when members.Count > 0 && others is null => SqlType.Struct(Fields),
@@ -71,17 +88,25 @@ internal sealed class SampledJsonType(int maxFields = 200)
         _ => SqlType.String,
     };
 
-    public void Add(JsonElement value)
+    /// <param name="schema">The value's schema in an envelope. Only that distinguishes a decimal from a double.</param>
+    public void Add(JsonElement value, ConnectSchema? schema = null)
     {
         var json = JsonMarshal.GetRawUtf8Value(value);
         var next = KindOf(json);
+        if (schema is { LogicalType: ConnectLogicalType.Decimal })
+        {
+            (next, scale) = (SqlTypeKind.Decimal, Math.Clamp(schema.Scale, scale, SqlDecimal.MaxPrecision));
+        }
+
+        decimalLength = next == SqlTypeKind.Decimal ? Math.Max(decimalLength, json.Length) : decimalLength;
+        hasTimestampText |= TextKindOf(json) == SqlTypeKind.Timestamp;
         kind = Merge(kind, next);
-        textKind = next == SqlTypeKind.Null ? textKind : MergeText(textKind, TextKindOf(json));
+        textKind = value.ValueKind == JsonValueKind.Null ? textKind : MergeText(textKind, TextKindOf(json));
         if (next == SqlTypeKind.Array)
         {
             foreach (var item in value.EnumerateArray())
             {
-                (element ??= new()).Add(item);
+                (element ??= new()).Add(item, schema?.ValueSchema);
             }
         }
         else if (next == SqlTypeKind.Struct)
@@ -89,7 +114,8 @@ internal sealed class SampledJsonType(int maxFields = 200)
             var names = SqlConnectTypes.FoldNames([.. value.EnumerateObject().Select(static property => property.Name)]);
             foreach (var (property, name) in value.EnumerateObject().Zip(names))
             {
-                MemberOf(name, property.Name).Add(property.Value);
+                var declared = schema?.IndexOf(property.Name) is >= 0 and { } index ? schema!.Fields[index].Schema : schema?.ValueSchema;
+                MemberOf(name, property.Name).Add(property.Value, declared);
             }
         }
     }
@@ -103,13 +129,18 @@ internal sealed class SampledJsonType(int maxFields = 200)
         }
 
         var end = SkipValue(json, position, depth);
-        if (end == Invalid || (kind, textKind) is (SqlTypeKind.String, SqlTypeKind.String))
+        if (end == Invalid)
         {
             return end;
         }
 
         var value = json[position..end];
-        var next = KindOf(value);
+        if ((kind, textKind) is (SqlTypeKind.String, SqlTypeKind.String))
+        {
+            return hasTimestampText || TextKindOf(value) != SqlTypeKind.Timestamp ? end : Invalid;
+        }
+
+        var next = scale > 0 && FitsScale(value) ? SqlTypeKind.Decimal : KindOf(value);
         return next == SqlTypeKind.Null || (Merge(kind, next) == kind && MergeText(textKind, TextKindOf(value)) == textKind)
             ? end
             : Invalid;
@@ -149,6 +180,12 @@ internal sealed class SampledJsonType(int maxFields = 200)
         : rest is [(byte)'T' or (byte)' ', _, _, (byte)':', ..] && !rest[1..^1].ContainsAnyExcept("0123456789:.+-Z"u8)
             ? SqlTypeKind.Timestamp
         : SqlTypeKind.String;
+
+    private bool IsPortable(int length) => length + scale <= PortableDigits;
+
+    private bool FitsScale(ReadOnlySpan<byte> json) => !json.ContainsAnyExcept("-.0123456789"u8)
+        && json.IndexOf((byte)'.') is >= 0 and var point && json.Length - point - 1 <= scale
+        && (IsPortable(json.Length) || !IsPortable(decimalLength));
 
     private SampledJsonType MemberOf(string name, string written)
     {

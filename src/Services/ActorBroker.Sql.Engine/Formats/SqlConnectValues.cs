@@ -109,6 +109,7 @@ internal static class SqlConnectValues
 
     private static object ToScalar(object value, ConnectSchema schema, SqlType target) => (value, schema.Type) switch
     {
+        (string text, _) => SqlSurrogates.Repair(text),
         (SqlDecimal number, _) => SqlWireValues.Fit(number, target).ToConnect(),
         (DateOnly date, _) => ConnectInstant.From(date),
         (DateTime or TimeOnly, _) => new ConnectInstant(SqlWireValues.ToInteger(value)!.Value),

@@ -1,6 +1,7 @@
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
 using ActorBroker.Connect.Data.Converters;
+using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Formats;
 
@@ -16,8 +17,12 @@ internal static class SqlEnvelope
 
     /// <summary>Returns the payload as plain JSON if it is an object, and otherwise nothing. It is valid until the next call.</summary>
     /// <param name="isRequired">Whether an envelope that cannot be read throws <see cref="FormatException"/>.</param>
-    public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> json, bool isRequired = false)
+    public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> json, bool isRequired = false) => PayloadOf(json, isRequired, out _);
+
+    /// <inheritdoc cref="PayloadOf(ReadOnlySpan{byte}, bool)"/>
+    public static ReadOnlySpan<byte> PayloadOf(ReadOnlySpan<byte> json, bool isRequired, out ConnectSchema? payloadSchema)
     {
+        payloadSchema = null;
         var start = json.TrimStart("{ \t\r\n"u8);
         var schema = start.StartsWith("\"payload\""u8) ? start.LastIndexOf("\"schema\""u8) : start.StartsWith("\"schema\""u8) ? 0 : -1;
         if (schema < 0 || start[(schema + 8)..].TrimStart(": \t\r\n"u8) is not [(byte)'{' or (byte)'n', ..]
@@ -30,7 +35,9 @@ internal static class SqlEnvelope
         try
         {
             budget.Reset();
-            return writer.Payload(reader.Read(json)) is [(byte)'{', ..] payload ? payload : [];
+            var data = reader.Read(SqlSurrogates.RepairJson(json));
+            payloadSchema = data.Schema;
+            return writer.Payload(data) is [(byte)'{', ..] payload ? payload : [];
         }
         catch (ConnectDataException error)
         {

@@ -50,7 +50,8 @@ internal sealed record SqlFormat(SqlFormatKind Kind)
     public SchemaFormat SchemaFormat =>
         IsProtobuf ? SchemaFormat.Protobuf : Kind == SqlFormatKind.Avro ? SchemaFormat.Avro : SchemaFormat.Json;
 
-    private bool IsProtobuf => Kind is SqlFormatKind.Protobuf or SqlFormatKind.ProtobufNoSr;
+    [JsonIgnore]
+    public bool IsProtobuf => Kind is SqlFormatKind.Protobuf or SqlFormatKind.ProtobufNoSr;
 
     private bool IsFlat => Kind is SqlFormatKind.None or SqlFormatKind.Kafka or SqlFormatKind.Delimited;
 

@@ -49,7 +49,7 @@ internal static class SqlJson
     public static JacksonOutput Append(JacksonOutput json, object? value, SqlType type, SqlJsonStyle style) => value switch
     {
         null => json.Raw("null"u8),
-        string text => json.String(text),
+        string text => json.String(SqlSurrogates.Repair(text)),
         long number => json.Integer(number),
         int number => json.Integer(number),
         double number => json.Float(number),
@@ -77,7 +77,7 @@ internal static class SqlJson
     {
         foreach (var (key, value) in map)
         {
-            Append(json.String(SqlValues.ToText(key)).Raw(':'), value, type, style).Raw(',');
+            Append(json.String(SqlSurrogates.Repair(SqlValues.ToText(key))).Raw(':'), value, type, style).Raw(',');
         }
 
         return json;

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Serdes;
 using ActorBroker.Schemas;
+using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Formats;
 
@@ -34,7 +35,8 @@ internal sealed class SqlJsonSchemaCodec(JsonValueSchema json) : SqlSchemaCodec
     {
         try
         {
-            using var document = JsonDocument.Parse(payload);
+            var repaired = SqlSurrogates.RepairJson(payload.Span);
+            using var document = JsonDocument.Parse(repaired == payload.Span ? payload : repaired.ToArray());
             return WorkBudget.Run("JSON value", budget => payloads.Read(Schema, document.RootElement, budget));
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)

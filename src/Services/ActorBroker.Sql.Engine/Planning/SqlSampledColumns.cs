@@ -1,6 +1,7 @@
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Formats;
 using ActorBroker.Sql.Language.Diagnostics;
+using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Engine.Planning;
@@ -44,6 +45,34 @@ internal static class SqlSampledColumns
         }
 
         return declared with { Columns = columns, KeyFormat = keyFormat, HasSampledTypes = true };
+    }
+
+    /// <summary>Returns the statement that created a stream or table, with the columns and the key format that were sampled.</summary>
+    public static string StatementOf(SqlSource source)
+    {
+        if (!source.HasSampledTypes || SqlParser.ParseStatement(source.Text) is not CreateSourceStatement { Columns: [] } create)
+        {
+            return source.Text;
+        }
+
+        var key = source.IsTable ? ColumnConstraint.PrimaryKey : ColumnConstraint.Key;
+        var columns = source.Columns.Select(column => new ColumnDeclaration(
+            column.Name, SqlParser.ParseType($"{column.Type}"), column.Role == SqlColumnRole.Key ? key : ColumnConstraint.None, null));
+
+        // A declared key with one column has no object around it, unless the column is a STRUCT.
+        if (source is { KeyFormat.WrapSingleValue: true, KeyPart: { Columns: [var only] } part })
+        {
+            var wrapped = SqlParser.ParseType($"{SqlType.Struct(only)}");
+            columns = columns.Select(column => column.Constraint == key ? column with { Name = part.BareName, Type = wrapped } : column);
+        }
+
+        var isImplied = source.KeyFormat.Kind == SqlFormatKind.Kafka
+            || create.Properties.Any(static one => one.Name is "KEY_FORMAT" or "FORMAT");
+        return SqlFormatter.Format(create with
+        {
+            Columns = [.. columns],
+            Properties = isImplied ? create.Properties : [.. create.Properties, new("KEY_FORMAT", source.KeyFormat.Name)],
+        });
     }
 
     private static bool IsReserved(SqlField field) =>

@@ -39,6 +39,9 @@ internal enum SqlStandardFailure
 
     /// <summary>A column does not exist, or an expression has the wrong types.</summary>
     Binding,
+
+    /// <summary>The query calls a plug-in's function, which only the built-in engine has.</summary>
+    UserFunction,
 }
 
 /// <summary>A query cannot run as standard SQL. The streaming dialect may have the more useful error.</summary>

@@ -35,7 +35,7 @@ internal sealed class SqlCopy(SqlCopyEncoder encoder, string? source, NewTopic t
             insert.Query, parsed, insert.DialectError, context with { InfersFromAllRecords = true, CarriesRecords = true }, cancellation);
         try
         {
-            var topics = input.StandardPlan!.Topics.OrderBy(topic => topic != input.StandardPlan.RecordSource?.Source.Topic);
+            var topics = input.StandardPlan!.Topics.OrderBy(topic => topic != input.StandardPlan.Carried?.Source.Source.Topic);
             var sources = await Task.WhenAll(topics.Select(topic => context.Topics.DescribeAsync(topic, cancellation)));
             input.MaxRows = null;
             var scan = SqlScan.Over(input, insert.Query, context);

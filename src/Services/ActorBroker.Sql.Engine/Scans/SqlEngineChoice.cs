@@ -140,6 +140,10 @@ internal static class SqlEngineChoice
         {
             throw dialectError;
         }
+        catch (SqlStandardException error) when (error.Failure == SqlStandardFailure.UserFunction && parsed is not null)
+        {
+            throw new SqlException($"{error.Message} The streaming dialect rejects the query too: {dialectError.Message}", error.Span);
+        }
 
         bool IsLessUseful(SqlStandardException error) => (error.Failure, parsed) switch
         {

@@ -19,7 +19,7 @@ internal sealed partial class SqlHeadings(
     public IReadOnlyList<int> TimeColumns => BigIntsWhere(columns, i => IsTime(expressions[i]));
 
     [GeneratedRegex(
-        """^((MIN|MAX)\s*\(\s*)?(\w+\.)?["`]?(ROWTIME|WINDOWSTART|WINDOWEND)["`]?(?(1)\s*\))(\s+(AS\s+)?(\w+|"[^"]*"|`[^`]*`))?$""",
+        """^((MIN|MAX)\s*\(\s*)?(\w+\.)?["`]?(ROWTIME|(?<bound>WINDOW(START|END)))["`]?(?(1)\s*\))(\s+(AS\s+)?(\w+|"[^"]*"|`[^`]*`))?$""",
         RegexOptions.IgnoreCase)]
     private static partial Regex TimeLabel { get; }
 
@@ -39,8 +39,9 @@ internal sealed partial class SqlHeadings(
     }
 
     /// <summary>Returns the time columns of a result whose expressions are known only as text, which may end with an alias.</summary>
-    public static IReadOnlyList<int> FindTimes(IReadOnlyList<SqlSourceColumn> columns, IReadOnlyList<string>? labels) =>
-        BigIntsWhere(columns, i => TimeLabel.IsMatch(labels?[i] ?? columns[i].Name));
+    public static IReadOnlyList<int> FindTimes(IReadOnlyList<SqlSourceColumn> columns, IReadOnlyList<string>? labels, bool isWindowed) =>
+        BigIntsWhere(columns, i =>
+            TimeLabel.Match(labels?[i] ?? columns[i].Name) is { Success: true } match && (isWindowed || !match.Groups["bound"].Success));
 
     private static int[] BigIntsWhere(IReadOnlyList<SqlSourceColumn> columns, Func<int, bool> test) =>
         [.. Enumerable.Range(0, columns.Count).Where(i => columns[i].Type.Kind == SqlTypeKind.BigInt && test(i))];

@@ -22,7 +22,7 @@ internal sealed class SqlJsonPatch((string Name, SqlType Type, int? Slot)[] colu
         string[] names;
         try
         {
-            var json = JsonRowReader.Unframe(original);
+            var json = SqlSurrogates.RepairJson(JsonRowReader.Unframe(original));
             properties = [.. JsonElement.Parse(json).EnumerateObject()];
             if (readsPayload && SqlEnvelope.PayloadOf(json) is { IsEmpty: false } payload)
             {

@@ -34,7 +34,7 @@ internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog,
     /// <summary>Gets whether a topic's columns are inferred from all records that the query reads, however many they are.</summary>
     public bool InfersFromAllRecords { get; init; }
 
-    /// <summary>Gets whether the query is for a copy, to which a <c>SELECT *</c> in standard SQL passes the records themselves.</summary>
+    /// <summary>Gets whether the query is for a copy, to which standard SQL passes the record of each row, if it has one.</summary>
     public bool CarriesRecords { get; init; }
 
     /// <summary>Gets the engine for standard SQL, or null if it is turned off.</summary>
@@ -42,6 +42,9 @@ internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog,
 
     /// <summary>Gets a check that runs before a query moves to that engine, and may throw.</summary>
     public Action? OnAnalytics { get; init; }
+
+    /// <summary>Gets a check that runs before a query reads the topic of a stream or table, and may throw.</summary>
+    public Action<SqlSource>? OnSource { get; init; }
 
     /// <summary>Gets what one statement has learned about its topics. Both engines share it.</summary>
     public Dictionary<string, SqlTopicInference> Inferences { get; init; } = [];

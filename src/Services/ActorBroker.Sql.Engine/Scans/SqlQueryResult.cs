@@ -21,8 +21,8 @@ internal readonly record struct SqlResultRow(object?[] Values, bool IsTombstone 
 internal sealed record SqlStandardPlan(
     IReadOnlyList<string> Sources, IReadOnlyList<string> Topics, Func<CancellationToken, Task<string>> ExplainAsync)
 {
-    /// <summary>Gets the topic or stream whose records the rows end with, if any. See <see cref="SqlCarriedRecords"/>.</summary>
-    public SqlScanSource? RecordSource { get; init; }
+    /// <summary>Gets the records that follow the columns of each row, if any.</summary>
+    public SqlCarriedRecords? Carried { get; init; }
 }
 
 /// <summary>A validated transient query. It runs while its rows are read, so a slow reader slows it down.</summary>
@@ -50,7 +50,7 @@ internal sealed class SqlQueryResult(
     public IReadOnlyList<string>? Labels { get; init; }
 
     /// <summary>Gets the indexes of the BIGINT columns that people see as times. By default, the labels decide.</summary>
-    public IReadOnlyList<int> TimeColumns { get => field ??= SqlHeadings.FindTimes(columns, Labels); init; }
+    public IReadOnlyList<int> TimeColumns { get => field ??= SqlHeadings.FindTimes(columns, Labels, isWindowed: false); init; }
 
     /// <summary>Gets how DuckDB runs the query, or null if the built-in engine does.</summary>
     public SqlStandardPlan? StandardPlan { get; init; }

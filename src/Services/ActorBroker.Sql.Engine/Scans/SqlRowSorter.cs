@@ -20,6 +20,9 @@ internal sealed class SqlRowSorter
             Compare(y.Row, x.Row) is not 0 and var order ? order : y.Arrival.CompareTo(x.Arrival)));
     }
 
+    /// <summary>Gets whether times in text are sorted as instants.</summary>
+    public bool ReadsTimes { get; init; }
+
     /// <summary>Adds a row, and returns the row that no longer fits the limit, if any.</summary>
     public object?[]? Add(object?[] row)
     {
@@ -57,7 +60,10 @@ internal sealed class SqlRowSorter
         foreach (var (slot, key) in keys)
         {
             var (x, y) = (left[slot], right[slot]);
-            if (SqlValueComparer.Instance.Compare(x, y) is not 0 and var order)
+            var order = ReadsTimes && x is string text && y is string other
+                ? SqlTimeText.Compare(text, other)
+                : SqlValueComparer.Instance.Compare(x, y);
+            if (order != 0)
             {
                 var isReversed = x is null || y is null ? !key.NullsFirst ?? key.Descending : key.Descending;
                 return isReversed ? -order : order;

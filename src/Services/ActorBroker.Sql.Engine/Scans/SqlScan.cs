@@ -87,9 +87,10 @@ internal sealed class SqlScan
     /// <summary>Returns a scan that selects every column of another engine's result.</summary>
     public static SqlScan Over(SqlQueryResult input, SqlSpan span, SqlQueryContext context)
     {
-        if (input.StandardPlan?.RecordSource is { } source)
+        if (input.StandardPlan?.Carried is { } carried)
         {
-            return new(new([new SelectAllColumns(null) { Span = span }], new(new(""), null)) { Span = span }, source, [], context, input);
+            var copy = new SelectStatement([.. carried.SelectItemsOf(input.Columns, span)], new(new(""), null)) { Span = span };
+            return new(copy, carried.Source.WithInputs(input.Columns), [], context, input);
         }
 
         var columns = input.Columns.Select(static column =>

@@ -40,7 +40,10 @@ internal sealed class SqlScanPipeline
         var selected = query.OrderBy.Count == 0 ? [] : list.Items.Select(item => Scope.Canonicalize(item.Expression)).ToList();
         sorter = query.OrderBy.Count == 0
             ? null
-            : new([.. query.OrderBy.Select(key => (SlotOf(key.Expression), key))], query.Limit, memory);
+            : new([.. query.OrderBy.Select(key => (SlotOf(key.Expression), key))], query.Limit, memory)
+            {
+                ReadsTimes = scan.Context.IsStandard,
+            };
         outputs = [.. compiled];
 
         int SlotOf(SqlExpression key)

@@ -41,11 +41,14 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
     public bool IsTopic => Samples is not null;
 
     /// <summary>Gets the layout of a row.</summary>
-    public IReadOnlyList<SqlField> Fields { get; } = [.. Source.RowFields, .. RawColumns];
+    public IReadOnlyList<SqlField> Fields { get; private init; } = [.. Source.RowFields, .. RawColumns];
 
     public int TimeSlot => Source.Columns.Count;
 
-    public int RawSlot => Fields.Count - RawColumns.Count;
+    public int RawSlot { get; } = Source.RowFields.Count;
+
+    /// <summary>Gets the first slot of the columns that another engine has computed for a record.</summary>
+    public int InputSlot => RawSlot + RawColumns.Count;
 
     /// <summary>Gets the names that <c>*</c> selects.</summary>
     public IEnumerable<string> AllNames =>
@@ -57,7 +60,13 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
     ];
 
     /// <summary>Gets the names that a query can use.</summary>
-    public IEnumerable<string> Names => Fields.Take(IsTopic ? Fields.Count : RawSlot).Select(static column => column.Name);
+    public IEnumerable<string> Names => Fields.Take(IsTopic ? InputSlot : RawSlot).Select(static column => column.Name);
+
+    /// <summary>Returns the name that stands for a column of another engine's result.</summary>
+    public static string InputName(int index) => $"\0{index}";
+
+    public SqlScanSource WithInputs(IEnumerable<SqlSourceColumn> columns) =>
+        this with { Fields = [.. Fields, .. columns.Select(static (column, i) => new SqlField(InputName(i), column.Type))] };
 
     /// <summary>Returns a column's slot, or -1. Inferred names are in upper case, but also match as the data spells them.</summary>
     public int IndexOf(string name)
@@ -89,6 +98,14 @@ internal sealed record SqlScanSource(SqlSource Source, SqlRecordPart Key, SqlRec
         if (node is not SqlColumnReference column)
         {
             return null;
+        }
+
+        for (var input = InputSlot; input < Fields.Count; input++)
+        {
+            if (Fields[input].Name == column.Name)
+            {
+                return new(input, Fields[input].Type);
+            }
         }
 
         if (Source.IsTable && column.Name is "ROWPARTITION" or "ROWOFFSET")

@@ -31,9 +31,12 @@ internal sealed class SqlTopicScanner(SqlQueryContext context)
         throw new SqlException($"There is no topic, stream or table named {name.Written}.{suggestion}", name.Span);
     }
 
-    public async Task<SqlTopicSpec> FindAsync(SqlSource source, CancellationToken cancellation) =>
-        await context.Topics.DescribeAsync(source.Topic, cancellation)
-        ?? throw new SqlException($"The topic {source.Topic} of {source.Name} does not exist. Create it, or drop {source.Name}.");
+    public async Task<SqlTopicSpec> FindAsync(SqlSource source, CancellationToken cancellation)
+    {
+        context.OnSource?.Invoke(source);
+        return await context.Topics.DescribeAsync(source.Topic, cancellation)
+            ?? throw new SqlException($"The topic {source.Topic} of {source.Name} does not exist. Create it, or drop {source.Name}.");
+    }
 
     public Task<SqlOffsetRange[]> GetRangesAsync(SqlTopicSpec topic, CancellationToken cancellation) => context.Topics.GetRangesAsync(
         Enumerable.Range(0, topic.Partitions).ToDictionary(number => new TopicPartition(topic.Name, number), static _ => (long?)null),

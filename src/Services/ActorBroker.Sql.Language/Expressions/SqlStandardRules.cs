@@ -9,6 +9,8 @@ namespace ActorBroker.Sql.Language.Expressions;
 /// <summary>Compiles the expressions for which standard SQL differs from ksqlDB: NULL is unknown, and an overflow is an error.</summary>
 internal static partial class SqlStandardRules
 {
+    private const string PatternSymbols = @"([\*+^$|";
+
     /// <summary>Returns null for an expression that means the same in both.</summary>
     public static SqlOperand? Bind(SqlExpression expression, SqlExpressionBinder binder) => expression switch
     {
@@ -56,7 +58,9 @@ internal static partial class SqlStandardRules
     /// <param name="texts">Each argument's value if it is a string literal.</param>
     public static bool FollowsDuckDb(string function, string?[] texts) => (function, texts) switch
     {
-        ("REGEXP_EXTRACT" or "REGEXP_EXTRACT_ALL", [null, { } pattern, ..]) => pattern.AsSpan().ContainsAny(@"([\*+^$|"),
+        ("REGEXP_EXTRACT" or "REGEXP_EXTRACT_ALL", [var input, { } pattern, ..]) => pattern.AsSpan().ContainsAny(PatternSymbols)
+            && (input is null
+                || !(input.AsSpan().ContainsAny(PatternSymbols + ".?{") || pattern.Contains(input, StringComparison.Ordinal))),
         ("REGEXP_REPLACE", [_, _, { } replacement]) => NumberedGroup().IsMatch(replacement),
         _ => false,
     };
@@ -116,15 +120,20 @@ internal static partial class SqlStandardRules
 
         var test = SqlComparisons.CreateTest(op, left, new(right.Syntax, right.Type, static values => values[0]));
         var leftTime = TimeOf(left, right);
+        var ordersText = op is not (SqlBinaryOperator.Equal or SqlBinaryOperator.NotEqual)
+            && !left.IsFolded && left.Type == SqlType.String && right.Type == SqlType.String;
         return (x, row) => right.Evaluate(row) is not { } y ? null
+            : ordersText ? SqlComparisons.Holds(op, SqlTimeText.Compare((string)x, (string)y), 0)
             : leftTime is { } time && SqlTimeText.ToMicroseconds((string)y) is { } other ? SqlComparisons.Holds(op, time, other)
             : test(x, [y]);
     }
 
-    /// <summary>Returns the instant of a literal that is compared with a column or a field of text.</summary>
+    /// <summary>Returns the instant of a literal that is compared with a column or a field of text, or with its MIN or MAX.</summary>
     private static long? TimeOf(SqlOperand literal, SqlOperand column) =>
         literal.Syntax is SqlLiteral { Value: string text } && column.Type == SqlType.String
-        && column.Syntax is SqlColumnReference or SqlFieldAccess ? SqlTimeText.ToMicroseconds(text) : null;
+        && column.Syntax is SqlColumnReference or SqlFieldAccess or SqlCall { Name: "MIN" or "MAX" }
+            ? SqlTimeText.ToMicroseconds(text)
+            : null;
 
     private static SqlOperand Concat(SqlBinary node, SqlExpressionBinder binder)
     {

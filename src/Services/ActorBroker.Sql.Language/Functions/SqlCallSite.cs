@@ -38,6 +38,10 @@ internal sealed record SqlCallSite(string Name, SqlType[] Types, object?[] Const
         ? throw new SqlException($"{Name} does not accept {Types[0]}, because maps cannot be ordered.", Span)
         : SqlValueComparer.Instance;
 
+    /// <summary>Returns the comparer that finds the smallest or largest value. Under the standard rules, it reads times in text.</summary>
+    public IComparer<object?> RequireExtremeOrder() =>
+        IsStandard && ReturnType == SqlType.String ? SqlTimeText.StrictOrder : RequireOrder();
+
     public T RequireConstant<T>(int index) => Constants[index] is T value
         ? value
         : throw new SqlException($"Argument {index + 1} of {Name} must be a constant other than NULL.", Span);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorBroker.Sql.Language.Types;
@@ -25,7 +26,7 @@ internal static partial class SqlJsonFunctions
             return document is not null;
         });
         registry.Scalar("JSON_ARRAY_CONTAINS", Category, "Returns whether the text is a JSON array that contains a primitive value.")
-            .Add("STRING? json, ANY? value", "BOOLEAN", Guarded(a => Contains(a[0], a[1])));
+            .Add("STRING? json, ANY? value", "BOOLEAN", a => Contains(a[0], a[1]));
         registry.Scalar("JSON_ARRAY_LENGTH", Category, "Returns the length of a JSON array, or NULL for other JSON.")
             .Add("STRING json", "INT", Reading(JsonValueKind.Array, (root, _) => root.GetArrayLength()));
         registry.Scalar("JSON_ITEMS", Category, "Returns each item of a JSON array as JSON, or NULL for other JSON.")
@@ -37,29 +38,16 @@ internal static partial class SqlJsonFunctions
             .Bind("STRING json", "MAP<STRING, STRING>", call => Reading(JsonValueKind.Object, (root, _) =>
                 Merge([root], e => e.ValueKind == JsonValueKind.String && !call.IsLegacy ? e.GetString() : SqlJsonText.Of(e))));
         registry.Scalar("JSON_CONCAT", Category, "Merges JSON objects; the last value wins. Any other JSON is joined into one array.")
-            .Bind("STRING first, STRING... others", "STRING", call => Guarded(a => Concat(call.Bounded(a.ToArray()))));
+            .Bind("STRING first, STRING... others", "STRING", call => a => Concat(call.Bounded(a.ToArray())));
         registry.Scalar("TO_JSON_STRING", Category, "Returns a value as JSON. NULL becomes the text null.")
             .Add("ANY? value", "STRING", a => SqlJsonText.Of(a[0]));
     }
 
     /// <summary>Creates a body that parses its first argument, and returns NULL if the JSON is of another kind.</summary>
-    private static SqlFunctionBody Reading(JsonValueKind? kind, Func<JsonElement, ReadOnlySpan<object?>, object?> read) => Guarded(a =>
+    private static SqlFunctionBody Reading(JsonValueKind? kind, Func<JsonElement, ReadOnlySpan<object?>, object?> read) => a =>
     {
         using var document = Parse(a[0]);
         return kind is null || document.RootElement.ValueKind == kind ? read(document.RootElement, a) : null;
-    });
-
-    // JsonDocument accepts an unpaired surrogate escape, and throws only when the string is read.
-    private static SqlFunctionBody Guarded(SqlFunctionBody body) => arguments =>
-    {
-        try
-        {
-            return body(arguments);
-        }
-        catch (InvalidOperationException)
-        {
-            throw new SqlValueException("The JSON contains a string that is not valid Unicode.");
-        }
     };
 
     private static JsonDocument Parse(object? text) =>
@@ -69,9 +57,11 @@ internal static partial class SqlJsonFunctions
     {
         try
         {
-            return text is string json ? JsonDocument.Parse(json, new JsonDocumentOptions { MaxDepth = MaxDepth }) : null;
+            return text is string json
+                ? JsonDocument.Parse(SqlSurrogates.RepairJson(Encoding.UTF8.GetBytes(json)).ToArray(), new() { MaxDepth = MaxDepth })
+                : null;
         }
-        catch (Exception error) when (error is JsonException or ArgumentException)
+        catch (JsonException)
         {
             return null;
         }

@@ -52,7 +52,7 @@ internal static class SqlNumberAggregates
 
     private static SqlAggregation Extreme(SqlCallSite call, int sign)
     {
-        var pick = SqlNumberFunctions.Extreme(call.RequireOrder(), sign);
+        var pick = SqlNumberFunctions.Extreme(call.RequireExtremeOrder(), sign);
         return new(call.ReturnType, null, (x, y) => pick([x, y]), (x, y) => pick([x, y]));
     }
 

@@ -22,9 +22,9 @@ internal static class SqlNumberFunctions
         registry.Scalar("SIGN", Category, "Returns -1, 0 or 1 for a negative number, zero or a positive number.")
             .Add("DOUBLE x", "INT", a => (double)a[0]! switch { < 0 => -1, > 0 => 1, _ => 0 });
         registry.Scalar("GREATEST", Category, "Returns the largest argument that is not NULL.")
-            .Bind("T? first, T?... others", "T", call => Extreme(call.RequireOrder(), 1));
+            .Bind("T? first, T?... others", "T", call => Extreme(call.RequireExtremeOrder(), 1));
         registry.Scalar("LEAST", Category, "Returns the smallest argument that is not NULL.")
-            .Bind("T? first, T?... others", "T", call => Extreme(call.RequireOrder(), -1));
+            .Bind("T? first, T?... others", "T", call => Extreme(call.RequireExtremeOrder(), -1));
         registry.Scalar("RANDOM", Category, "Returns a random number that is at least 0 and less than 1.")
             .Add("", "DOUBLE", _ => Random.Shared.NextDouble())
             .Volatile();
@@ -34,7 +34,7 @@ internal static class SqlNumberFunctions
     }
 
     /// <summary>Returns a function that finds the largest (sign 1) or smallest (sign -1) value, ignoring NULL.</summary>
-    public static SqlFunctionBody Extreme(SqlValueComparer comparer, int sign) => values =>
+    public static SqlFunctionBody Extreme(IComparer<object?> comparer, int sign) => values =>
     {
         object? best = null;
         foreach (var value in values)

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect.Data;
+using ActorBroker.Sql.Language.Types;
 
 namespace ActorBroker.Sql.Language.Functions;
 
@@ -8,6 +9,7 @@ namespace ActorBroker.Sql.Language.Functions;
 internal static class SqlRegexFunctions
 {
     private const string Category = SqlStringFunctions.Category;
+    private const int MaxSwappedPatternLength = 200;
 
     public static void Register(SqlFunctionRegistry registry)
     {
@@ -46,20 +48,71 @@ internal static class SqlRegexFunctions
     }
 
     private static SqlPreparedArgument<Regex> Pattern(SqlCallSite call, int index) =>
-        new(call, index, pattern => JavaRegex.Translate(pattern, TimeSpan.FromMilliseconds(call.Limits.RegexTime.Value)));
+        new(call, index, pattern => Translate(call, pattern));
 
     private static SqlFunctionBody Extract(SqlCallSite call)
     {
         var pattern = Pattern(call, 0);
-        return a => GroupNumber(pattern.From(a), a) is { } group ? GroupText(pattern.From(a).Match((string)a[1]!), group) : null;
+        return ReportingSwap(call, pattern, a =>
+            GroupNumber(pattern.From(a), a) is { } group ? GroupText(pattern.From(a).Match((string)a[1]!), group) : null);
     }
 
     private static SqlFunctionBody ExtractAll(SqlCallSite call)
     {
         var pattern = Pattern(call, 0);
-        return a => GroupNumber(pattern.From(a), a) is { } group
+        return ReportingSwap(call, pattern, a => GroupNumber(pattern.From(a), a) is { } group
             ? Collect(call, Matches(pattern.From(a), (string)a[1]!, call.Limits.Time).Select(match => GroupText(match, group)))
-            : null;
+            : null);
+    }
+
+    /// <summary>
+    /// Other databases take the text first. A call that finds nothing fails if it would match in that order, so that the mistake is
+    /// counted and logged. A call that finds something is never changed.
+    /// </summary>
+    private static SqlFunctionBody ReportingSwap(SqlCallSite call, SqlPreparedArgument<Regex> pattern, SqlFunctionBody extract)
+    {
+        var hasConstantText = call.Constants[1] is not null;
+        if (call.IsLegacy || (call.Constants[0] is not null && !hasConstantText))
+        {
+            return extract;
+        }
+
+        var swapped = new SqlPreparedArgument<Regex?>(call, 1, text => TryTranslate(call, text));
+        return a =>
+        {
+            var found = extract(a);
+            return found is null or object?[] { Length: 0 } && (hasConstantText || ((string)a[1]!).AsSpan().ContainsAny(@"([\*+^$|"))
+                && MatchesText(swapped.From(a), (string)a[0]!) && !pattern.From(a).IsMatch((string)a[1]!)
+                    ? throw new SqlValueException("It takes the pattern first and then the text, but these arguments seem to be swapped.")
+                    : found;
+        };
+    }
+
+    private static Regex Translate(SqlCallSite call, string pattern) =>
+        JavaRegex.Translate(pattern, TimeSpan.FromMilliseconds(call.Limits.RegexTime.Value));
+
+    private static Regex? TryTranslate(SqlCallSite call, string text)
+    {
+        try
+        {
+            return text.Length <= MaxSwappedPatternLength ? Translate(call, text) : null;
+        }
+        catch (ArgumentException)
+        {
+            return null;
+        }
+    }
+
+    private static bool MatchesText(Regex? regex, string text)
+    {
+        try
+        {
+            return regex?.Match(text).Length > 0;
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            return false;
+        }
     }
 
     // The translated pattern repeats its named groups after the numbered groups.

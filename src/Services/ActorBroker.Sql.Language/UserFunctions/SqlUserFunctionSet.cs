@@ -56,6 +56,7 @@ internal sealed class SqlUserFunctionSet(Action<string, string> report)
         var conflict = name is not [>= 'A' and <= 'Z', ..] || !name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')
                 ? "A name must start with a letter, and contain only letters, digits and underscores."
             : SqlFunctionRegistry.Default.Find(name) is not null ? "A built-in function has this name. Choose another name."
+            : SqlStandardFunctionNames.All.Contains(name) ? "A function of standard SQL has this name. Choose another name."
             : function.Origin != origin ? $"{function.Origin!.File} {function.Origin.Version} already declares it. Remove one of them."
             : function.Kind != kind ? "Another kind of function has this name. Choose another name."
             : function.Overloads.Any(other => SignatureOf(other).SequenceEqual(SignatureOf(overload)))

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Planning;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
 using ActorBroker.Sql.Queries;
@@ -57,7 +58,7 @@ internal sealed class SqlDescriptions(SqlApiSession session)
                 topic = source.Topic,
                 partitions = partitions.Count,
                 replication = partitions is [var first, ..] ? first.Replicas.Count : 0,
-                statement = source.Text,
+                statement = SqlSampledColumns.StatementOf(source),
                 queryOffsetSummaries = extended ? await Task.WhenAll(writers.Select(status => OffsetsAsync(status, topics))) : [],
                 sourceConstraints = readers.Select(status => catalog.Queries[status.Id].Plan.Sink?.Name).OfType<string>().Distinct(),
 

@@ -51,7 +51,11 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
         }
         catch (Exception error) when (HasStarted && SqlApiErrors.Translate(error) is { } problem)
         {
-            ReportSkipped();
+            if (writer.ReportsProgress && result.Progress.Warning is not null)
+            {
+                WriteHeartbeat();
+            }
+
             writer.WriteError(problem);
         }
 
@@ -133,8 +137,11 @@ internal sealed class SqlResultPump(SqlOpenQuery query, SqlResultWriter writer, 
     {
         var now = result.Progress;
         reportedSkipped = now.Skipped;
-        writer.WriteHeartbeat(
-            new { records = now.Records, bytes = now.Bytes, total = now.Total, skipped = now.Skipped, firstError = now.FirstError });
+        writer.WriteHeartbeat(new
+        {
+            records = now.Records, bytes = now.Bytes, total = now.Total, skipped = now.Skipped, failures = now.Failures,
+            firstError = now.FirstError,
+        });
         heartbeatDueMs = Time.NowMs() + (writer.ReportsProgress ? ProgressIntervalMs : KeepAliveIntervalMs);
     }
 }

@@ -50,11 +50,7 @@ internal sealed class SqlStateStores(ServiceContext context, SqlCommandLog log, 
         lock (gate)
         {
             var directory = DirectoryOf(queryId);
-            if (Directory.Exists(directory) && Now - Directory.GetLastWriteTimeUtc(directory) > MaxAge)
-            {
-                Discard(directory);
-            }
-
+            Prepare(directory);
             inUse.Add(queryId);
             unusedSinceMs.Remove(queryId);
             LimitMemory();
@@ -113,6 +109,25 @@ internal sealed class SqlStateStores(ServiceContext context, SqlCommandLog log, 
     }
 
     private string DirectoryOf(string queryId) => Path.Combine(Root, prefix + queryId);
+
+    /// <summary>Discards outdated files, and checks that new ones can be written.</summary>
+    private void Prepare(string directory)
+    {
+        try
+        {
+            if (Directory.Exists(directory) && Now - Directory.GetLastWriteTimeUtc(directory) > MaxAge)
+            {
+                Discard(directory);
+            }
+
+            // Unlike a file in the query's directory, this does not make outdated state look recent.
+            Directory.CreateDirectory(Path.Combine(Root, $"{Guid.NewGuid():N}")).Delete();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new IOException($"Failed to use {Root} for state: {error.Message} Set sql.state-dir to a writable directory.", error);
+        }
+    }
 
     private void LimitMemory()
     {

@@ -84,6 +84,38 @@ public sealed class SqlResultOutputTests(SqlShellCommandTests.Broker broker) : I
         Assert.Equal(6, reader.Metadata!.RowGroups[0].Columns[^1].MetaData!.NumValues);
     }
 
+    [Theory]
+    [InlineData("SELECT SUM(n * 0 + 9000000000000000000) AS v FROM sales", "27000000000000000000")]
+    [InlineData("SELECT UNNEST([1, ~0::UBIGINT]) AS v", "1 18446744073709551615")]
+    [InlineData("SELECT [{n: -(1::HUGEINT << 70)}] AS v FROM sold LIMIT 1", "[[N:-1180591620717411303424]]")]
+    public async Task An_integer_beyond_BIGINT_is_exported_as_a_decimal(string query, string values)
+    {
+        var (code, _, error) = await RunAsync(query, "--parquet", Target);
+
+        Assert.True(code == 0, error);
+        using var stream = new MemoryStream(await File.ReadAllBytesAsync(Target));
+        var rows = (await ParquetSerializer.DeserializeUntypedAsync(stream)).Data;
+        Assert.Equal(values, string.Join(' ', rows.Select(static row => Show(row["V"]))), ignoreCase: true);
+    }
+
+    [Theory]
+    [InlineData("SELECT n / 0 FROM sales")]
+    [InlineData("SELECT n / 0 FROM sold")]
+    [InlineData("SELECT PARSE_DATE(city, 'yyyy') FROM (FROM sales)")]
+    public async Task Failed_expressions_are_counted_at_the_end(string query) =>
+        Assert.Contains("an expression failed 3 times", (await RunAsync(query)).Error.TrimEnd().Split('\n')[^1]);
+
+    [Theory]
+    [InlineData("sales")]
+    [InlineData("sold")]
+    public async Task Half_of_an_emoji_is_printed_as_a_replacement_character(string source)
+    {
+        var query = $"SELECT SUBSTRING('a😀', 1, 2) AS s, ARRAY[SUBSTRING('😀', 2, 1)] AS a FROM {source} LIMIT 1";
+
+        Assert.EndsWith("\n{\"S\":\"a\uFFFD\",\"A\":[\"\uFFFD\"]}\n", (await RunAsync(query, "--json")).Output);
+        Assert.Equal(0, (await RunAsync(query, "--parquet", Target)).Code);
+    }
+
     [Fact]
     public async Task An_empty_result_has_its_columns()
     {
@@ -95,7 +127,8 @@ public sealed class SqlResultOutputTests(SqlShellCommandTests.Broker broker) : I
     }
 
     [Theory]
-    [InlineData("SELECT SUM(n * 0 + 9000000000000000000) AS total FROM sales", "TOTAL")]
+    [InlineData("SELECT (n * 0 + 1)::HUGEINT << 126 AS a, ~0::UHUGEINT AS total FROM sales", "CAST(TOTAL AS STRING)")]
+    [InlineData("SELECT ~0::UHUGEINT", "CAST(~0::UHUGEINT AS STRING)")]
     [InlineData("SELECT * FROM sales EMIT CHANGES", "Add LIMIT")]
     [InlineData("SELECT * FROM sold EMIT CHANGES", "Add LIMIT")]
     [InlineData("SELECT nothing FROM sold", "NOTHING")]

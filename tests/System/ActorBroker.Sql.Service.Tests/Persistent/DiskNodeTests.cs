@@ -84,6 +84,16 @@ public sealed class DiskNodeTests : IAsyncLifetime
         await client.RunAsync("SHOW QUERIES EXTENDED; DROP TABLE LOUD;");
     }
 
+    [Fact]
+    public async Task An_unusable_state_directory_is_reported_with_its_setting()
+    {
+        await File.WriteAllTextAsync(Path.Combine(files.FullName, "data", $"{kafka.Nodes[0].Id}", "sql-state"), "");
+
+        await client.RunAsync($"{Stream("LAPS")} CREATE TABLE TOTAL AS SELECT K, SUM(V) AS V FROM LAPS GROUP BY K;");
+
+        await client.QueryOfAsync("TOTAL", query => $"{query["queryErrors"]}".Contains("Set sql.state-dir", StringComparison.Ordinal));
+    }
+
     private async Task ProduceAsync(IEnumerable<ProducerRecord> records)
     {
         await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = kafka.BootstrapServers });

@@ -1,3 +1,4 @@
+using System.Numerics;
 using ActorBroker.Client;
 
 namespace ActorBroker.Sql.Service.Tests.Standard;
@@ -37,6 +38,7 @@ public sealed class StandardQueryTests(StandardSqlNode node)
     [InlineData($"SELECT reader->>'town', json_extract_string(reader, '$.town') FROM {Loans} WHERE id = 2", "[Ely,Ely]")]
     [InlineData("SELECT TRY_CAST(3.7 AS INT), 3.7::SMALLINT, '3.7'::INT, TRY_CAST('x' AS INT)", "[3,3,3,null]")]
     [InlineData("SELECT COUNT(*) FILTER (WHERE ROWTIME > TIMESTAMP '1970-01-01 00:00:00') FROM books", "[1]")]
+    [InlineData("SELECT CAST((SELECT COUNT(*) FROM books) AS INT), TO_JSON_STRING((SELECT MIN(shelf = 'sf') FROM books))", "[2,false]")]
     public async Task Standard_SQL_is_answered(string sql, string rows) => Assert.Equal(rows, await node.RowsAsync(sql));
 
     [Theory]
@@ -132,6 +134,50 @@ public sealed class StandardQueryTests(StandardSqlNode node)
         await node.FillAsync("wrapped", members.Select(static text => $"{{{text}}}"));
         var (result, rows) = await StandardSqlNode.RunAsync("SELECT * FROM wrapped", node.Context);
         Assert.Equal(("1; 2", 1), (rows, result.Progress.Skipped));
+    }
+
+    [Theory]
+    [InlineData("priced1", "{0}")]
+    [InlineData("priced2", "(FROM {0})")]
+    public async Task A_decimal_in_an_envelope_keeps_its_digits(string topic, string relation)
+    {
+        await node.FillAsync(topic, Envelope(2, "12345678901234567891"), Envelope(2, "110"), Envelope(3, "1"));
+
+        var sql = $"SELECT SUM(price), MAX(parts[1]) FROM {string.Format(null, relation, topic)}";
+        Assert.Equal("123456789012345680.011 123456789012345678.910", (await StandardSqlNode.RunAsync(sql, node.Context)).Rows);
+
+        static string Envelope(int scale, string digits)
+        {
+            var type = $$""" "type":"bytes","name":"org.apache.kafka.connect.data.Decimal","parameters":{"scale":"{{scale}}"} """;
+            var bytes = Convert.ToBase64String(BigInteger.Parse(digits, null).ToByteArray(isBigEndian: true));
+            return $$"""
+                {"schema":{"type":"struct","fields":[{"field":"price",{{type}}},{"field":"parts","type":"array","items":{ {{type}} } }]},
+                 "payload":{"price":"{{bytes}}","parts":["{{bytes}}"]} }
+                """;
+        }
+    }
+
+    [Fact]
+    public async Task Only_the_bounds_of_a_window_are_times()
+    {
+        await node.FillAsync("slots", """{"windowstart":3}""");
+
+        var (result, _) = await StandardSqlNode.RunAsync("SELECT windowstart, ROWTIME FROM slots WHERE 'a' ILIKE 'A'", node.Context);
+
+        Assert.Equal([1], result.TimeColumns);
+    }
+
+    [Fact]
+    public async Task The_statement_of_an_inferred_stream_lists_its_columns()
+    {
+        await node.Client.RunAsync("CREATE STREAM shelved WITH (KAFKA_TOPIC='books', VALUE_FORMAT='JSON')");
+
+        var described = (await node.Client.RunAsync("DESCRIBE shelved EXTENDED"))["sourceDescription"]!;
+
+        var statement = (string)described["statement"]!;
+        Assert.Contains("SHELVED (BOOK STRING, SHELF STRING) WITH", statement);
+        await node.Client.RunAsync($"DROP STREAM shelved; {statement}");
+        Assert.Equal("[dune,sf][emma,classic]", await node.RowsAsync("SELECT * FROM shelved"));
     }
 
     [Fact]

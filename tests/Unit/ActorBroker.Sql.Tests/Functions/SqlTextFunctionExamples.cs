@@ -30,7 +30,7 @@ internal static class SqlTextFunctionExamples
         BIGINT_FROM_BYTES(TO_BYTES('01', 'hex')) ==> error
         EXTRACTJSONFIELD('{"a.b": [1, {"c": [1.50, "<😀\n"]}]}', '$["a.b"][1].c') ==> [1.50,"<😀\n"]
         ARRAY[EXTRACTJSONFIELD('[null]', '$[0]'), EXTRACTJSONFIELD('[1]', '$[1].a')] ==> [null, null]
-        EXTRACTJSONFIELD('["\ud800"]', '$[0]') ==> error
+        EXTRACTJSONFIELD('["\ud800"]', '$[0]') = CHR(65533) ==> true
         ARRAY[IS_JSON_STRING('null'), IS_JSON_STRING('1 2'), IS_JSON_STRING(''), IS_JSON_STRING(NULL)] ==> [true, false, false, false]
         ARRAY[JSON_ARRAY_CONTAINS('[1]', 1), JSON_ARRAY_CONTAINS('[1]', '1'), JSON_ARRAY_CONTAINS('[null]', NULL)] ==> [true, false, true]
         ARRAY[JSON_ARRAY_LENGTH('[1, [2, 3]]'), JSON_ARRAY_LENGTH('{}')] ==> [2, null]

@@ -41,6 +41,6 @@ public sealed class SqlHeadingTests
         string[] labels = ["ROWTIME", "max(t.rowtime) AS t", "count(ROWTIME)", "max(ROWTIME) - min(ROWTIME)", "min(\"WINDOWEND\")"];
         var columns = Array.ConvertAll(labels, static label => new SqlSourceColumn(label, SqlType.BigInt, SqlColumnRole.Value));
 
-        Assert.Equal([0, 1, 4], SqlHeadings.FindTimes(columns, labels));
+        Assert.Equal([0, 1, 4], SqlHeadings.FindTimes(columns, labels, isWindowed: true));
     }
 }
