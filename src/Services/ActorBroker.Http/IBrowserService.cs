@@ -15,4 +15,7 @@ internal interface IBrowserService : IHttpService
     /// <summary>Returns the credential of the request's session cookie, or null if there is no valid session.</summary>
     /// <exception cref="ServiceException">The request is not a GET, and its CSRF token is missing or invalid.</exception>
     VerifiedCredential? FindSession(HttpRequest request);
+
+    /// <summary>Returns the masks for a caller's records, or null if the service has not started.</summary>
+    IRecordMasks? MasksOf(Caller caller);
 }

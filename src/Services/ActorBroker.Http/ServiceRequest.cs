@@ -47,6 +47,10 @@ internal abstract class ServiceRequest(HttpContext http, HttpOptions limits)
     /// <exception cref="ServiceException">The request came through the console's port, which does not allow the action (403).</exception>
     public abstract void ApplyConsoleRestrictions(string action, bool changes, bool returnsRecords);
 
+    /// <summary>Returns the masks that the response's records need, or null if none apply on the request's port.</summary>
+    /// <exception cref="ServiceException">Masks apply, but the console is not running (403).</exception>
+    public abstract ValueTask<IRecordMasks?> FindConsoleMasksAsync();
+
     /// <summary>Returns a decoded route value.</summary>
     public string Route(string name) => Uri.UnescapeDataString((string)http.Request.RouteValues[name]!);
 

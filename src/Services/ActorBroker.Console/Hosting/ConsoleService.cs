@@ -2,6 +2,7 @@ using ActorBroker.Http;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.WebConsole.Http;
+using ActorBroker.WebConsole.Messages.Masking;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -57,6 +58,11 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
     public Task ServePageAsync(HttpContext http) => PageFiles.AnswerAsync(http);
 
     public VerifiedCredential? FindSession(HttpRequest request) => services?.Sessions.Authenticate(request)?.Credential;
+
+    /// <summary>With an external registry, the built-in one could have another schema with the same id, and so other names.</summary>
+    public IRecordMasks? MasksOf(Caller caller) => services is not { } started ? null : new SharedMasks(
+        started.Options.Masking,
+        started is { RegistryHost: { } host, Options.SchemaRegistry: null } ? NodeSchemaStore.CreateCodec(host, caller) : null);
 
     public Task WriteErrorAsync(HttpContext http, ServiceException problem) =>
         ConsoleRequest.AnswerAsync(http, new Problem(problem.Error, problem.Message, problem.Hint), FrameJson.Default.Problem);

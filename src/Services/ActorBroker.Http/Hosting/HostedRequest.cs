@@ -58,6 +58,8 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
     public override void ApplyConsoleRestrictions(string action, bool changes, bool returnsRecords) =>
         pipeline.ApplyConsoleRestrictions(peer, mount.Name, action, changes, returnsRecords);
 
+    public override ValueTask<IRecordMasks?> FindConsoleMasksAsync() => pipeline.FindConsoleMasksAsync(this, peer, mount.Name);
+
     public override void ReserveBody(long totalBytes)
     {
         if (totalBytes > reservedBytes)

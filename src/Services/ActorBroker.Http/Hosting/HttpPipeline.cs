@@ -117,6 +117,23 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         }
     }
 
+    /// <inheritdoc cref="ServiceRequest.FindConsoleMasksAsync"/>
+    public async ValueTask<IRecordMasks?> FindConsoleMasksAsync(ServiceRequest request, HttpPeer peer, string service)
+    {
+        if (node.Options.Console.Masking.Count > 0 && peer.Port is { Service: null } && console?.Load() is { } instance)
+        {
+            console.Activate();
+            await instance.Started.Task.WaitAsync(request.Cancellation).ConfigureAwait(false);
+            if ((instance.Service as IBrowserService)?.MasksOf(request.Caller) is { } masks)
+            {
+                return masks;
+            }
+        }
+
+        ApplyConsoleRestrictions(peer, service, "Reading records without the console", changes: false, returnsRecords: true);
+        return null;
+    }
+
     public void Dispose()
     {
         if (forwarder.IsValueCreated)

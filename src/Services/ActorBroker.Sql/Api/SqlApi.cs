@@ -13,13 +13,10 @@ internal sealed class SqlApi(Func<SqlServer> server)
         Statements("/ksql", "Executes statements other than queries.", Json(static session => new SqlScriptRunner(session).RunAsync())),
         Statements("/query", "Streams a query's rows as a JSON array.", SqlQueryRoutes.QueryAsync) with
         {
-            ReturnsRecords = true, Query = ["progress", "format"],
+            Query = ["progress", "format"],
         },
-        Statements("/query-stream", "Streams a query's rows as lines.", SqlQueryRoutes.QueryStreamAsync) with { ReturnsRecords = true },
-        Route("GET", "/ws/query", "Streams a query's rows over a WebSocket.", SqlWebSocketRoute.ServeAsync) with
-        {
-            ReturnsRecords = true, Query = ["request"],
-        },
+        Statements("/query-stream", "Streams a query's rows as lines.", SqlQueryRoutes.QueryStreamAsync),
+        Route("GET", "/ws/query", "Streams a query's rows over a WebSocket.", SqlWebSocketRoute.ServeAsync) with { Query = ["request"] },
         Route("POST", "/inserts-stream", "Inserts a stream of rows, and acknowledges each row.", SqlInsertsRoute.ServeAsync) with
         {
             StreamsBody = true, BodyTypes = [SqlApiJson.DelimitedType], Body = static () => SqlRequestJson.Default.SqlInsertsHeader,

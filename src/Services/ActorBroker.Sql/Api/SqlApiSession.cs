@@ -91,12 +91,15 @@ internal sealed class SqlApiSession(SqlServer server, ServiceRequest request, Ca
     /// <summary>Applies the console's restrictions. A statement counts as a change unless it is listed here.</summary>
     public void Admit(SqlStatement statement)
     {
-        var returnsRecords = SqlQueries.IsRead(statement);
-        var isRead = returnsRecords || statement is ShowStatement or DescribeSourceStatement or DescribeAllStatement
+        var isRead = SqlQueries.IsRead(statement) || statement is ShowStatement or DescribeSourceStatement or DescribeAllStatement
             or DescribeFunctionStatement or DescribeConnectorStatement or ExplainStatement or ExplainQueryStatement or SetStatement
             or UnsetStatement or DefineStatement or UndefineStatement or AssertTopicStatement or AssertSchemaStatement;
-        request.ApplyConsoleRestrictions("This statement", changes: !isRead, returnsRecords);
+        request.ApplyConsoleRestrictions("This statement", changes: !isRead, returnsRecords: false);
     }
+
+    /// <summary>Opens a transient query. On the console's port, it reads masked records.</summary>
+    public async Task<SqlOpenQuery> OpenQueryAsync(SqlStatement statement, string text) =>
+        await server.OpenQueryAsync(Caller, statement, text, Properties, cancellation, await request.FindConsoleMasksAsync());
 
     /// <summary>Lists the queries that the caller may see. An error can quote a record, so the console's masks hide its text.</summary>
     public async Task<IReadOnlyList<SqlQueryStatus>> ListQueriesAsync()

@@ -131,7 +131,7 @@ internal sealed class SqlQueryDescriptions(SqlApiSession session)
     private async Task<PlanOutline> OutlineAsync(SqlStatement select, string text)
     {
         session.Admit(select);
-        await using var query = await server.OpenQueryAsync(session.Caller, select, text, session.Properties, session.Cancellation);
+        await using var query = await session.OpenQueryAsync(select, text);
         var result = query.Result;
         if (result.Plan is { } plan)
         {

@@ -66,8 +66,7 @@ internal static class SqlQueryRoutes
                 throw new SqlException("This statement is not a query. Send it to /ksql.", statement.Span);
             }
 
-            await using var query =
-                await server.OpenQueryAsync(session.Caller, statement, statement.Text, session.Properties, session.Cancellation);
+            await using var query = await session.OpenQueryAsync(statement, statement.Text);
             await using var exported = writer.ExportsParquet ? server.ExportAsParquet(query) : null;
             await new SqlResultPump(query, writer, session).RunAsync();
         }

@@ -106,7 +106,7 @@ internal sealed class SqlScriptRunner(SqlApiSession session)
 
     private async Task<SqlEntity> CopyAsync(SqlStatement insert)
     {
-        await using var query = await server.OpenQueryAsync(session.Caller, insert, insert.Text, session.Properties, session.Cancellation);
+        await using var query = await session.OpenQueryAsync(insert, insert.Text);
         try
         {
             var summary = (await query.ReadAsync(query.Closed).SingleAsync())[0].Values;

@@ -14,6 +14,7 @@ using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Functions;
 using ActorBroker.Sql.Language.Syntax;
+using ActorBroker.Sql.Masking;
 using ActorBroker.Sql.Pull;
 using ActorBroker.Sql.Queries;
 using ActorBroker.Streams;
@@ -182,8 +183,10 @@ internal sealed class SqlServer : IDisposable
         await SqlEngineChoice.CheckSyntaxAsync(statement, ContextOf(caller, defaults), query.Closed);
     }
 
+    /// <param name="masks">The masks for the records that the query reads, if any.</param>
     public async Task<SqlOpenQuery> OpenQueryAsync(
-        Caller caller, SqlStatement statement, string text, QueryProperties properties, CancellationToken cancellation)
+        Caller caller, SqlStatement statement, string text, QueryProperties properties, CancellationToken cancellation,
+        IRecordMasks? masks = null)
     {
         await environment.ProcessingLog.PrepareAsync(caller, text, cancellation);
         var id = NewTransientId();
@@ -217,6 +220,7 @@ internal sealed class SqlServer : IDisposable
                     return tables.ReadAsync(owner, lookup, new(Limits, context.OnResize), token);
                 },
             };
+            context = masks is null ? context : SqlMaskedTopics.Apply(context, masks, Options);
             query.Attach(await SqlQueries.OpenAsync(statement, context, query.Closed));
             query.IsTablePull = source is { IsTable: true } && statement is SelectStatement { Emit: SqlEmit.None }
                 && query.Result.StandardPlan is null;

@@ -8,9 +8,9 @@ public sealed class ApiRestrictionTests
     private const string Inferred = "CREATE SOURCE TABLE sampled WITH (KAFKA_TOPIC='orders', VALUE_FORMAT='JSON')";
 
     [Theory]
-    [InlineData("console.read-only", "true", 200)]
-    [InlineData("console.masking", """["orders:value.ITEM"]""", 403)]
-    public async Task The_consoles_restrictions_apply_only_on_its_port(string setting, string value, int queryStatus)
+    [InlineData("console.read-only", "true", "tea", 200)]
+    [InlineData("console.masking", """["orders:value.ITEM"]""", "***", 403)]
+    public async Task The_consoles_restrictions_apply_only_on_its_port(string setting, string value, string item, int inferenceStatus)
     {
         var listener = $"127.0.0.1:{FreePorts.One()}";
         await using var kafka =
@@ -30,10 +30,10 @@ public sealed class ApiRestrictionTests
             await Task.WhenAll(changes.Select(change => console.RejectAsync(change, 40300, setting, path)));
         }
 
-        await console.CallAsync("query", new { ksql = "PRINT orders FROM BEGINNING LIMIT 1" }, queryStatus);
-        await console.CallAsync("ksql", new { ksql = "EXPLAIN SELECT * FROM orders" }, queryStatus);
-        await console.CallAsync("query", new { ksql = "FROM orders" }, queryStatus);
-        await console.CallAsync("ksql", new { ksql = $"EXPLAIN {Inferred}" }, queryStatus);
+        await console.CallAsync("query", new { ksql = "PRINT orders FROM BEGINNING LIMIT 1" });
+        await console.CallAsync("ksql", new { ksql = "EXPLAIN SELECT * FROM orders" });
+        Assert.Contains(item, $"{await console.CallAsync("query", new { ksql = "FROM orders" })}");
+        await console.CallAsync("ksql", new { ksql = $"EXPLAIN {Inferred}" }, inferenceStatus);
         Assert.Contains("ITEM", $"{await console.RunAsync("DESCRIBE orders")}");
         await direct.CallAsync("ksql/terminate", new { });
         Assert.DoesNotContain("ORDERS", $"{await console.RunAsync("SHOW STREAMS")}");
