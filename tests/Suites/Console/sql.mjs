@@ -55,9 +55,15 @@ export async function sql({ browser, base, cluster, check, eventually, get }) {
     check("a result is downloaded as Parquet", /^PAR1.*Oslo.*PAR1$/s.test(file), download.suggestedFilename());
     await inspect("browser");
 
+    await run("SELECT city AS town FROM visits EMIT CHANGES LIMIT 2;");
+    await page.getByRole("columnheader", { name: "TOWN" }).waitFor();
+    await page.getByRole("status").getByText("Done · 2 rows").waitFor();
+    const [pushed] = await Promise.all([page.waitForEvent("download"), click("Download Parquet")]);
+    check("a push query with LIMIT is downloaded as Parquet", /^PAR1.*Oslo.*PAR1$/s.test(readFileSync(await pushed.path(), "latin1")));
+
     await run("SELECT id / 0 FROM visits LIMIT 1;");
     await page.getByText(/First error: .*Division by zero/).waitFor();
-    await page.getByRole("status").getByText("Done").waitFor();
+    await page.getByRole("status").getByText(/Done.*1 failed expression/).waitFor();
 
     await run("DEFINE t = 'visits';\nSELECT citty FROM visits;");
     await page.getByRole("alert").getByText(/Line 2, column 8.*CITY/).waitFor();

@@ -34,7 +34,7 @@ export function SqlDownloads({ outcome, grid }: { outcome: Outcome; grid: Grid }
     return (
         <>
             <button type="button" class="small" onClick={saveCsv}>Download CSV</button>
-            {isQuery(outcome.statement) && !outcome.live && (
+            {isQuery(outcome.statement) && (!outcome.live || / LIMIT \d+\b/.test(outcome.statement.code)) && (
                 <button type="button" class="small figures" title="Runs the query again, and saves all of its rows"
                     onClick={() => (running ? active.current?.abort() : void saveParquet())}>{running ?? "Download Parquet"}</button>
             )}

@@ -37,6 +37,7 @@ function summarize({ state, grid, live, received, progress, elapsedMs }: Outcome
         !live && received > shown && "the result is incomplete: download Parquet or use actorbroker sql",
         progress?.records && `${plural(progress.records, "record")} read`,
         progress?.skipped && `${plural(progress.skipped, "undecodable record")} skipped`,
+        progress?.failures && plural(progress.failures, "failed expression"),
         state !== "Running" && duration(elapsedMs),
     ].filter(Boolean).join(" · ");
 }
