@@ -1,4 +1,4 @@
-"""Writes docs/performance.md and its plots."""
+"""Writes docs/performance.md with its plots, and benchmarks/goals.md."""
 import re
 import statistics
 import textwrap
@@ -8,7 +8,9 @@ from pathlib import Path
 from beside_kafka import figure
 
 from . import goals, plots, text
-from .results import OURS, THEIRS, Rounds, Section, ratio
+from .results import OURS, THEIRS, Rounds, Section, median, ratio
+
+REPOSITORY = Path(__file__).resolve().parents[2]
 
 
 def anchor(title: str) -> str:
@@ -35,31 +37,32 @@ def _table(rows: list[dict[str, str]]) -> str:
     return "\n".join([header, "|" + "---|" * len(columns), *body])
 
 
-def _row(name: str, key: str, rounds: Rounds) -> dict[str, str]:
+def _row(key: str, rounds: Rounds) -> dict[str, str]:
     value = ratio(rounds)
-    row = {"measure": _label(key), THEIRS: _cell(rounds.get(THEIRS)), OURS: _cell(rounds.get(OURS)),
-           "ratio": "" if value is None else figure(value), "goal": "", "met": ""}
-    if goal := goals.find(name, key):
-        row["goal"] = f"{'≥' if goals.is_higher_better(key) else '≤'} {goal.bound:g}{' ×' if goal.is_relative else ''}"
-        verdicts = {True: "yes", False: f"**no** ([profile](internals/profiles.md#{goal.profile}))", None: "not measured"}
-        row["met"] = verdicts[goal.is_met(key, rounds)]
-    return row
+    return {"measure": _label(key), THEIRS: _cell(rounds.get(THEIRS)), OURS: _cell(rounds.get(OURS)),
+            "ratio": "" if value is None else figure(value)}
 
 
-def _summary_row(name: str, section: Section) -> dict[str, str]:
-    title = text.SECTIONS[name][0]
-    verdicts = [goal.is_met(key, rounds) for key, rounds in section.figures.items() if (goal := goals.find(name, key))]
-    met = f"{verdicts.count(True)} of {len(verdicts)}" if verdicts else ""
-    if None in verdicts:
-        met += f" ({verdicts.count(None)} not measured)"
-    return {"section": f"[{title}](#{anchor(title)})", "`--only`": f"`{name}`", "goals met": "incomplete" if section.errors else met}
+def _headlines(sections: dict[str, Section]) -> Iterator[dict[str, str]]:
+    for name, key, label in text.HEADLINES:
+        if name in sections and (value := ratio(sections[name].figures.get(key, {}))):
+            yield {"measure": f"[{label}](#{anchor(text.SECTIONS[name][0])})", "ActorBroker relative to Kafka": f"{value:.2g} ×",
+                   "better": OURS if (value > 1) == goals.is_higher_better(key) else THEIRS}
 
 
-def _bars(name: str, section: Section) -> Iterator[plots.Bar]:
+def _goal_rows(name: str, section: Section) -> Iterator[dict[str, str]]:
+    for key, rounds in section.figures.items():
+        if goal := goals.find(name, key):
+            value, unit = (ratio(rounds), " ×") if goal.is_relative else (median(rounds, OURS), "")
+            verdicts = {True: "yes", False: f"**no** ([profile](../docs/internals/profiles.md#{goal.profile}))", None: "not measured"}
+            yield {"measure": _label(key), "result": "" if value is None else figure(value) + unit,
+                   "goal": f"{'≥' if goals.is_higher_better(key) else '≤'} {goal.bound:g}{unit}", "met": verdicts[goal.is_met(key, rounds)]}
+
+
+def _bars(section: Section) -> Iterator[plots.Bar]:
     for key, rounds in section.figures.items():
         if (value := ratio(rounds)) and value > 0:
-            goal, exponent = goals.find(name, key), 1 if goals.is_higher_better(key) else -1
-            yield plots.Bar(_label(key), value ** exponent, goal.bound ** exponent if goal and goal.is_relative else None)
+            yield plots.Bar(_label(key), value if goals.is_higher_better(key) else 1 / value)
 
 
 def _conditions(sections: dict[str, Section]) -> Iterator[str]:
@@ -78,25 +81,41 @@ def _conditions(sections: dict[str, Section]) -> Iterator[str]:
 
 def write(docs: Path, sections: dict[str, Section]) -> None:
     sections = {name: sections[name] for name in text.SECTIONS if name in sections}
-    summary = _table([_summary_row(name, section) for name, section in sections.items()])
-    blocks = [text.INTRODUCTION, *_conditions(sections), summary, text.METHOD]
+    blocks = [text.INTRODUCTION]
+    if headlines := list(_headlines(sections)):
+        blocks.append(_table(headlines))
+    blocks += [text.COMMAND, *_conditions(sections), text.METHOD]
     for name, section in sections.items():
         title, description = text.SECTIONS[name]
         blocks += [f"## {title}", description]
         if section.errors:
             blocks.append(f"**Incomplete:** {'; '.join(dict.fromkeys(section.errors))}. Run `benchmarks/report --only {name}`.")
         if section.figures:
-            blocks.append(_table([_row(name, key, rounds) for key, rounds in section.figures.items()]))
+            blocks.append(_table([_row(key, rounds) for key, rounds in section.figures.items()]))
         plot = docs / "performance" / f"{name}.svg"
-        if bars := list(_bars(name, section)):
+        if bars := list(_bars(section)):
             plot.write_text(plots.draw(bars), encoding="utf-8")
             blocks.append(f"![{title}: ActorBroker relative to Kafka](performance/{name}.svg)")
         else:
             plot.unlink(missing_ok=True)
     (docs / "performance.md").write_text("\n\n".join(blocks) + "\n", encoding="utf-8")
+    _write_goals(_goals_path(docs), sections)
+
+
+def _goals_path(docs: Path) -> Path:
+    """A report that is written elsewhere leaves the repository unchanged."""
+    return (REPOSITORY / "benchmarks" if docs.resolve() == REPOSITORY / "docs" else docs) / "goals.md"
+
+
+def _write_goals(path: Path, sections: dict[str, Section]) -> None:
+    blocks = [text.GOALS]
+    for name, section in sections.items():
+        if rows := list(_goal_rows(name, section)):
+            blocks += [f"## {text.SECTIONS[name][0]} (`--only {name}`)", _table(rows)]
+    path.write_text("\n\n".join(blocks) + "\n", encoding="utf-8")
 
 
 def missing_profiles(docs: Path, profiles: Path) -> set[str]:
-    """Returns the anchors that the page links to and that the profiles do not have."""
-    linked = re.findall(r"profiles\.md#([\w-]+)", (docs / "performance.md").read_text(encoding="utf-8"))
+    """Returns the anchors that the missed goals link to and that the profiles do not have."""
+    linked = re.findall(r"profiles\.md#([\w-]+)", _goals_path(docs).read_text(encoding="utf-8"))
     return set(linked) - {anchor(title) for title in re.findall(r"(?m)^#+ (.*)", profiles.read_text(encoding="utf-8"))}

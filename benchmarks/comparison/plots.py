@@ -10,20 +10,18 @@ BETTER, WORSE = "#2a7ab0", "#c8552b"
 class Bar(NamedTuple):
     label: str
     advantage: float  # Above 1, ActorBroker is better.
-    goal: float | None
 
 
 def draw(bars: list[Bar]) -> str:
-    powers = [0, 1, *(math.log2(value) for bar in bars for value in (bar.advantage, bar.goal) if value)]
+    powers = [0, 1, *(math.log2(bar.advantage) for bar in bars)]
     low, high, height = math.floor(min(powers)), math.ceil(max(powers)), TOP + ROW * len(bars) + 8
 
     def x(value: float) -> int:
         return round(LEFT + (math.log2(value) - low) / (high - low) * (RIGHT - LEFT))
 
-    legend = "; a black mark is the goal" if any(bar.goal for bar in bars) else ""
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="12">',
              f'<rect width="{WIDTH}" height="{height}" fill="#fff"/>',
-             f'<text x="10" y="18" font-weight="bold">Times better than Kafka (logarithmic scale{legend})</text>']
+             '<text x="10" y="18" font-weight="bold">Times better than Kafka (logarithmic scale)</text>']
     for power in range(low, high + 1):
         parts += [f'<rect x="{x(2 ** power)}" y="{TOP - 6}" width="1" height="{height - TOP}" fill="{"#ddd" if power else "#777"}"/>',
                   f'<text x="{x(2 ** power)}" y="{TOP - 10}" text-anchor="middle">{2 ** power:.4g}</text>']
@@ -32,6 +30,4 @@ def draw(bars: list[Bar]) -> str:
         parts += [f'<text x="{LEFT - 10}" y="{y + 11}" text-anchor="end">{html.escape(bar.label)}</text>',
                   f'<rect x="{start}" y="{y}" width="{max(1, end - start)}" height="14" fill="{BETTER if bar.advantage >= 1 else WORSE}"/>',
                   f'<text x="{RIGHT + 16}" y="{y + 11}">{bar.advantage:.3g}</text>']
-        if bar.goal:
-            parts.append(f'<rect x="{x(bar.goal) - 1}" y="{y - 1}" width="3" height="16" fill="#000"/>')
     return "\n".join([*parts, "</svg>\n"])
