@@ -42,7 +42,7 @@ public sealed class ParquetExportTests(ApiNode node)
         SqlField[] fields = [new("A", SqlType.BigInt), new("B", SqlType.Int)];
         (SqlType Type, object Value)[] cases =
         [
-            (SqlType.BigInt, 2.5), (SqlType.BigInt, 1e18), (SqlType.BigInt, SqlDecimal.Parse("9223372036854775808")),
+            (SqlType.BigInt, 2.5), (SqlType.BigInt, 1e18), (SqlType.BigInt, SqlDecimal.Parse(new string('9', 39))),
             (SqlType.Decimal(4, 1), SqlDecimal.Parse("1.25")), (SqlType.Array(SqlType.BigInt), new object?[] { 1L, 0.5 }),
             (SqlType.Struct(fields[0]), new SqlStruct(SqlType.Struct(fields), [1L, 2])), (SqlType.BigInt, "007"),
         ];
@@ -54,6 +54,9 @@ public sealed class ParquetExportTests(ApiNode node)
 
         using var file = await ExportAsync(SqlType.BigInt, [1L, 2.0, SqlDecimal.Parse("3")]);
         Assert.Equal([1L, 2L, 3L], (await ParquetSerializer.DeserializeUntypedAsync(file)).Data.Select(static row => row["KM"]));
+
+        using var wide = await ExportAsync(SqlType.BigInt, [1L, SqlDecimal.Parse("9223372036854775808")]);
+        Assert.Equal([1m, 9223372036854775808m], (await ParquetSerializer.DeserializeUntypedAsync(wide)).Data.Select(row => row["KM"]));
     }
 
     [Fact]
