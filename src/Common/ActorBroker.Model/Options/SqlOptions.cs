@@ -73,7 +73,7 @@ internal sealed record SqlOptions
     [NodeSetting("state-budget", Min = 1024)]
     public long StateBudgetBytes { get; init; } = 1 << 30;
 
-    /// <summary>The directory for the RocksDB stores of persistent queries; empty means sql-state in the first data directory.</summary>
+    /// <summary>The directory for the RocksDB stores of persistent queries; by default, sql-state in the first data directory.</summary>
     [NodeSetting("state-dir")]
     public string? StateDir { get; init; }
 
