@@ -2,7 +2,7 @@ using ActorBroker.Http;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.WebConsole.Http;
-using ActorBroker.WebConsole.Messages.Masking;
+using ActorBroker.WebConsole.Messages.Reading;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -1,9 +1,9 @@
 using ActorBroker.Client.Serdes;
 using ActorBroker.Http;
 using ActorBroker.Model.Options;
-using ActorBroker.WebConsole.Messages.Reading;
+using ActorBroker.WebConsole.Messages.Masking;
 
-namespace ActorBroker.WebConsole.Messages.Masking;
+namespace ActorBroker.WebConsole.Messages.Reading;
 
 /// <summary>Masks another service's records with the code that masks the console's exports.</summary>
 /// <param name="codec">The caller's registry. Without it, a masked key or value that needs a schema is hidden as a whole.</param>
