@@ -161,6 +161,12 @@ internal sealed class HoconReader
     /// <summary>One value: all parts up to a comma, a bracket, a comment or the end of the line.</summary>
     private HoconValue ReadValue(HoconOrigin origin, List<string>? key)
     {
+        // The specification would make the quotes part of the value.
+        if (!scanner.AtEnd && scanner.Peek is '\'' or '‘' or '“')
+        {
+            throw origin.Error($"{scanner.Peek} is no quotation mark in HOCON. Put the value in straight double quotes (\").");
+        }
+
         var first = ReadPart();
         if (first is null)
         {
