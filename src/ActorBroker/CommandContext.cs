@@ -19,6 +19,9 @@ internal sealed record CommandContext(Func<Stream> OpenInput, TextWriter Out, Te
     /// <summary>Gets a test for whether the output's reader, such as <c>head</c>, has exited.</summary>
     public Func<bool> IsOutputClosed { get; init; } = static () => false;
 
+    /// <summary>Gets the lookup of environment variables.</summary>
+    public Func<string, string?> FindVariable { get; init; } = Environment.GetEnvironmentVariable;
+
     public static CommandContext OfProcess()
     {
         var encoding = new UTF8Encoding(false);

@@ -18,6 +18,7 @@ using ActorBroker.Cli.Support;
 using ActorBroker.Cli.Topics;
 using ActorBroker.Cli.Transactions;
 using ActorBroker.Client;
+using ActorBroker.Configuration;
 using ActorBroker.Start;
 
 namespace ActorBroker.Cli;
@@ -32,7 +33,7 @@ internal static class CommandLine
         "streams-groups", "transactions", "get-offsets", "delete-records", "configs", "client-metrics", "features", "api-versions", "users", "acls", "quotas", "tokens",
         "certificates", "reassign", "elect", "log-dirs", "dump-log", "storage", "perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer",
         "verify-share-consumer",
-        "schemas", "connectors", "connect", "sql", "backup", "restore", "links", "completion",
+        "schemas", "connectors", "connect", "sql", "backup", "restore", "links", "contexts", "completion",
     ];
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
@@ -45,7 +46,7 @@ internal static class CommandLine
             var result = Parse(Meant(args, context) ?? Root(context), args);
             if (result.Errors.Count == 0)
             {
-                return await Termination.RunAsync(result, new InvocationConfiguration { Output = context.Out, Error = context.Error, EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
+                return await Termination.RunAsync(result, new CommandInvocation(context));
             }
 
             foreach (var error in result.Errors)
@@ -58,6 +59,11 @@ internal static class CommandLine
                 Complain(context, hint);
             }
 
+            if (result.CommandResult.Command is RootCommand && args is [var typed, ..] && NearestName.Find(typed, Names) is { } nearest)
+            {
+                Complain(context, $"did you mean {nearest}?");
+            }
+
             context.Error.WriteLine($"See actorbroker{Path(result.CommandResult.Command)} --help.");
             return ExitCode.Usage;
         }
@@ -68,12 +74,12 @@ internal static class CommandLine
         }
         catch (Exception error) when (error is KafkaException or BackupException or IOException or UnauthorizedAccessException)
         {
-            Complain(context, error.Message);
+            Complain(context, ErrorText.Of(error));
             return ExitCode.Failed;
         }
         catch (Exception error) when (error is ArgumentException or FormatException)
         {
-            Complain(context, error.Message);
+            Complain(context, ErrorText.Of(error));
             return ExitCode.Usage;
         }
         catch (OperationCanceledException)
@@ -89,7 +95,9 @@ internal static class CommandLine
 
     /// <summary>The command that is meant, alone: the root with its help costs a tenth of the time that a short command takes. Null when help is wanted, or no command is named.</summary>
     private static Command? Meant(string[] args, CommandContext context) =>
-        args.Length == 0 || Array.Exists(args, static word => word is "--help" or "-h" or "-?") ? null : Build(args[0], context);
+        args.Length == 0 || Array.Exists(args, static word => word is "--help" or "-h" or "-?")
+            ? null
+            : Shorthands.AddAliases(Build(args[0], context));
 
     /// <summary>Built one by one: a command waits neither for the options of all others nor for their classes.</summary>
     /// <returns>Null where there is none of this name.</returns>
@@ -138,6 +146,7 @@ internal static class CommandLine
         "backup" => BackupCommand.Build(context),
         "restore" => RestoreCommand.Build(context),
         "links" => Links.LinksCommand.Build(context),
+        "contexts" => Contexts.ContextsCommand.Build(context),
         "completion" => CompletionCommand.Build(context, Root),
         _ => null,
     };
@@ -147,7 +156,7 @@ internal static class CommandLine
         var root = new RootCommand("ActorBroker, a Kafka-compatible message broker. Run it without a command to start a node.");
         foreach (var name in Names)
         {
-            root.Subcommands.Add(Build(name, context)!);
+            root.Subcommands.Add(Shorthands.AddAliases(Build(name, context))!);
         }
 
         root.SetAction((_, cancellation) => StartCommand.RunAsync([], cancellation));
@@ -158,25 +167,17 @@ internal static class CommandLine
     private static ParseResult Parse(Command root, string[] args, int filesRead = 0)
     {
         // An option's value is never a response file: the name of a group or a user may start with @.
-        var parser = new ParserConfiguration { ResponseFileTokenReplacer = null };
+        var parser = new ParserConfiguration
+        {
+            ResponseFileTokenReplacer = null, EnablePosixBundling = !Shorthands.HasMistypedOption(args),
+        };
         var result = root.Parse(args, parser);
         if (result.UnmatchedTokens.FirstOrDefault(token => token is ['@', _, ..] && Array.IndexOf(args, token) >= 0) is { } responseFile)
         {
             return Parse(root, ResponseFile.Expand(args, responseFile, filesRead), filesRead + 1);
         }
 
-        if (result.UnmatchedTokens is [var word] && result.CommandResult.Command.Options.Any(option => option.Name == $"--{word}"))
-        {
-            for (var i = 0; i < args.Length; i++)
-            {
-                if (args[i] == word && root.Parse([.. args[..i], $"--{word}", .. args[(i + 1)..]], parser) is { Errors.Count: 0 } meant)
-                {
-                    return meant;
-                }
-            }
-        }
-
-        return result;
+        return Shorthands.Resolve(result, args, meant => root.Parse(meant, parser)) ?? result;
     }
 
     /// <summary>Only for the help text: a start without a question for help never comes here.</summary>

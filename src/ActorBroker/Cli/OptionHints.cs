@@ -60,8 +60,6 @@ internal static class OptionHints
         "--blacklist" => "use --include with a pattern that excludes the topics, such as '(?!audit).*'.",
         "--new-consumer" or "--new-producer" or "--old-producer" => "remove it; there is only one client, which uses --bootstrap-server.",
         "--delete-consumer-offsets" => "use actorbroker groups --delete-offsets.",
-        "--formatter" => "Java classes cannot be loaded. Use --formatter-property or --json, --value-format for schemas, "
-            + "and actorbroker dump-log for internal topics.",
         "--skip-message-on-error" or "--reject-message-on-error" =>
             "consume has --skip-message-on-error, and share-consume has --reject-message-on-error.",
         "--print-metrics" or "--csv-reporter-enabled" or "--metrics-dir" or "--date-format" => "remove it; --json prints the results.",

@@ -48,6 +48,8 @@ internal sealed class ClientSettings(ClientPropertiesFile file, string servers)
 
     public IEnumerable<KeyValuePair<string, string>> RegistrySettings() => file.RegistrySettings();
 
+    public bool IsTrue(string name) => bool.TryParse(Text(name), out var value) && value;
+
     private string? Text(string name) => told.GetValueOrDefault(name) ?? file.Text(name);
 
     private T Bind<T>(Func<IEnumerable<KeyValuePair<string, string>>, T> read)

@@ -11,9 +11,23 @@ internal static class CommandPage
             # Commands
 
             This page lists the `actorbroker` commands and their options. `actorbroker completion markdown` generates it.
-            Option names match those of the corresponding Kafka tools. An action can also be written without hyphens, as in
-            `actorbroker topics list`. The exit code is 0 on success, 1 on failure and 2 for a usage error. For examples, see the
-            [operations guide](../operations/running.md).
+            Option names match those of the corresponding Kafka tools. The exit code is 0 on success, 1 on failure and 2 for a usage
+            error. For examples, see the [operations guide](../operations/running.md).
+
+            An action needs no hyphens. A topic, a group, a context or a statement can follow it without its option:
+
+                actorbroker topics create orders -b localhost:9092
+                actorbroker consume orders --from-beginning
+                actorbroker sql "SELECT COUNT(*) FROM orders"
+
+            A context names a cluster and its client settings. Commands use the current one unless they are given brokers:
+
+                actorbroker contexts set prod -b kafka-1:9093 --command-config prod.properties
+                actorbroker topics list --context prod
+                actorbroker contexts use prod
+
+            Contexts are stored in actorbroker/contexts.json in the user's configuration directory (~/.config on Linux), or in
+            contexts.json in the directory that ACTORBROKER_CONFIG_DIR names.
 
             """);
         foreach (var command in commands)

@@ -15,7 +15,7 @@ internal static class ShellScripts
             _actorbroker_list() {
               local i access=()
               for (( i = 2; i < COMP_CWORD - 1; i++ )); do
-                [[ ${COMP_WORDS[i]} == --bootstrap-server || ${COMP_WORDS[i]} == --command-config ]] && access+=("${COMP_WORDS[i]}" "$(_actorbroker_value "$i")")
+                [[ ${COMP_WORDS[i]} =~ ^(-b|--bootstrap-server|--context|--command-config)$ ]] && access+=("${COMP_WORDS[i]}" "$(_actorbroker_value "$i")")
               done
               "${COMP_WORDS[0]}" "$1" --list "${access[@]}" 2>/dev/null
             }
@@ -64,7 +64,7 @@ internal static class ShellScripts
               local -a access names
               local i
               for (( i = 2; i < CURRENT - 1; i++ )); do
-                [[ $words[i] == --bootstrap-server || $words[i] == --command-config ]] && access+=($words[i] $words[i+1])
+                [[ $words[i] == (-b|--bootstrap-server|--context|--command-config) ]] && access+=($words[i] $words[i+1])
               done
               names=(${(f)"$(actorbroker $1 --list $access 2>/dev/null)"})
               compadd -a names
@@ -115,7 +115,7 @@ internal static class ShellScripts
               set -l words (commandline -opc)
               set -l access
               for i in (seq 2 (math (count $words) - 1))
-                if contains -- $words[$i] --bootstrap-server --command-config
+                if contains -- $words[$i] -b --bootstrap-server --context --command-config
                   set -a access $words[$i] $words[(math $i + 1)]
                 end
               end

@@ -14,6 +14,8 @@ internal sealed class ClusterAccess
         "--bootstrap-server",
         "host:port",
         $"The brokers to connect to, as a comma-separated list of host:port. Default: {DefaultServers}.");
+    private readonly Option<string?> context = CommonOptions.Text(
+        "--context", "name", $"A cluster that was named with the contexts command. Default: {ContextsFile.NameVariable}, or the current one.");
     private readonly Option<string?> config;
     private readonly Option<string[]> properties;
     private readonly IReadOnlySet<string> others;
@@ -52,6 +54,7 @@ internal sealed class ClusterAccess
     public void AddTo(Command command)
     {
         command.Add(bootstrap);
+        command.Add(context);
         command.Add(config);
         command.Add(properties);
     }
@@ -59,13 +62,31 @@ internal sealed class ClusterAccess
     /// <summary>What the options and the file say; the command line counts more.</summary>
     public ClientSettings Settings(ParseResult arguments)
     {
-        var read = ClientPropertiesFile.Read(arguments.GetValue(config), arguments.GetRequiredValue(properties).Select(Given), others);
+        var given = arguments.GetRequiredValue(properties).Select(Given).ToList();
+        var read = ClientPropertiesFile.Read(arguments.GetValue(config), given, others);
+        var servers = arguments.GetValue(bootstrap) ?? read.Text("bootstrap.servers");
+
+        // A command that names its brokers never gets the current context, whose credentials are for another cluster.
+        if ((servers is null || arguments.GetValue(context) is not null) && FindContext(arguments) is { } chosen)
+        {
+            servers = arguments.GetValue(bootstrap) ?? chosen.BootstrapServer;
+            read = arguments.GetValue(config) is null ? ClientPropertiesFile.Read(chosen.CommandConfig, given, others) : read;
+        }
+
         foreach (var warning in read.Warnings.Where(shownWarnings.Add))
         {
             arguments.InvocationConfiguration.Error.WriteLine($"WARN: {warning}");
         }
 
-        return new ClientSettings(read, arguments.GetValue(bootstrap) ?? read.Text("bootstrap.servers") ?? DefaultServers);
+        return new ClientSettings(read, servers ?? DefaultServers);
+    }
+
+    private ClusterContext? FindContext(ParseResult arguments)
+    {
+        var process = ((CommandInvocation)arguments.InvocationConfiguration).Context;
+        var file = ContextsFile.Read(process);
+        var variable = process.FindVariable(ContextsFile.NameVariable) is { Length: > 0 } forced ? forced : null;
+        return (arguments.GetValue(context) ?? variable ?? file.Current) is { } name ? file.Get(name) : null;
     }
 
     private static Property Given(string text)

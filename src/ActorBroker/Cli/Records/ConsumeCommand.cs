@@ -33,6 +33,7 @@ internal sealed class ConsumeCommand(CommandContext context)
         $"A property that controls how records are printed: {string.Join(", ", RecordFormat.Properties)}.");
     private readonly Option<string?> formatterConfig = CommonOptions.Text(
         "--formatter-config", "file", "A file of formatter properties. --formatter-property takes precedence.");
+    private readonly Option<string?> formatter = FormatterOption.Create();
     private readonly Option<string?> keyDeserializer = ConsoleDeserializer.KeyOption();
     private readonly Option<string?> valueDeserializer = ConsoleDeserializer.ValueOption();
     private readonly SchemaOptions schemas = new(isProducer: false);
@@ -45,7 +46,7 @@ internal sealed class ConsumeCommand(CommandContext context)
         var command = new Command("consume", "Consume records from topics and print them.")
         {
             self.topic, self.include, self.group, self.fromBeginning, self.partition, self.offset, self.maxMessages, self.timeout, self.isolation, self.properties, self.formatterConfig,
-            self.keyDeserializer, self.valueDeserializer, self.skipOnError, self.access, self.json,
+            self.formatter, self.keyDeserializer, self.valueDeserializer, self.skipOnError, self.access, self.json,
         };
         self.schemas.AddTo(command);
         command.SetAction(self.RunAsync);
@@ -74,6 +75,7 @@ internal sealed class ConsumeCommand(CommandContext context)
             throw CommandException.Usage("--partition and --group cannot be used together: a group assigns partitions automatically.");
         }
 
+        FormatterOption.Check(arguments.GetValue(formatter));
         var printing = ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)
             .WithDefault("key.deserializer", arguments.GetValue(keyDeserializer))
             .WithDefault("value.deserializer", arguments.GetValue(valueDeserializer));
@@ -81,7 +83,12 @@ internal sealed class ConsumeCommand(CommandContext context)
         using var decoder = schemas.Apply(arguments, printing)
             ? await SchemaRecordDecoder.CreateAsync(context, access.Settings(arguments), printing, cancellation)
             : null;
-        await using var consumer = new KafkaConsumer(Options(arguments));
+        var options = Options(arguments, isNew: false);
+        var isNew = arguments.GetValue(topic) is { } name
+            && await TopicWait.WaitAsync(context, access.Settings(arguments), name, arguments.GetValue(timeout), cancellation);
+
+        // All records of a new topic were written after the command started.
+        await using var consumer = new KafkaConsumer(isNew ? Options(arguments, isNew) : options);
         await StartAsync(consumer, arguments, cancellation);
         var printer = new RecordPrinter(context, arguments.GetValue(json) ? null : format)
         {
@@ -99,10 +106,11 @@ internal sealed class ConsumeCommand(CommandContext context)
         return ExitCode.Ok;
     }
 
-    private ConsumerOptions Options(ParseResult arguments) => access.Settings(arguments)
+    private ConsumerOptions Options(ParseResult arguments, bool isNew) => access.Settings(arguments)
         .With("group.id", arguments.GetValue(group))
-        .With("auto.offset.reset", arguments.GetValue(fromBeginning) || arguments.GetValue(offset) == "earliest" ? "earliest" : null)
+        .With("auto.offset.reset", isNew || arguments.GetValue(fromBeginning) || arguments.GetValue(offset) == "earliest" ? "earliest" : null)
         .With("isolation.level", arguments.GetValue(isolation))
+        .Otherwise(TopicWait.CreateProperty, "false")
         .Consumer();
 
     private async Task StartAsync(KafkaConsumer consumer, ParseResult arguments, CancellationToken cancellation)

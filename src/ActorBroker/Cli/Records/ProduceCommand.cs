@@ -120,7 +120,7 @@ internal sealed class ProduceCommand(CommandContext context)
             {
                 if (Interlocked.Increment(ref failures) <= 10)
                 {
-                    context.Error.WriteLine($"actorbroker: a record was not delivered: {error.Message}");
+                    context.Error.WriteLine($"actorbroker: a record was not delivered: {ErrorText.Of(error)}");
                 }
             }
             else if (arguments.GetValue(json))

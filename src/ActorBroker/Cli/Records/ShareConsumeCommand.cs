@@ -21,6 +21,7 @@ internal sealed class ShareConsumeCommand(CommandContext context)
         $"A property that controls how records are printed: {string.Join(", ", RecordFormat.Properties)}.");
     private readonly Option<string?> formatterConfig = CommonOptions.Text(
         "--formatter-config", "file", "A file of formatter properties. --formatter-property takes precedence.");
+    private readonly Option<string?> formatter = FormatterOption.Create();
     private readonly Option<string?> keyDeserializer = ConsoleDeserializer.KeyOption();
     private readonly Option<string?> valueDeserializer = ConsoleDeserializer.ValueOption();
     private readonly SchemaOptions schemas = new(isProducer: false);
@@ -33,7 +34,7 @@ internal sealed class ShareConsumeCommand(CommandContext context)
         var command = new Command("share-consume", "Consume records as a member of a share group and print them.")
         {
             self.topic, self.group, self.maxMessages, self.timeout, self.release, self.reject, self.properties, self.formatterConfig,
-            self.keyDeserializer, self.valueDeserializer, self.rejectOnError, self.access, self.json,
+            self.formatter, self.keyDeserializer, self.valueDeserializer, self.rejectOnError, self.access, self.json,
         };
         self.schemas.AddTo(command);
         command.SetAction(self.RunAsync);
@@ -49,6 +50,7 @@ internal sealed class ShareConsumeCommand(CommandContext context)
             throw CommandException.Usage("--release and --reject cannot be used together.");
         }
 
+        FormatterOption.Check(arguments.GetValue(formatter));
         var printing = ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)
             .WithDefault("key.deserializer", arguments.GetValue(keyDeserializer))
             .WithDefault("value.deserializer", arguments.GetValue(valueDeserializer));
@@ -60,7 +62,9 @@ internal sealed class ShareConsumeCommand(CommandContext context)
         // Implicit acknowledgement would also accept a record that could not be printed.
         said ??= decoder is not null || format.HasDeserializer ? AcknowledgeType.Accept : null;
         var options = access.Settings(arguments).With("group.id", arguments.GetValue(group)).Otherwise("group.id", "console-share-consumer")
+            .Otherwise(TopicWait.CreateProperty, "false")
             .ShareConsumer(said is null ? ShareAcknowledgementMode.Implicit : ShareAcknowledgementMode.Explicit);
+        await TopicWait.WaitAsync(context, access.Settings(arguments), name, arguments.GetValue(timeout), cancellation);
         await using var consumer = new KafkaShareConsumer(options);
         await consumer.SubscribeAsync(name);
         var printer = new RecordPrinter(context, arguments.GetValue(json) ? null : format)

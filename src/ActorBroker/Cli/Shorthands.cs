@@ -1,0 +1,78 @@
+using System.CommandLine;
+
+namespace ActorBroker.Cli;
+
+/// <summary>The short ways to write a command: <c>topics create orders -b host:9092</c>.</summary>
+internal static class Shorthands
+{
+    /// <summary>Adds <c>-b</c> and <c>-t</c> to a command that has their options.</summary>
+    public static Command? AddAliases(Command? command)
+    {
+        foreach (var option in command?.Options ?? [])
+        {
+            if (option.Name is "--bootstrap-server" or "--topic")
+            {
+                option.Aliases.Add(option.Name[1..3]);
+            }
+        }
+
+        return command;
+    }
+
+    /// <summary>Returns whether a long option has only one hyphen. The parser would read <c>-topic</c> as <c>-t opic</c>.</summary>
+    public static bool HasMistypedOption(IEnumerable<string> args) =>
+        args.Any(static arg => arg.StartsWith("-topic", StringComparison.Ordinal) || arg.StartsWith("-bootstrap", StringComparison.Ordinal)
+            || arg.StartsWith("-broker", StringComparison.Ordinal) || arg.StartsWith("-time", StringComparison.Ordinal));
+
+    /// <summary>Reads the words that are no options as an action and as the command's subject. Returns null if they are neither.</summary>
+    public static ParseResult? Resolve(ParseResult result, string[] args, Func<string[], ParseResult> parse)
+    {
+        var command = result.CommandResult.Command;
+        var subject = SubjectOf(command.Name) is { } name && !IsGiven(name) && !IsGiven("--include") ? name : null;
+
+        // These commands have no actions, so that a topic may have the name of an option.
+        var prefersSubject = subject is not null && command.Name is "produce" or "consume" or "share-consume";
+        return result.UnmatchedTokens switch
+        {
+            [var word] when prefersSubject => Replace(args, word, Subject(word), remaining: 0)?.Result,
+            [var word] => (Replace(args, word, Action(word), remaining: 0) ?? Replace(args, word, Subject(word), remaining: 0))?.Result,
+            [var action, var word] when Replace(args, action, Action(action), remaining: 1) is { } partly =>
+                Replace(partly.Args, word, Subject(word), remaining: 0)?.Result,
+            _ => null,
+        };
+
+        bool IsGiven(string option) => result.CommandResult.Children.OfType<System.CommandLine.Parsing.OptionResult>()
+            .Any(given => given is { Implicit: false } && given.Option.Name == option);
+
+        string[]? Action(string word) => command.Options.Any(option => option.Name == $"--{word}") ? [$"--{word}"] : null;
+
+        // A statement may start with a comment, and has a line break then.
+        string[]? Subject(string word) => subject is not null && (word is not ['-' or '–' or '—', ..] || word.Contains('\n'))
+            ? [subject, word]
+            : null;
+
+        // The same word can also be the value of an option.
+        (string[] Args, ParseResult Result)? Replace(string[] given, string word, string[]? replacement, int remaining)
+        {
+            for (var i = 1; replacement is not null && i < given.Length; i++)
+            {
+                if (given[i] == word && (string[])[.. given[..i], .. replacement, .. given[(i + 1)..]] is var changed
+                    && parse(changed) is var meant && meant.UnmatchedTokens.Count == remaining && meant.Errors.Count == remaining)
+                {
+                    return (changed, meant);
+                }
+            }
+
+            return null;
+        }
+    }
+
+    private static string? SubjectOf(string command) => command switch
+    {
+        "topics" or "produce" or "consume" or "share-consume" or "get-offsets" => "--topic",
+        "groups" or "share-groups" or "streams-groups" => "--group",
+        "contexts" => "--name",
+        "sql" => "--execute",
+        _ => null,
+    };
+}
