@@ -23,9 +23,9 @@ public sealed class RestClusters : IAsyncLifetime
         {
             (options.Brokers, options.Http, options.Tls) = (3, true, true);
             options.Config("log.retention.ms", "-1"); // Some tests produce old timestamps.
-            options.User("admin", "secret").Topic("orders")
-                .Acl(new(new(AclResourceType.Topic, "orders"), "User:alice", AclOperation.Read))
-                .Acl(new(new(AclResourceType.Topic, "orders"), "User:alice", AclOperation.Write))
+            options.User("admin", "secret").Topic("carts")
+                .Acl(new(new(AclResourceType.Topic, "carts"), "User:alice", AclOperation.Read))
+                .Acl(new(new(AclResourceType.Topic, "carts"), "User:alice", AclOperation.Write))
                 .Acl(new(new(AclResourceType.Topic, "shared"), "User:alice", AclOperation.All))
                 .Acl(new(new(AclResourceType.Group, "*"), "User:alice", AclOperation.Read));
         });

@@ -45,7 +45,7 @@ public sealed class RestInputTests(RestClusters clusters)
 
     [Fact]
     public async Task An_error_is_readable_in_a_terminal() =>
-        (await rest.GetAsync("topics/orders/tail?a%2Bb=1")).AssertError(400, "'a+b'");
+        (await rest.GetAsync("topics/carts/tail?a%2Bb=1")).AssertError(400, "'a+b'");
 
     [Theory]
     [InlineData("/rest")]
