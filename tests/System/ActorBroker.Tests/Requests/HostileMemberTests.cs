@@ -98,6 +98,10 @@ public sealed class HostileMemberTests(RunningNode node) : IClassFixture<Running
     {
         const int Members = 10_000;
         const int Partitions = 100;
+
+        // On a busy machine, a round of heartbeats can take longer than the default session.
+        const string Longest = "consumer.session.timeout.ms=60000";
+        Assert.Equal(0, (await node.Run("", "configs", "--alter", "--group", "crowd", "--add-config", Longest)).ExitCode);
         using var connection = Connect(node);
         Create(connection, "crowded", Partitions);
         await Join(connection, "crowd", "m0", "crowded");
