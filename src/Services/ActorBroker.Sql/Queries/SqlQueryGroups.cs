@@ -49,6 +49,14 @@ internal sealed class SqlQueryGroups(ServiceContext context, ILogger logger) : I
             .ToDictionary();
         var results = await Admin.AlterGroupOffsetsAsync(group, offsets, cancellation);
 
+        // A commit names its topic, so it also applies to one that was created again since the check.
+        var misplaced = results.Where(result => result.Succeeded && !HasOriginalTopic(entry, result.Item.Topic))
+            .ToDictionary(static result => result.Item, static _ => new OffsetAndMetadata(0));
+        if (misplaced.Count > 0)
+        {
+            results = await Admin.AlterGroupOffsetsAsync(group, misplaced, cancellation);
+        }
+
         // A group with members rejects the commit, but its first member has seeded it.
         foreach (var result in results.Where(static result => result.Error != ErrorCode.UnknownMemberId))
         {
