@@ -38,7 +38,9 @@ internal sealed record ContextsFile(string? Current = null)
     /// <exception cref="CommandException">There is no such context.</exception>
     public ClusterContext Get(string name) => Contexts.GetValueOrDefault(name) ?? throw CommandException.Usage(
         $"there is no context named '{TextInput.Excerpt(name)}'. "
-        + (Contexts.Count == 0 ? "Add one with 'actorbroker contexts set NAME -b HOST:PORT'." : $"Use {string.Join(", ", Contexts.Keys)}."));
+        + (Contexts.Count == 0
+            ? "Add one with 'actorbroker contexts set NAME -b HOST:PORT'."
+            : $"Use {string.Join(", ", Contexts.Keys)}."));
 
     public void Write(CommandContext context)
     {

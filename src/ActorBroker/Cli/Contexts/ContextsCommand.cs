@@ -85,8 +85,8 @@ internal sealed class ContextsCommand(CommandContext context)
 
         if (asJson)
         {
-            context.Json(file.Contexts
-                .Select(one => new { Name = one.Key, Current = one.Key == file.Current, one.Value.BootstrapServer, one.Value.CommandConfig }));
+            context.Json(file.Contexts.Select(one =>
+                new { Name = one.Key, Current = one.Key == file.Current, one.Value.BootstrapServer, one.Value.CommandConfig }));
             return;
         }
 

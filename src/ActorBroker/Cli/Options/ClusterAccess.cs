@@ -15,7 +15,8 @@ internal sealed class ClusterAccess
         "host:port",
         $"The brokers to connect to, as a comma-separated list of host:port. Default: {DefaultServers}.");
     private readonly Option<string?> context = CommonOptions.Text(
-        "--context", "name", $"A cluster that was named with the contexts command. Default: {ContextsFile.NameVariable}, or the current one.");
+        "--context", "name",
+        $"A cluster that was named with the contexts command. Default: {ContextsFile.NameVariable}, or the current one.");
     private readonly Option<string?> config;
     private readonly Option<string[]> properties;
     private readonly IReadOnlySet<string> others;

@@ -108,7 +108,8 @@ internal sealed class ConsumeCommand(CommandContext context)
 
     private ConsumerOptions Options(ParseResult arguments, bool isNew) => access.Settings(arguments)
         .With("group.id", arguments.GetValue(group))
-        .With("auto.offset.reset", isNew || arguments.GetValue(fromBeginning) || arguments.GetValue(offset) == "earliest" ? "earliest" : null)
+        .With(
+            "auto.offset.reset", isNew || arguments.GetValue(fromBeginning) || arguments.GetValue(offset) == "earliest" ? "earliest" : null)
         .With("isolation.level", arguments.GetValue(isolation))
         .Otherwise(TopicWait.CreateProperty, "false")
         .Consumer();
