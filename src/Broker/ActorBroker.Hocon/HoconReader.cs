@@ -164,7 +164,7 @@ internal sealed class HoconReader
         // The specification would make the quotes part of the value.
         if (!scanner.AtEnd && scanner.Peek is '\'' or '‘' or '“')
         {
-            throw origin.Error($"{scanner.Peek} is no quotation mark in HOCON. Put the value in straight double quotes (\").");
+            throw origin.Error($"HOCON does not treat {scanner.Peek} as a quote. Use straight double quotes (\").");
         }
 
         var first = ReadPart();

@@ -35,9 +35,9 @@ internal sealed record ContextsFile(string? Current = null)
         }
     }
 
-    /// <exception cref="CommandException">There is no such context.</exception>
+    /// <exception cref="CommandException">The context does not exist.</exception>
     public ClusterContext Get(string name) => Contexts.GetValueOrDefault(name) ?? throw CommandException.Usage(
-        $"there is no context named '{TextInput.Excerpt(name)}'. "
+        $"context '{TextInput.Excerpt(name)}' does not exist. "
         + (Contexts.Count == 0
             ? "Add one with 'actorbroker contexts set NAME -b HOST:PORT'."
             : $"Use {string.Join(", ", Contexts.Keys)}."));

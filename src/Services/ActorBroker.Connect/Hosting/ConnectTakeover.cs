@@ -119,7 +119,7 @@ internal sealed class ConnectTakeover(ServiceContext context, ConnectWorker work
         return !takeover.Carries(catalog)
             ? Stop(
                 $"the link did not mirror the Iceberg catalog's topic {catalog}",
-                "If it has written tables, copy that topic. Otherwise it creates them anew when you resume it.")
+                "Copy that topic to keep its tables. If you resume it without the topic, it creates new ones.")
             : routes && takeover.IsFailover && takeover.FindCovered([catalog]) != takeover.Latest
                 ? Stop(
                     "its offsets may be ahead of the mirrored Iceberg catalog",

@@ -41,7 +41,7 @@ public sealed class ForgivingCommandTests(RunningNode node) : IClassFixture<Runn
     [InlineData("consume --from-begining", "did you mean --from-beginning?")]
     [InlineData("topcs list", "did you mean topics?")]
     [InlineData("consume a --formatter my.Formatter", "Java classes cannot be loaded")]
-    [InlineData("topics list --context none", "there is no context named 'none'")]
+    [InlineData("topics list --context none", "context 'none' does not exist")]
     public async Task What_is_unclear_is_a_usage_error(string line, string expected)
     {
         var run = await RunAsync(line);
