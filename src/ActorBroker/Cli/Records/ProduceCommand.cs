@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using System.Text;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
@@ -8,7 +9,7 @@ using ActorBroker.Records;
 
 namespace ActorBroker.Cli.Records;
 
-/// <summary><c>produce</c>, with the options of kafka-console-producer: one record for each line of standard input.</summary>
+/// <summary><c>produce</c>, with the options of kafka-console-producer: one record for each line or row of its input.</summary>
 internal sealed class ProduceCommand(CommandContext context)
 {
     private const int MinLineLimitBytes = 16 << 20;
@@ -56,14 +57,16 @@ internal sealed class ProduceCommand(CommandContext context)
         "--reader-config", "file", "A file of reader properties. --reader-property takes precedence.");
     private readonly Option<bool> sync = CommonOptions.Flag("--sync", "Wait for each record to be delivered before reading the next line.");
     private readonly SchemaOptions schemas = new(isProducer: true);
+    private readonly FileInputOptions files = new();
 
     public static Command Build(CommandContext context)
     {
         var self = new ProduceCommand(context);
-        var command = new Command("produce", "Produce a record for each line of standard input.")
+        var command = new Command("produce", "Produce a record for each line of standard input, or for each row of a file.")
         {
             self.topic, self.partition, self.properties, self.readerConfig, self.compression, self.acks, self.batchSize, self.linger, self.maxBlock, self.requestTimeout, self.maxMemory, self.retryPause, self.metadataAge, self.socketBuffer, self.sync, self.access, self.json,
         };
+        self.files.AddTo(command);
         self.schemas.AddTo(command);
         command.SetAction(self.RunAsync);
         return command;
@@ -71,36 +74,93 @@ internal sealed class ProduceCommand(CommandContext context)
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        var name = CommonOptions.Required(arguments, topic);
         var reading = ConsoleProperties.Read(arguments, readerConfig, properties, Properties);
-        var encoder = schemas.Apply(arguments, reading)
-            ? await SchemaLineEncoder.CreateAsync(context, access.Settings(arguments), reading, name, cancellation)
-            : null;
+        if (files.ReadsRows(arguments))
+        {
+            return await ImportAsync(arguments, reading, cancellation);
+        }
+
+        var name = CommonOptions.Required(arguments, topic);
+        var encoder = await CreateEncoderAsync(arguments, reading, cancellation);
         var lines = new LineParser(reading.WithDefault("parse.key", SchemaOptions.IsSet(reading, "key") ? "true" : null), encoder);
-        var failures = 0;
-        var options = Options(arguments);
-        await using var producer = new KafkaProducer(options);
-        await using var stream = context.OpenInput();
+        return await SendAsync(arguments, ReadLinesAsync(arguments, lines, name, cancellation), cancellation);
+    }
+
+    private async Task<SchemaLineEncoder?> CreateEncoderAsync(
+        ParseResult arguments, ConsoleProperties reading, CancellationToken cancellation) => schemas.Apply(arguments, reading)
+        ? await SchemaLineEncoder.CreateAsync(
+            context, access.Settings(arguments), reading, CommonOptions.Required(arguments, topic), cancellation)
+        : null;
+
+    private async Task<int> ImportAsync(ParseResult arguments, ConsoleProperties reading, CancellationToken cancellation)
+    {
+        if (Properties.TakeWhile(static name => name != "key.schema").FirstOrDefault(name => reading.Optional(name) is not null) is { } unused)
+        {
+            throw CommandException.Usage($"the property {unused} is only for --input-format lines. For a key, use --key-column.");
+        }
+
+        var (isPreview, infers) = (arguments.GetValue(files.Preview), arguments.GetValue(files.RegistersSchema));
+        var name = isPreview ? "" : CommonOptions.Required(arguments, topic);
+        using var import = new FileImport(context, files, arguments) { MaxRequestBytes = Options(arguments).MaxRequestBytes };
+
+        // The format makes the registry's options valid. A preview must not register a schema.
+        reading.WithDefault("value.format", infers ? "jsonschema" : null);
+        var encoder = isPreview || infers ? null : await CreateEncoderAsync(arguments, reading, cancellation);
+        await import.CheckAsync(encoder, cancellation);
+        if (isPreview)
+        {
+            await import.PreviewAsync(arguments.GetValue(json), cancellation);
+            return ExitCode.Ok;
+        }
+
+        encoder ??= infers
+            ? await CreateEncoderAsync(arguments, reading.WithDefault("value.schema", import.DescribeSchema()), cancellation)
+            : null;
+        var code = await SendAsync(arguments, import.ReadAsync(name, arguments.GetValue(partition), encoder, cancellation), cancellation);
+        if (code == ExitCode.Ok)
+        {
+            var skipped = import.Survey.BadRowCount == 0 ? "" : $", and skipped {import.Survey.BadRowCount} bad row(s)";
+            await context.Error.WriteLineAsync($"Produced {import.Survey.RowCount} record(s) to {name}{skipped}.");
+        }
+
+        return code;
+    }
+
+    private async IAsyncEnumerable<ProducerRecord> ReadLinesAsync(
+        ParseResult arguments, LineParser lines, string name, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await using var stream = arguments.GetValue(files.File) is { } path and not "-" ? File.OpenRead(path) : context.OpenInput();
         var input = new InputLineReader(
-            stream, Math.Max(MinLineLimitBytes, options.MaxRequestBytes),
+            stream, Math.Max(MinLineLimitBytes, Options(arguments).MaxRequestBytes),
             "Each line is one record; raise max.request.size for longer lines.");
+        var prompts = context.InputIsTerminal && arguments.GetValue(files.File) is (null or "-");
+        var hint = context.InputIsTerminal || files.IsFormatGiven(arguments) || lines.SplitsLines ? null : new InputFormatHint();
         while (true)
         {
-            if (context.InputIsTerminal)
+            if (prompts)
             {
                 await context.Error.WriteAsync(">");
             }
 
             if (await input.ReadLineAsync(cancellation) is not { } line)
             {
-                break;
+                yield break;
             }
 
-            if (lines.Parse(line, name, arguments.GetValue(partition)) is not { } record)
+            context.Warn(hint?.Observe(line));
+            if (lines.Parse(line, name, arguments.GetValue(partition)) is { } record)
             {
-                continue;
+                yield return record;
             }
+        }
+    }
 
+    private async Task<int> SendAsync(ParseResult arguments, IAsyncEnumerable<ProducerRecord> records, CancellationToken cancellation)
+    {
+        var failures = 0;
+        await using var producer = new KafkaProducer(Options(arguments));
+        await foreach (var record in records)
+        {
             if (arguments.GetValue(sync))
             {
                 Report(new DeliveryReport(await producer.ProduceAsync(record, cancellation), null));
@@ -112,6 +172,11 @@ internal sealed class ProduceCommand(CommandContext context)
         }
 
         await producer.FlushAsync(cancellation);
+        if (failures > 10)
+        {
+            await context.Error.WriteLineAsync($"actorbroker: {failures} records were not delivered.");
+        }
+
         return failures == 0 ? ExitCode.Ok : ExitCode.Failed;
 
         void Report(DeliveryReport report)
@@ -159,6 +224,9 @@ internal sealed class ProduceCommand(CommandContext context)
         private readonly string headersKeySeparator = AsBytes(properties.Text("headers.key.separator", ":"));
         private readonly string? nullMarker = properties.Optional("null.marker") is { } marker ? AsBytes(marker) : null;
         private int number;
+
+        /// <summary>Gets whether the user has said what the separators in a line mean.</summary>
+        public bool SplitsLines => parsesKey || parsesHeaders;
 
         /// <summary>Returns null for a blank line between JSON records.</summary>
         public ProducerRecord? Parse(byte[] bytes, string topic, int? partition)

@@ -1,0 +1,192 @@
+using System.CommandLine;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Client;
+using ActorBroker.DataFiles;
+
+namespace ActorBroker.Cli.Records;
+
+/// <summary>Turns the input of <c>produce</c> into records. It checks the whole input before it returns the first.</summary>
+internal sealed class FileImport(CommandContext context, FileInputOptions options, ParseResult arguments) : IDisposable
+{
+    private const int PreviewRows = 5;
+
+    /// <summary>The room in a request for a batch's header and a schema's id.</summary>
+    private const int FramingBytes = 128;
+
+    private readonly string name = arguments.GetValue(options.File) is { } path and not "-" ? path : "standard input";
+    private Stream? input;
+    private DataFile? file;
+    private long shownAt = TimeProvider.System.GetTimestamp();
+
+    /// <summary>Gets the size of a producer's largest request.</summary>
+    public required int MaxRequestBytes { get; init; }
+
+    public DataSurvey Survey { get; private set; } = null!;
+
+    /// <summary>Reads the input, and reports its bad rows.</summary>
+    /// <param name="encoder">The schemas that each row must match, or null.</param>
+    /// <exception cref="CommandException">The input cannot be produced.</exception>
+    public async Task CheckAsync(SchemaLineEncoder? encoder, CancellationToken cancellation)
+    {
+        try
+        {
+            input = await OpenAsync(cancellation);
+            file = new DataFile(input, options.Read(arguments), () =>
+            {
+                cancellation.ThrowIfCancellationRequested();
+                ShowProgress("finding the columns' types");
+            });
+            options.RejectCsvOptions(arguments, file.Format);
+            Survey = await file.SurveyAsync(
+                row =>
+                {
+                    ShowProgress("checking the rows");
+                    return Convert(row, "", null, encoder).Problem;
+                },
+                cancellation);
+        }
+        catch (DataFileException error)
+        {
+            throw new CommandException($"{name}: {FileInputOptions.Explain(error.Message, error.Option)} Nothing was produced.");
+        }
+        finally
+        {
+            context.EndProgress();
+        }
+
+        Survey.Notes.ToList().ForEach(context.Warn);
+        foreach (var row in Survey.FirstBadRows)
+        {
+            var option = row.Problem == DataBytes.UndecodableProblem ? nameof(DataFileOptions.Encoding) : null;
+            var place = $"{(file.Format == DataFormat.Parquet ? "row" : "line")} {row.Line}";
+            await context.Error.WriteLineAsync($"actorbroker: {name}, {place}: {FileInputOptions.Explain(row.Problem!, option)}");
+        }
+
+        if (Survey.RowCount == 0 || (Survey.BadRowCount > 0 && !arguments.GetValue(options.SkipsBadRows)))
+        {
+            throw new CommandException(Survey.BadRowCount == 0
+                ? $"{name} has no rows. Nothing was produced."
+                : $"{name} has {Survey.BadRowCount} bad row(s). Nothing was produced."
+                    + (Survey.RowCount == 0 ? "" : " Correct them, or use --skip-bad-rows."));
+        }
+    }
+
+    public async Task PreviewAsync(bool asJson, CancellationToken cancellation)
+    {
+        var first = await file!.ReadAsync(cancellation).Where(static row => row.Problem is null).Take(PreviewRows)
+            .Select(static row => Encoding.UTF8.GetString(row.Json)).ToListAsync(cancellation);
+        var columns = Survey.Columns.Select(static column => new { column.Name, Types = TypesOf(column) }).ToList();
+        if (asJson)
+        {
+            context.Json(new { Rows = Survey.RowCount, BadRows = Survey.BadRowCount, Columns = columns, FirstValues = first });
+            return;
+        }
+
+        context.Table(["COLUMN", "TYPE"], columns.Select(static column =>
+            new[] { Printable(column.Name), string.Join(" or ", column.Types.DefaultIfEmpty("null")) }));
+        context.Line($"\n{Survey.RowCount} row(s), starting with:");
+        first.ForEach(context.Line);
+    }
+
+    /// <summary>Returns a JSON Schema in which every column is optional, so that a later file may leave one empty.</summary>
+    public string DescribeSchema() => Survey.Columns is []
+        ? throw new CommandException($"{name} has no columns, from which --register-schema could make a schema.")
+        : new JsonObject
+        {
+            ["type"] = "object",
+            ["properties"] = new JsonObject(Survey.Columns.Select(static column => KeyValuePair.Create<string, JsonNode?>(
+                column.Name,
+                new JsonObject { ["type"] = new JsonArray([.. TypesOf(column).DefaultIfEmpty("string").Append("null").Select(Text)]) }))),
+            ["additionalProperties"] = false,
+        }.ToJsonString();
+
+    /// <summary>Reads the good rows again.</summary>
+    public async IAsyncEnumerable<ProducerRecord> ReadAsync(
+        string topic, int? partition, SchemaLineEncoder? encoder, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var count = 0L;
+        await foreach (var row in file!.ReadAsync(cancellation))
+        {
+            ShowProgress("producing");
+            if (row.Problem is null && Convert(row, topic, partition, encoder).Record is { } record)
+            {
+                count++;
+                yield return record;
+            }
+        }
+
+        context.EndProgress();
+        if (count != Survey.RowCount)
+        {
+            throw new CommandException($"{name} changed while it was read: {count} of its {Survey.RowCount} row(s) were sent.");
+        }
+    }
+
+    public void Dispose()
+    {
+        file?.Dispose();
+        input?.Dispose();
+    }
+
+    private static string Printable(string text) => JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value;
+
+    private static JsonNode? Text(string text) => text;
+
+    private static string[] TypesOf(DataColumn column) =>
+        [.. Enum.GetValues<DataTypes>().Where(type => (column.Types & type) != 0).Select(static type => $"{type}".ToLowerInvariant())];
+
+    private (ProducerRecord? Record, string? Problem) Convert(DataRow row, string topic, int? partition, SchemaLineEncoder? encoder)
+    {
+        // The cast keeps null from becoming an empty key.
+        var key = row.Key is null ? null : (ReadOnlyMemory<byte>?)Encoding.UTF8.GetBytes(row.Key);
+        var record = new ProducerRecord(topic, key, row.Json, partition, row.TimestampMs);
+        try
+        {
+            record = encoder?.Encode(record, (int)Math.Min(row.Line, int.MaxValue)) ?? record;
+        }
+        catch (CommandException error)
+        {
+            return (null, error.Message.Split(": ", 2)[^1]);
+        }
+
+        var size = row.Json.Length + key.GetValueOrDefault().Length;
+        return size + FramingBytes <= MaxRequestBytes
+            ? (record, null)
+            : (null, $"The record has {size} bytes. Raise max.request.size and the topic's max.message.bytes for it.");
+    }
+
+    /// <summary>Input that can be read only once, such as a pipe, is copied to a temporary file.</summary>
+    private async Task<Stream> OpenAsync(CancellationToken cancellation)
+    {
+        var isFile = arguments.GetValue(options.File) is not (null or "-");
+        if (isFile && Directory.Exists(name))
+        {
+            throw CommandException.Usage($"--file: {name} is a directory. Name one of its files.");
+        }
+
+        var source = isFile ? new FileStream(name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite) : context.OpenInput();
+        if (isFile && source.CanSeek)
+        {
+            return source;
+        }
+
+        await using (source)
+        {
+            await source.CopyToAsync(input = DataFile.CreateScratch(), cancellation);
+            return input;
+        }
+    }
+
+    private void ShowProgress(string activity)
+    {
+        if (TimeProvider.System.GetElapsedTime(shownAt).TotalSeconds >= 1)
+        {
+            shownAt = TimeProvider.System.GetTimestamp();
+            context.Progress($"{activity}: {100 * input!.Position / Math.Max(1, input.Length)} %");
+        }
+    }
+}

@@ -1,0 +1,122 @@
+using System.CommandLine;
+using System.Text;
+using ActorBroker.Cli.Options;
+using ActorBroker.DataFiles;
+
+namespace ActorBroker.Cli.Records;
+
+/// <summary>The options with which <c>produce</c> reads CSV, JSON or Parquet instead of lines.</summary>
+internal sealed class FileInputOptions
+{
+    private readonly Option<string?> format = CommonOptions.Word(
+        "--input-format", "The format of the input. Default: auto for --file, and lines for standard input.",
+        "auto", "csv", "tsv", "json", "jsonl", "parquet", "lines");
+    private readonly Option<string?> encoding = CommonOptions.Text(
+        "--encoding", "name", "The encoding of a file that is not Unicode, such as windows-1252.");
+    private readonly Option<string?> delimiter = CommonOptions.Text("--delimiter", "text", "CSV: the delimiter, if it is not detected.");
+    private readonly Option<string?> separator = CommonOptions.Word(
+        "--decimal-separator", "CSV: the decimal separator, if it is not detected.", "point", "comma");
+    private readonly Option<long?> headerLine = CommonOptions.LongNumber("--header-line", "n", "CSV: the line with the column names.");
+    private readonly Option<string?> names = CommonOptions.Text("--columns", "a,b", "CSV: the column names of a file without a header.");
+    private readonly Option<string[]> textColumns = CommonOptions.Texts("--text-column", "name", "CSV: a column that stays text.");
+    private readonly Option<string?> key = CommonOptions.Text("--key-column", "name", "The column that is each record's key.");
+    private readonly Option<string?> timestamp = CommonOptions.Text(
+        "--timestamp-column", "name", "The column that is each record's timestamp: ISO 8601, or Unix seconds or milliseconds.");
+
+    public Option<string?> File { get; } = new("--file", "-f")
+    {
+        Description = "Produce a JSON record for each row of a CSV, TSV, JSON, JSON Lines or Parquet file, which may be gzipped.",
+        HelpName = "file",
+    };
+
+    public Option<bool> Preview { get; } = CommonOptions.Flag("--preview", "Check the file and show its columns, but produce nothing.");
+
+    public Option<bool> SkipsBadRows { get; } = CommonOptions.Flag(
+        "--skip-bad-rows", "Report bad rows and produce the others. By default, a bad row keeps the whole file from being produced.");
+
+    public Option<bool> RegistersSchema { get; } = CommonOptions.Flag(
+        "--register-schema", "Register a JSON Schema with the file's columns, and encode the values with it.");
+
+    private Option[] CsvOptions => [delimiter, separator, headerLine, names, textColumns];
+
+    private Option[] RowOptions => [encoding, .. CsvOptions, key, timestamp, Preview, SkipsBadRows, RegistersSchema];
+
+    /// <summary>Adds the option that resolves a problem to its message.</summary>
+    public static string Explain(string message, string? property) => property switch
+    {
+        nameof(DataFileOptions.Encoding) => $"{message} See --encoding.",
+        nameof(DataFileOptions.DecimalSeparator) => $"{message} See --decimal-separator and --text-column.",
+        nameof(DataFileOptions.HeaderLine) => $"{message} See --header-line and --columns.",
+        nameof(DataFileOptions.Format) => $"{message} Check --input-format.",
+        _ => message,
+    };
+
+    public void AddTo(Command command) => Array.ForEach([File, format, .. RowOptions], command.Add);
+
+    /// <summary>Returns whether the user has said how to read the input.</summary>
+    public bool IsFormatGiven(ParseResult arguments) => arguments.GetValue(format) is not null;
+
+    /// <summary>Returns whether the input is read as rows instead of lines.</summary>
+    /// <exception cref="CommandException">It is not, but an option for rows is given.</exception>
+    public bool ReadsRows(ParseResult arguments) =>
+        (arguments.GetValue(format)?.ToLowerInvariant() ?? (arguments.GetValue(File) is null ? "lines" : "auto")) != "lines"
+        || (FindGiven(arguments, RowOptions) is { } option
+            ? throw CommandException.Usage($"{option.Name} needs --file, or another --input-format than lines.")
+            : false);
+
+    public void RejectCsvOptions(ParseResult arguments, DataFormat actual)
+    {
+        if (actual != DataFormat.Csv && FindGiven(arguments, CsvOptions) is { } option)
+        {
+            throw CommandException.Usage($"{option.Name} is only for CSV, but the input is {actual}.");
+        }
+    }
+
+    public DataFileOptions Read(ParseResult arguments)
+    {
+        var kind = arguments.GetValue(format)?.ToLowerInvariant();
+        return new()
+        {
+            Format = kind switch
+            {
+                "csv" or "tsv" => DataFormat.Csv,
+                "json" => DataFormat.Json,
+                "jsonl" => DataFormat.JsonLines,
+                "parquet" => DataFormat.Parquet,
+                _ => null,
+            },
+            Encoding = arguments.GetValue(encoding) is { } name ? FindEncoding(name) : null,
+            Delimiter = arguments.GetValue(delimiter) switch
+            {
+                null => kind == "tsv" ? "\t" : null,
+                @"\t" or "tab" => "\t",
+                var text when text == "" || text.AsSpan().ContainsAny("\"\r\n") =>
+                    throw CommandException.Usage("--delimiter cannot be empty, a quote or a line break."),
+                var text => text,
+            },
+            DecimalSeparator = arguments.GetValue(separator)?.ToLowerInvariant() switch { null => null, "point" => '.', _ => ',' },
+            HeaderLine = arguments.GetValue(headerLine) is < 1
+                ? throw CommandException.Usage("--header-line counts from 1. For a file without a header, use --columns.")
+                : arguments.GetValue(headerLine),
+            ColumnNames = arguments.GetValue(names)?.Split(',', StringSplitOptions.TrimEntries) ?? [],
+            TextColumns = arguments.GetRequiredValue(textColumns),
+            KeyColumn = arguments.GetValue(key),
+            TimestampColumn = arguments.GetValue(timestamp),
+        };
+    }
+
+    private static Option? FindGiven(ParseResult arguments, Option[] options) =>
+        Array.Find(options, option => arguments.GetResult(option) is { Implicit: false });
+
+    private static Encoding FindEncoding(string name)
+    {
+        try
+        {
+            return CodePagesEncodingProvider.Instance.GetEncoding(name) ?? Encoding.GetEncoding(name);
+        }
+        catch (Exception error) when (error is ArgumentException or NotSupportedException)
+        {
+            throw CommandException.Usage($"--encoding: '{name}' is unknown. Use a name such as windows-1252, iso-8859-15 or shift_jis.");
+        }
+    }
+}

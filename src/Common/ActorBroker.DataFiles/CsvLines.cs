@@ -1,0 +1,73 @@
+using System.Globalization;
+using CsvHelper;
+using CsvHelper.Configuration;
+
+namespace ActorBroker.DataFiles;
+
+/// <summary>A row's cells, before they have names or types.</summary>
+/// <param name="Problem">A sentence on what is wrong with the row, or null.</param>
+internal readonly record struct CsvLine(long Line, string[] Cells, string? Problem = null)
+{
+    public int FilledCount => Cells.Count(static cell => !string.IsNullOrWhiteSpace(cell));
+
+    /// <summary>Gets the number of cells up to the last one that has a value.</summary>
+    public int Width => Array.FindLastIndex(Cells, static cell => !string.IsNullOrWhiteSpace(cell)) + 1;
+}
+
+internal static class CsvLines
+{
+    private const string BadQuotes = "The quotes are unbalanced. Enclose the cell in quotes, and double each quote inside it.";
+
+    /// <summary>Reads the rows that have any value.</summary>
+    /// <exception cref="DataFileException">A row is too long.</exception>
+    public static IEnumerable<CsvLine> Read(TextReader text, string delimiter, int maxRowChars)
+    {
+        var (line, hasBadQuotes) = (1L, false);
+        var limited = new LimitedReader(text, maxRowChars, () => line);
+        using var parser = new CsvParser(limited, new CsvConfiguration(CultureInfo.InvariantCulture)
+        {
+            Delimiter = delimiter,
+            IgnoreBlankLines = false,
+            TrimOptions = TrimOptions.Trim,
+
+            // A quote inside an unquoted cell, as in 5" disk, is an ordinary character.
+            BadDataFound = bad => hasBadQuotes |= bad.Field.AsSpan().TrimStart() is ['"', ..],
+        });
+        for (; parser.Read(); (line, hasBadQuotes, limited.Count) = (parser.RawRow + 1L, false, 0))
+        {
+            var cells = parser.Record!;
+            var problem = hasBadQuotes ? BadQuotes
+                : Array.Exists(cells, static cell => cell.AsSpan().ContainsAny(DataBytes.Undecodable, '\0')) ? DataBytes.UndecodableProblem
+                : null;
+
+            // Old DOS programs end a file with Ctrl+Z.
+            if (new CsvLine(line, cells, problem) is { Width: > 0, Cells: not ["\x1a"] } row)
+            {
+                yield return row;
+            }
+        }
+    }
+
+    /// <summary>Ends a row that has no end. The parser would keep all of it in memory.</summary>
+    private sealed class LimitedReader(TextReader inner, int limit, Func<long> line) : TextReader
+    {
+        private const int MaxRead = 16 * 1024;
+
+        /// <summary>Gets or sets the number of characters that were read during the current row.</summary>
+        public int Count { get; set; }
+
+        public override int Read(char[] buffer, int index, int count)
+        {
+            var read = inner.Read(buffer, index, Math.Min(count, MaxRead));
+            return (Count += read) - MaxRead <= limit
+                ? read
+                : throw new DataFileException($"Line {line()}: The row is longer than {limit} characters. Check it for an unclosed quote.");
+        }
+
+        protected override void Dispose(bool disposing)
+        {
+            inner.Dispose();
+            base.Dispose(disposing);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using System.Text;
+
+namespace ActorBroker.DataFiles;
+
+internal enum DataFormat
+{
+    /// <summary>Values with any delimiter, such as CSV or TSV.</summary>
+    Csv,
+
+    /// <summary>One array of values, or a sequence of values with any indentation.</summary>
+    Json,
+
+    /// <summary>One value on each line, which may itself be an array.</summary>
+    JsonLines,
+
+    Parquet,
+}
+
+/// <summary>How to read a file. What is null is detected.</summary>
+internal sealed record DataFileOptions
+{
+    public DataFormat? Format { get; init; }
+
+    /// <summary>Gets the encoding of a file without a byte order mark. Legacy code pages are never guessed.</summary>
+    public Encoding? Encoding { get; init; }
+
+    public string? Delimiter { get; init; }
+
+    /// <summary>Gets a point or a comma.</summary>
+    public char? DecimalSeparator { get; init; }
+
+    /// <summary>Gets the line that has the column names, from 1.</summary>
+    public long? HeaderLine { get; init; }
+
+    /// <summary>Gets the column names of a file without a header.</summary>
+    public IReadOnlyList<string> ColumnNames { get; init; } = [];
+
+    /// <summary>Gets the columns that stay text, whatever their values look like.</summary>
+    public IReadOnlyList<string> TextColumns { get; init; } = [];
+
+    public string? KeyColumn { get; init; }
+
+    /// <summary>Gets the column with each row's time: ISO 8601, or Unix seconds or milliseconds.</summary>
+    public string? TimestampColumn { get; init; }
+
+    /// <summary>Gets the size above which a row is rejected, so that a missing quote cannot exhaust the memory.</summary>
+    public int MaxRowBytes { get; init; } = 16 << 20;
+}
+
+/// <summary>A file that cannot be read as it is. The message says where and why.</summary>
+/// <param name="option">The property of <see cref="DataFileOptions"/> that resolves the problem, if there is one.</param>
+internal sealed class DataFileException(string message, string? option = null, Exception? inner = null) : FormatException(message, inner)
+{
+    public string? Option => option;
+}

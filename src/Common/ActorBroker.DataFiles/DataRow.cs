@@ -1,0 +1,42 @@
+namespace ActorBroker.DataFiles;
+
+/// <summary>A row as a record, or the reason why it cannot be one.</summary>
+/// <param name="Line">The line on which it starts, or its number in a Parquet file, from 1.</param>
+/// <param name="Json">The value; empty if the row is bad.</param>
+internal readonly record struct DataRow(long Line, byte[] Json)
+{
+    public string? Key { get; init; }
+
+    public long? TimestampMs { get; init; }
+
+    /// <summary>Gets a sentence on what is wrong with the row, or null.</summary>
+    public string? Problem { get; init; }
+
+    public static DataRow Bad(long line, string problem) => new(line, []) { Problem = problem };
+}
+
+/// <summary>The JSON types that a column has in any row, besides null.</summary>
+[Flags]
+internal enum DataTypes
+{
+    None = 0,
+    Boolean = 1,
+    Integer = 2,
+    Number = 4,
+    String = 8,
+    Array = 16,
+    Object = 32,
+}
+
+internal sealed record DataColumn(string Name, DataTypes Types);
+
+/// <summary>The reader of one format.</summary>
+internal interface IRowSource
+{
+    /// <summary>Gets sentences on what the reader has assumed or left out.</summary>
+    IEnumerable<string> Notes { get; }
+
+    /// <summary>Reads the file from its start.</summary>
+    /// <exception cref="DataFileException">The rest of the file cannot be read.</exception>
+    IAsyncEnumerable<DataRow> ReadAsync(CancellationToken cancellation);
+}

@@ -1,0 +1,107 @@
+using System.Text.Json.Nodes;
+using ActorBroker.Testing;
+
+namespace ActorBroker.Tests.Cli;
+
+public sealed class ProduceFileTests(RunningNode node) : IClassFixture<RunningNode>, IDisposable
+{
+    private const string Sheet =
+        "\uFEFFOrder ID;City;Total;At\r\n1001;Zürich;12,50;2100-01-01T00:00:00Z\r\n1002;\"two\r\nlines\";7;2100-01-02\r\n";
+
+    private readonly DirectoryInfo directory = Scratch.Create("produce");
+
+    public void Dispose() => directory.Delete(recursive: true);
+
+    [Fact]
+    public async Task A_spreadsheets_rows_become_records_with_keys_and_timestamps()
+    {
+        var run = await node.Run("", "produce", "sheet", "--file", Save(Sheet), "--key-column", "order id", "--timestamp-column", "At");
+
+        Assert.EndsWith("Produced 2 record(s) to sheet.\n", run.Error);
+        Assert.Equal(
+            "CreateTime:4102444800000\t1001\t" + """{"Order ID":1001,"City":"Zürich","Total":12.50,"At":"2100-01-01T00:00:00Z"}""" + "\n"
+            + "CreateTime:4102531200000\t1002\t" + """{"Order ID":1002,"City":"two\nlines","Total":7,"At":"2100-01-02"}""" + "\n",
+            await ConsumeAsync("sheet", 2, "--property", "print.key=true", "--property", "print.timestamp=true"));
+    }
+
+    [Fact]
+    public async Task A_bad_row_keeps_the_file_out_unless_it_may_be_skipped()
+    {
+        var path = Save($"a,b\nx,1\ny\n{new string('z', 2 << 20)},2\nw,3\n");
+
+        var rejected = await node.Run("", "produce", "strict", "--file", path);
+        var lenient = await node.Run("", "produce", "lenient", "--file", path, "--skip-bad-rows");
+
+        Assert.Equal((ExitCode.Failed, ExitCode.Ok), (rejected.ExitCode, lenient.ExitCode));
+        Assert.Contains($"{path}, line 3: The row has 1 cell(s)", rejected.Error);
+        Assert.Contains($"{path}, line 4: The record has", rejected.Error);
+        Assert.DoesNotContain("strict", (await node.Run("", "topics", "list")).Out);
+        Assert.EndsWith("Produced 2 record(s) to lenient, and skipped 2 bad row(s).\n", lenient.Error);
+        Assert.Equal("{\"a\":\"x\",\"b\":1}\n{\"a\":\"w\",\"b\":3}\n", await ConsumeAsync("lenient", 2));
+    }
+
+    [Theory]
+    [InlineData("[\n  {\"a\": 1}\n]\n", "json")]
+    [InlineData("a\n", null)]
+    [InlineData("a,b\n1,2\n", "csv")]
+    [InlineData("hello, world\nhello, again\n", null)]
+    public async Task Standard_input_stays_line_by_line_with_a_hint(string input, string? format)
+    {
+        var topic = $"lines-{input.Length}";
+
+        var run = await node.Run(input, "produce", topic);
+
+        Assert.Equal(format, run.Error == "" ? null : run.Error.Split("Use --input-format ")[1].Split(' ')[0]);
+        Assert.Equal(input, await ConsumeAsync(topic, input.Count('\n'.Equals)));
+    }
+
+    [Fact]
+    public async Task Standard_input_can_be_an_array()
+    {
+        await node.Run("[\n  {\"a\": 1},\n  {\"a\": 2}\n]\n", "produce", "array", "--input-format", "json");
+
+        Assert.Equal("{\"a\":1}\n{\"a\":2}\n", await ConsumeAsync("array", 2));
+    }
+
+    [Fact]
+    public async Task A_preview_needs_no_broker()
+    {
+        var preview = JsonNode.Parse((await CommandRun.Of("produce", "--file", Save(Sheet), "--preview", "--json")).Out)!;
+
+        Assert.Equal(2, (int)preview["rows"]!);
+        Assert.Equal(
+            ["Order ID integer", "City string", "Total number", "At string"],
+            preview["columns"]!.AsArray().Select(static column => $"{column!["name"]} {column["types"]![0]}"));
+    }
+
+    [Fact]
+    public async Task A_registered_schema_gives_sql_its_columns()
+    {
+        await using var kafka = await TestKafka.StartAsync(static options => options.Http = true);
+        string[] access = ["-b", kafka.BootstrapServers, "--schema-registry", $"{kafka.Nodes[0].HttpAddress}registry"];
+
+        var run = await CommandRun.Of(["produce", "typed", "--file", Save(Sheet), "--register-schema", .. access]);
+        var query = await CommandRun.Of(["sql", "--local", "--csv", "SELECT SUM(total) AS s FROM typed", .. access]);
+
+        Assert.EndsWith("Produced 2 record(s) to typed.\n", run.Error);
+        Assert.Contains("typed-value", (await CommandRun.Of(["schemas", "list", .. access])).Out);
+        Assert.Contains("19.5", query.Out + query.Error);
+    }
+
+    [Theory]
+    [InlineData("--key-column a", "--key-column needs --file")]
+    [InlineData("--input-format json --delimiter ;", "--delimiter is only for CSV")]
+    [InlineData("--input-format json --property parse.key=true", "parse.key is only for --input-format lines")]
+    public async Task An_option_that_would_have_no_effect_is_rejected(string options, string message) =>
+        Assert.Contains(message, (await node.Run("[1]", ["produce", "unused", .. options.Split(' ')])).Error);
+
+    private string Save(string text)
+    {
+        var path = Path.Combine(directory.FullName, "input");
+        File.WriteAllText(path, text);
+        return path;
+    }
+
+    private async Task<string> ConsumeAsync(string topic, int count, params string[] options) =>
+        (await node.Run("", ["consume", topic, "--from-beginning", "--max-messages", $"{count}", "--timeout-ms", "60000", .. options])).Out;
+}
