@@ -84,7 +84,7 @@ public sealed class RoomReferencesTests
             "Connect", "SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client",
             "Client.Serdes", "Model"],
         ["Console"] =
-            ["Platform", "Services.Runtime", "Network", "Http", "Balancing", "Metadata", "Schemas", "Client",
+            ["DataFiles", "Platform", "Services.Runtime", "Network", "Http", "Balancing", "Metadata", "Schemas", "Client",
             "Client.Serdes", "Diagnosis", "Model", "Records", "Protocol"],
         ["Diagnosis"] = ["Platform", "Client", "Model", "Protocol"],
         ["Balancing"] = ["Client", "Metadata", "Model", "Protocol"],
