@@ -68,6 +68,13 @@ public sealed record ConsoleOptions
     public int HistoryMaxSeries { get; init; } = 2_000;
 
     /// <summary>
+    /// Maximum recent writers and readers that the node tracks for the flow and topic pages; 0 disables tracking. A client counts once for
+    /// each topic and direction. At the limit, the least recent are dropped, and the pages say so.
+    /// </summary>
+    [NodeSetting("max-topic-clients", Max = 100_000)]
+    public int MaxTopicClients { get; init; } = 10_000;
+
+    /// <summary>
     /// Whether client metrics (KIP-714) are collected for the console. Clients push only the metrics selected by a subscription
     /// (kafka-client-metrics).
     /// </summary>
