@@ -32,9 +32,17 @@ public sealed class BrokerNode : IAsyncDisposable
 
     private BrokerNode(BrokerOptions options, NodeEnvironment environment)
     {
-        this.options = options;
         this.environment = environment with { Clocks = ClocksOf(options, environment.Clocks) };
         logger = environment.Loggers.CreateLogger("ActorBroker");
+        if (options.Cluster.IsClustered && options.Node.Roles.HasFlag(NodeRoles.All)
+            && options.Cluster.Voters.All(voter => voter.Id != options.Node.Id))
+        {
+            // No voter would send this node the journal, which it needs as soon as it is the oldest member and hosts the controller.
+            options = options with { Node = options.Node with { Roles = options.Node.Roles & ~NodeRoles.Controller } };
+            NodeTrace.NotAVoter(logger, options.Node.Id);
+        }
+
+        this.options = options;
         Workers = new NodeWorkers(options, environment.WorkTopics);
         Ended = Task.Run(RunAsync);
     }

@@ -220,6 +220,12 @@ internal sealed class NodeIncarnation : IDisposable
         status.Dispose();
     }
 
+    private PeerSetup PeerSetupOf(BrokerOptions resolved, NodeTls? tls) => new(resolved.Node.Id, logs.ClusterId, resolved.Cluster.Cookie)
+    {
+        AlternateCookie = resolved.Cluster.AlternateCookie,
+        Tls = tls?.Peers,
+    };
+
     private void EndMetrics()
     {
         monitoring?.Dispose();
@@ -245,6 +251,7 @@ internal sealed class NodeIncarnation : IDisposable
 
         if (options.Node.Roles.HasFlag(NodeRoles.Broker))
         {
+            await FirstMinInSyncReplicas.StoreAsync(options, metadata, logger, stop).ConfigureAwait(false);
             await ServeClients(start, metadata, ready, stop).ConfigureAwait(false);
             return;
         }
@@ -418,7 +425,7 @@ internal sealed class NodeIncarnation : IDisposable
             var config = ClusterHocon.ConfigOf(resolved, environment.WorkTopics.Keys);
             // With a setup Akka.NET also looks for an app.config, and loads the XML library for it.
             return resolved.Cluster.IsClustered
-                ? ActorSystem.Create(ClusterHocon.SystemName, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), new PeerSetup(resolved.Node.Id, logs.ClusterId, resolved.Cluster.Cookie) { Tls = tls?.Peers }))
+                ? ActorSystem.Create(ClusterHocon.SystemName, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), PeerSetupOf(resolved, tls)))
                 : ActorSystem.Create(ClusterHocon.SystemName, config);
         }
         catch (Exception e) when (SocketCause(e) is { } cause)

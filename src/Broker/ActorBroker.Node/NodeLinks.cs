@@ -32,6 +32,7 @@ internal sealed record NodeLinks(LinkNetwork Network, LinkReceiver Receiver, int
         var settings = new LinkOptions(options.Node.Id, clusterId, incarnation, links.Listener)
         {
             Cookie = options.Cluster.Cookie,
+            AlternateCookie = options.Cluster.AlternateCookie,
             Tls = tls?.Peers,
             Wires = wires,
             AllowsUnauthenticatedTunnels = IsUnsecured(options),

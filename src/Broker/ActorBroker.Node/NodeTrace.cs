@@ -47,6 +47,12 @@ internal static partial class NodeTrace
         "failed to reload the certificates for TLS between nodes: {Problem}. The previous certificates remain in use.")]
     public static partial void PeerCertificateNotReloaded(ILogger logger, string problem);
 
+    [LoggerMessage(20, LogLevel.Information, "set min.insync.replicas to {Replicas} as the new cluster's default")]
+    public static partial void FirstMinInSyncReplicasStored(ILogger logger, int replicas);
+
+    [LoggerMessage(21, LogLevel.Information, "node {Node} is not listed in cluster.voters, so it runs as a broker and not as a controller")]
+    public static partial void NotAVoter(ILogger logger, NodeId node);
+
     [LoggerMessage(50, LogLevel.Information,
         "Links listen on port {Port}, because the default port {DefaultPort} is in use or may be needed by another listener on this host. "
         + "Set cluster.links.listener for a fixed port")]

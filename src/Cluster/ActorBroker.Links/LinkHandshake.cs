@@ -74,14 +74,11 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
             throw wire.Refuse($"node {peer.Node} is at the address of node {expected}");
         }
 
-        if (version == First && !IsProof("server", hello, identity, early))
-        {
-            throw wire.Refuse(OtherCookie);
-        }
-
-        wire.Write(ProofKind, Proof("client", hello, identity));
+        // The end that proves itself first chooses the cookie, and the other end responds with the same cookie.
+        var cookie = version == First ? ProvenCookie("server", hello, identity, early) ?? throw wire.Refuse(OtherCookie) : options.Cookie;
+        wire.Write(ProofKind, Proof(cookie, "client", hello, identity));
         var late = wire.Read(AcceptedKind, ProofBytes - early.Length, ProofBytes - early.Length);
-        if (version != First && !IsProof("server", hello, identity, late))
+        if (version != First && ProvenCookie("server", hello, identity, late) != cookie)
         {
             throw wire.Refuse(OtherCookie);
         }
@@ -107,19 +104,14 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
         var (peer, version) = ReadHello(wire, hello);
         var own = new byte[IdentityBytes];
         WriteIdentity(own);
-        var proof = Proof("server", hello, own);
-        wire.Write(ChallengeKind, version == First ? [.. own, .. proof] : own);
-        if (!IsProof("client", hello, own, wire.Read(ProofKind, ProofBytes, ProofBytes)))
-        {
-            throw wire.Refuse(OtherCookie);
-        }
-
+        wire.Write(ChallengeKind, version == First ? [.. own, .. Proof(options.Cookie, "server", hello, own)] : own);
+        var cookie = ProvenCookie("client", hello, own, wire.Read(ProofKind, ProofBytes, ProofBytes)) ?? throw wire.Refuse(OtherCookie);
         if ((problem(peer) ?? (IsTunnel(hello) ? TunnelProblemOf(transport) : null)) is { } reason)
         {
             throw wire.Refuse(reason);
         }
 
-        wire.Write(AcceptedKind, version == First ? [] : proof);
+        wire.Write(AcceptedKind, version == First ? [] : Proof(cookie, "server", hello, own));
         tunnel = IsTunnel(hello) ? new LinkTunnel(transport, wire.Read(TunnelKind, 1, MaxTunnelHeader), IsAuthenticated(transport)) : null;
         return (transport, peer);
     }
@@ -224,11 +216,15 @@ internal sealed class LinkHandshake(LinkOptions options, Func<bool?>? isFirstSpo
         new LinkIncarnation(BinaryPrimitives.ReadInt64LittleEndian(bytes[4..]), new Guid(bytes.Slice(12, 16))),
         Math.Max(0, BinaryPrimitives.ReadInt32LittleEndian(bytes[28..])));
 
-    private byte[] Proof(string role, ReadOnlySpan<byte> hello, ReadOnlySpan<byte> identity) =>
-        HMACSHA256.HashData(Encoding.UTF8.GetBytes(options.Cookie), (byte[])[.. Encoding.ASCII.GetBytes(role), .. hello, .. identity]);
+    private static byte[] Proof(string cookie, string role, ReadOnlySpan<byte> hello, ReadOnlySpan<byte> identity) =>
+        HMACSHA256.HashData(Encoding.UTF8.GetBytes(cookie), (byte[])[.. Encoding.ASCII.GetBytes(role), .. hello, .. identity]);
 
-    private bool IsProof(string role, ReadOnlySpan<byte> hello, ReadOnlySpan<byte> identity, ReadOnlySpan<byte> proof) =>
-        CryptographicOperations.FixedTimeEquals(Proof(role, hello, identity), proof);
+    /// <summary>Returns the cookie that a proof was made with, or null if this node accepts no such cookie.</summary>
+    private string? ProvenCookie(string role, byte[] hello, byte[] identity, byte[] proof)
+    {
+        string[] accepted = options.AlternateCookie.Length == 0 ? [options.Cookie] : [options.Cookie, options.AlternateCookie];
+        return Array.Find(accepted, cookie => CryptographicOperations.FixedTimeEquals(Proof(cookie, role, hello, identity), proof));
+    }
 
     /// <summary>Frames of the handshake, all of them within one limit of time.</summary>
     private sealed class Wire(LinkTransport transport, HandshakeClock clock, NodeId peer)

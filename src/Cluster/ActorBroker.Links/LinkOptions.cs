@@ -22,6 +22,9 @@ public sealed record LinkOptions(NodeId Node, string ClusterId, LinkIncarnation 
     /// <summary>The secret that all nodes share; who does not know it is refused. Empty for none.</summary>
     public string Cookie { get; init; } = "";
 
+    /// <summary>Gets a second cookie that the other end may prove instead; empty for none.</summary>
+    public string AlternateCookie { get; init; } = "";
+
     /// <summary>What links are encrypted with; null for none. Not disposed here.</summary>
     public PeerTls? Tls { get; init; }
 

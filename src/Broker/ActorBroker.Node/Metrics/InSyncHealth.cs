@@ -13,7 +13,10 @@ internal static class InSyncHealth
             ? new NodeHealth(false, "The controller quorum is unreachable")
             : Check(broker, cluster.Image);
 
-    /// <summary>Checks that the broker is unfenced, and is in the ISR of every partition that is assigned to it.</summary>
+    /// <summary>
+    /// Checks that the broker is unfenced, and is in the ISR of every partition that is assigned to it. Replicas that a reassignment is
+    /// still adding are exempt. Otherwise a decommission, which copies to all remaining brokers, would leave none of them ready.
+    /// </summary>
     public static NodeHealth Check(NodeId broker, ClusterImage image)
     {
         if (image.Brokers.GetValueOrDefault(broker) is not { Fenced: false, InControlledShutdown: false })
@@ -22,7 +25,7 @@ internal static class InSyncHealth
         }
 
         var lagging = image.Topics.Values.SelectMany(static topic => topic.Partitions)
-            .Count(partition => partition.Replicas.Contains(broker) && !partition.Isr.Contains(broker));
+            .Count(partition => partition.Replicas.Contains(broker) && !partition.Isr.Contains(broker) && !partition.Adding.Contains(broker));
         return new NodeHealth(lagging == 0, $"Replicas out of sync: {lagging}");
     }
 }

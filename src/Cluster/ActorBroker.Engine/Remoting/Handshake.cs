@@ -92,21 +92,25 @@ internal sealed class Handshake(PeerSetup peer, bool isDialler, Objection? objec
             return isDialler ? refusal : [own.Bytes, .. refusal];
         }
 
-        return [isDialler ? ProofOf(true) : own.Bytes];
+        return [isDialler ? ProofOf(peer.Key, true) : own.Bytes];
     }
 
     private IReadOnlyList<byte[]> TakeProof(ReadOnlySpan<byte> frame)
     {
-        if (frame.Length != ProofBytes || !CryptographicOperations.FixedTimeEquals(frame, ProofOf(!isDialler)))
+        // The listener responds with the cookie that the dialler used, so the dialler needs no alternate cookie.
+        foreach (var key in isDialler ? [peer.Key] : peer.AcceptedKeys)
         {
-            return Refuse(frame.Length == ProofBytes ? Reason.Cookie : Reason.NoNode);
+            if (CryptographicOperations.FixedTimeEquals(frame, ProofOf(key, !isDialler)))
+            {
+                IsDone = true;
+                return isDialler ? [] : [ProofOf(key, false)];
+            }
         }
 
-        IsDone = true;
-        return isDialler ? [] : [ProofOf(false)];
+        return Refuse(frame.Length == ProofBytes ? Reason.Cookie : Reason.NoNode);
     }
 
-    private byte[] ProofOf(bool ofDialler) => Hello.Proof(peer, ofDialler, isDialler ? own : theirs!, isDialler ? theirs! : own);
+    private byte[] ProofOf(byte[] key, bool ofDialler) => Hello.Proof(key, ofDialler, isDialler ? own : theirs!, isDialler ? theirs! : own);
 
     private IReadOnlyList<byte[]> Refuse(Reason reason)
     {

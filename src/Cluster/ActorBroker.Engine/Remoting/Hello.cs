@@ -64,9 +64,9 @@ internal sealed record Hello(byte Version, bool IsDialler, NodeId Node, string C
     }
 
     /// <summary>What only who has the key can say to both greetings; different for the two sides, so that none can be sent back.</summary>
-    public static byte[] Proof(PeerSetup peer, bool ofDialler, Hello dialler, Hello listener)
+    public static byte[] Proof(byte[] key, bool ofDialler, Hello dialler, Hello listener)
     {
-        using var hmac = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, peer.Key);
+        using var hmac = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, key);
         hmac.AppendData(ofDialler ? "dialler"u8 : "listener"u8);
         hmac.AppendData(dialler.Bytes);
         hmac.AppendData(listener.Bytes);

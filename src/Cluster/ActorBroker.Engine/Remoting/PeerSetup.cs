@@ -13,8 +13,6 @@ public sealed class PeerSetup(NodeId node, string clusterId, string cookie) : Se
     /// <summary>The longest cluster id, in bytes of UTF-8.</summary>
     public const int MaxClusterIdBytes = 100;
 
-    private readonly byte[] key = Encoding.UTF8.GetBytes(cookie);
-
     public NodeId Node { get; } = node;
 
     public string ClusterId { get; } = Encoding.UTF8.GetByteCount(clusterId) is > 0 and <= MaxClusterIdBytes
@@ -24,6 +22,12 @@ public sealed class PeerSetup(NodeId node, string clusterId, string cookie) : Se
     /// <summary>What connections are encrypted with; null for none. Not disposed here.</summary>
     public PeerTls? Tls { get; init; }
 
-    /// <summary>The key of the proofs.</summary>
-    internal ReadOnlySpan<byte> Key => key;
+    /// <summary>Gets a second cookie that nodes which connect to this node may prove instead; empty for none.</summary>
+    public string AlternateCookie { get; init; } = "";
+
+    /// <summary>Gets the key with which this node proves itself when it connects.</summary>
+    internal byte[] Key { get; } = Encoding.UTF8.GetBytes(cookie);
+
+    /// <summary>Gets the keys that this node accepts when another node connects.</summary>
+    internal byte[][] AcceptedKeys => AlternateCookie.Length == 0 ? [Key] : [Key, Encoding.UTF8.GetBytes(AlternateCookie)];
 }

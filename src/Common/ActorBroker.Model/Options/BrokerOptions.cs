@@ -54,6 +54,13 @@ public sealed record BrokerOptions
     [NodeSetting("first-users", Note = "replaces kafka-storage format --add-scram", IsSecret = true, IsCustom = true)]
     public IReadOnlyDictionary<string, Secret> FirstUsers { get; init; } = new Dictionary<string, Secret>();
 
+    /// <summary>
+    /// The min.insync.replicas that a new cluster stores as its default for all brokers. It has no effect once the cluster has had a
+    /// broker, so it does not change existing topics. A node's own min.insync.replicas above 1 replaces it.
+    /// </summary>
+    [NodeSetting("first-min-insync-replicas", Min = 1)]
+    public int FirstMinInSyncReplicas { get; init; } = 1;
+
     [NodeSection("delegation-tokens")]
     public DelegationTokenOptions DelegationTokens { get; init; } = new();
 

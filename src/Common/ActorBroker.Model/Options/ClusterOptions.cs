@@ -31,6 +31,13 @@ public sealed record ClusterOptions
     public string Cookie { get; init; } = "";
 
     /// <summary>
+    /// A second cookie that the node accepts from nodes that connect to it, so that the cookie can be rotated without downtime
+    /// (docs/operations/deployment.md). Empty for none.
+    /// </summary>
+    [NodeSetting("alternate-cookie", IsSecret = true)]
+    public string AlternateCookie { get; init; } = "";
+
+    /// <summary>
     /// Encryption between nodes. off: no TLS. accept: connect in plaintext, and accept both plaintext and TLS. prefer: connect with TLS,
     /// and accept both. required: TLS only. Use required for a new cluster. Move a running cluster through the values in order, with a
     /// rolling restart for each; adjacent values are compatible.

@@ -36,9 +36,13 @@ public sealed class ReplicaMetrics
 
     private static bool IsUnderReplicated(PartitionImage image) => image.Isr.Length < image.Replicas.Length;
 
-    private static bool IsUnderMinIsr(Partition partition) => partition.Standing.Image.Isr.Length < partition.Config.MinInsyncReplicas;
+    /// <summary>As for writes, a partition with fewer replicas than <c>min.insync.replicas</c> needs only those that it has.</summary>
+    private static int MinIsrOf(Partition partition) =>
+        Math.Min(partition.Config.MinInsyncReplicas, partition.Standing.Image.Replicas.Length);
 
-    private static bool IsAtMinIsr(Partition partition) => partition.Standing.Image.Isr.Length == partition.Config.MinInsyncReplicas;
+    private static bool IsUnderMinIsr(Partition partition) => partition.Standing.Image.Isr.Length < MinIsrOf(partition);
+
+    private static bool IsAtMinIsr(Partition partition) => partition.Standing.Image.Isr.Length == MinIsrOf(partition);
 
     private static KeyValuePair<string, object?>[] TagsOf(Partition partition) => [new("topic", partition.Id.Topic), new("partition", partition.Id.Partition)];
 
