@@ -24,6 +24,7 @@ internal sealed class BalancePreviewer(KafkaAdmin admin, BalanceRequest request,
         var plan = request.Operation switch
         {
             BalanceOperation.Rebalance => PlanRebalance(),
+            BalanceOperation.Decommission when request.Brokers.Count == 0 => new BalancePlan([], [], []),
             BalanceOperation.Decommission => await PlanDecommissionAsync(cancellation),
             BalanceOperation.Maintenance => await PlanMaintenanceAsync(cancellation),
             _ => await PlanFactorAsync(cancellation),

@@ -34,6 +34,8 @@ internal sealed class ClusterCommand(CommandContext context)
         "--unregister-controller", "Unregister a controller that has been permanently removed. The voters do not change.");
     private readonly Option<string?> id = CommonOptions.Text(
         "--id", "n", "The node id. With --decommission and --maintenance: one or more ids, separated by commas.");
+    private readonly Option<string?> keep = CommonOptions.Text(
+        "--keep", "ids", "With --decommission, instead of --id: decommission all brokers except these, and succeed if there are none.");
     private readonly Option<bool> rebalance = CommonOptions.Flag(
         "--rebalance", "Move replicas and leaders until the brokers are evenly loaded.");
     private readonly Option<bool> decommission = CommonOptions.Flag(
@@ -53,8 +55,9 @@ internal sealed class ClusterCommand(CommandContext context)
         var command = new Command("cluster", "Show the nodes and their health, rebalance the cluster, and decommission brokers.")
         {
             self.tree, self.inSync, self.waitMs, self.clusterId, self.endpoints, self.unregister, self.unregisterController,
-            self.rebalance, self.decommission, self.maintenance, self.id, self.dryRun, self.balancing.Cancel, self.balancing.MaxMoves,
-            self.balancing.Throttle, self.leadersOnly, self.balancing.AllowFewerRacks, self.allowOffline, self.yes, self.access, self.json,
+            self.rebalance, self.decommission, self.maintenance, self.id, self.keep, self.dryRun, self.balancing.Cancel,
+            self.balancing.MaxMoves, self.balancing.Throttle, self.leadersOnly, self.balancing.AllowFewerRacks, self.allowOffline, self.yes,
+            self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -74,6 +77,7 @@ internal sealed class ClusterCommand(CommandContext context)
             return ExitCode.Ok;
         }
 
+        BalanceArguments.Reject(arguments, "requires --decommission", keep);
         balancing.RejectAll(arguments, dryRun, leadersOnly, allowOffline);
         if (arguments.GetValue(inSync) is { } node)
         {
@@ -87,24 +91,36 @@ internal sealed class ClusterCommand(CommandContext context)
         return ExitCode.Ok;
     }
 
-    private Task BalanceAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
+    private async Task BalanceAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
     {
         var action = CommonOptions.Single(arguments, rebalance, decommission, maintenance);
-        (BalanceOperation Operation, Option[] Unused) chosen = action == rebalance ? (BalanceOperation.Rebalance, [id, allowOffline])
+        (BalanceOperation Operation, Option[] Unused) chosen = action == rebalance ? (BalanceOperation.Rebalance, [id, keep, allowOffline])
             : action == decommission ? (BalanceOperation.Decommission, [leadersOnly, allowOffline])
-            : (BalanceOperation.Maintenance, [leadersOnly, balancing.MaxMoves, balancing.Throttle, balancing.AllowFewerRacks]);
+            : (BalanceOperation.Maintenance, [keep, leadersOnly, balancing.MaxMoves, balancing.Throttle, balancing.AllowFewerRacks]);
         BalanceArguments.Reject(
             arguments,
             $"cannot be used with {action.Name}",
             [tree, inSync, waitMs, clusterId, endpoints, unregister, unregisterController, .. chosen.Unused]);
         var request = new BalanceRequest(chosen.Operation)
         {
-            Brokers = action == rebalance ? [] : Ids(arguments),
+            Brokers = action == rebalance ? []
+                : arguments.GetValue(keep) is null ? Ids(arguments)
+                : await BrokersNotKeptAsync(admin, arguments, cancellation),
             LeadersOnly = arguments.GetValue(leadersOnly),
             AllowOffline = arguments.GetValue(allowOffline),
         };
-        return new BalanceRun(context, admin, arguments.GetValue(dryRun), arguments.GetValue(yes), arguments.GetValue(json))
+        await new BalanceRun(context, admin, arguments.GetValue(dryRun), arguments.GetValue(yes), arguments.GetValue(json))
             .RunAsync(request, balancing, arguments, cancellation);
+    }
+
+    /// <summary>Includes brokers that are down, and unregistered brokers that still hold replicas.</summary>
+    private async Task<int[]> BrokersNotKeptAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
+    {
+        BalanceArguments.Reject(arguments, "cannot be used with --keep", id, balancing.Cancel);
+        var kept = CommonOptions.Numbers(arguments, keep) is [_, ..] ids ? ids : throw CommandException.Usage("--keep needs a node id.");
+        var registered = (await admin.DescribeRegisteredBrokersAsync(cancellation)).Select(static broker => broker.Id);
+        var assigned = (await PartitionsAsync(admin, cancellation)).SelectMany(static partition => partition.Replicas);
+        return [.. registered.Union(assigned).Except(kept).Order()];
     }
 
     private int[] Ids(ParseResult arguments) =>

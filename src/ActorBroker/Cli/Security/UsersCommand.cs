@@ -20,6 +20,7 @@ internal sealed class UsersCommand(CommandContext context)
     private readonly Option<bool> list = CommonOptions.Flag("--list", "List the users.");
     private readonly Option<bool> add = CommonOptions.Flag(
         "--add", "Add a user. Prompt for the password, or read it from the first line of standard input.");
+    private readonly Option<bool> overwrite = CommonOptions.Flag("--overwrite", "With --add: set the password even if the user exists.");
     private readonly Option<bool> changePassword = CommonOptions.Flag(
         "--change-password", "Change a user's password for all of the user's mechanisms.");
     private readonly Option<bool> remove = CommonOptions.Flag(
@@ -41,7 +42,8 @@ internal sealed class UsersCommand(CommandContext context)
         var self = new UsersCommand(context);
         var command = new Command("users", "List, add and remove SCRAM users, and change their passwords.")
         {
-            self.list, self.add, self.changePassword, self.remove, self.user, self.mechanism, self.iterations, self.passwordFile, self.yes, self.access, self.json,
+            self.list, self.add, self.overwrite, self.changePassword, self.remove, self.user, self.mechanism, self.iterations,
+            self.passwordFile, self.yes, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -51,6 +53,11 @@ internal sealed class UsersCommand(CommandContext context)
     {
         var action = CommonOptions.Single(arguments, list, add, changePassword, remove);
         var chosen = Mechanism(arguments);
+        if (action != add && arguments.GetValue(overwrite))
+        {
+            throw CommandException.Usage("--overwrite requires --add.");
+        }
+
         if (action == list)
         {
             await using var reader = access.Admin(arguments);
@@ -61,6 +68,11 @@ internal sealed class UsersCommand(CommandContext context)
         var name = CommonOptions.Required(arguments, user);
         await using var admin = access.Admin(arguments);
         var known = (await admin.Users.DescribeAsync([name], cancellation)).SingleOrDefault()?.Credentials ?? [];
+        if (arguments.GetValue(overwrite) && known.Any(one => chosen is null || one.Mechanism == chosen))
+        {
+            action = changePassword;
+        }
+
         var meant = Meant(action, name, chosen, [.. known.Select(static one => one.Mechanism)]);
         if (action == remove)
         {
