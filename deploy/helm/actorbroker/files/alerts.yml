@@ -1,0 +1,214 @@
+# Alerting rules. tests/Suites/Metrics/cases.py has a firing and a non-firing case for each rule.
+# A condition of the whole cluster fires once, not on each node. What `actorbroker doctor` calls a problem is critical.
+groups:
+  - name: actorbroker
+    rules:
+      - alert: NodeDown
+        expr: up{job="kafka"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "The node cannot be scraped: it is down or unreachable" }
+
+      - alert: NoController
+        expr: sum(kafka_controller_kafkacontroller_activecontrollercount) < 1
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "No active controller: broker failures go undetected and metadata cannot change" }
+
+      - alert: PartitionsWithoutLeader
+        expr: max(kafka_controller_kafkacontroller_offlinepartitionscount) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Partitions have no leader: clients cannot produce to or consume from them" }
+
+      - alert: PartitionsRefuseWrites
+        expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "Fewer replicas are in sync than min.insync.replicas: writes with acks=all are rejected" }
+
+      - alert: PartitionsLackReplicas
+        expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "Partitions are under-replicated: actorbroker doctor names the broker" }
+
+      - alert: RecordsMayBeLost
+        expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) > 0
+        labels: { severity: critical }
+        annotations: { summary: "A leader was elected from outside the ISR: acknowledged records may be lost" }
+
+      - alert: BrokerFlaps
+        expr: sum(increase(actorbroker_controller_brokers_lost_total{unsteady="true"}[30m])) > 0
+        labels: { severity: warning }
+        annotations: { summary: "A broker keeps dropping out and is temporarily avoided in leader elections" }
+
+      - alert: DirectoryFailed
+        expr: kafka_log_logmanager_offlinelogdirectorycount > 0
+        labels: { severity: critical }
+        annotations: { summary: "A data directory failed: its replicas are offline until the node is restarted" }
+
+      - alert: ReplicasOffline
+        expr: kafka_server_replicamanager_offlinereplicacount > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Replicas failed and stay offline until the node is restarted" }
+
+      - alert: DiskFull
+        expr: actorbroker_storage_directories_full > 0
+        labels: { severity: critical }
+        annotations: { summary: "A data directory has only reserved space left: produce requests are rejected" }
+
+      - alert: DiskFillsUp
+        expr: actorbroker_storage_space_full_after_seconds < 3 * 86400
+        for: 30m
+        labels: { severity: warning }
+        annotations: { summary: "At the last day's growth rate, the data directory will be full within three days" }
+
+      - alert: DiskSlow
+        expr: kafka_log_logflushstats_logflushrateandtimems{quantile="0.99"} > 1000
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "The p99 log flush time exceeds one second" }
+
+      - alert: BrokerDiskHung
+        expr: actorbroker_health_disk_hung > 0
+        labels: { severity: critical }
+        annotations: { summary: "Broker {{ $labels.broker }} has a hung disk: its syncs do not return" }
+
+      - alert: BrokerDiskSlow
+        expr: actorbroker_health_disk_slow > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "Broker {{ $labels.broker }} has a slow disk: its syncs exceed cluster.health.slow-sync-threshold" }
+
+      # Over five minutes, because a demotion can end within seconds.
+      - alert: BrokerDemoted
+        expr: max_over_time(actorbroker_health_demoted[5m]) > 0
+        labels: { severity: warning }
+        annotations: { summary: "Broker {{ $labels.broker }} lost its leaderships because its disk was slow or hung" }
+
+      - alert: BrokerClockWrong
+        expr: actorbroker_health_clock_offset_seconds and actorbroker_health_clock_wrong > 0
+        labels: { severity: critical }
+        annotations: { summary: "The clock of broker {{ $labels.broker }} is off by {{ $value | humanizeDuration }}: retention is suspended" }
+
+      - alert: RetentionSuspended
+        expr: actorbroker_health_retention_suspended > 0 unless actorbroker_health_clock_wrong > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "No majority confirms the clock of broker {{ $labels.broker }}: retention is suspended" }
+
+      - alert: RecordsDamaged
+        expr: actorbroker_storage_corrupt > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "Corrupt records could not be repaired from another replica" }
+
+      - alert: TransactionsHoldReadersBack
+        expr: actorbroker_transactions_blocked > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A long-running transaction is blocking read_committed consumers" }
+
+      - alert: ProducersRefused
+        expr: sum by (instance) (rate(kafka_server_brokertopicmetrics_failedproducerequests_total{topic=""}[5m])) > 0.05 * sum by (instance) (rate(kafka_server_brokertopicmetrics_totalproducerequests_total{topic=""}[5m]))
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "More than 5% of produce requests fail" }
+
+      - alert: ProducersWait
+        expr: kafka_network_requestmetrics_totaltimems{request="Produce",quantile="0.99"} > 1000
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "The p99 produce latency exceeds one second" }
+
+      - alert: MemoryOfRequestsUsedUp
+        expr: actorbroker_network_buffers_waiting > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "Connections are waiting for request memory: see limits.queued-request-max-bytes" }
+
+      - alert: ProcessorsBusy
+        expr: kafka_server_kafkarequesthandlerpool_requesthandleravgidlepercent < 0.1
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "The node's CPU usage exceeds 90%" }
+
+      - alert: ActorsBehind
+        expr: actorbroker_actors_answer_time_seconds > 5
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A node component takes more than five seconds to respond to messages" }
+
+      # An average, because automatic restarts clear the gauge briefly.
+      - alert: ConnectorTasksFailed
+        expr: avg_over_time((max by (job, connector) (kafka_connect_worker_connector_failed_task_count) > bool 0)[5m:15s]) > 0.5
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "A connector's tasks keep failing: see actorbroker connectors --describe" }
+
+      # A connector whose tasks fail too has only the alert above.
+      - alert: ConnectorFailed
+        expr: max by (job, connector) (kafka_connect_connector_status{status="failed"}) unless max by (job, connector) (kafka_connect_worker_connector_failed_task_count) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "A connector has failed: see actorbroker connectors --describe" }
+
+      - alert: QueryFailing
+        expr: max by (job, query) (actorbroker_sql_query_status{status="error"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "A persistent SQL query keeps failing: EXPLAIN shows its errors" }
+
+      # Queries and the status of backups have their own alerts.
+      - alert: ServiceUnhealthy
+        expr: max by (job, service) (actorbroker_service_problems{check!="queries"} unless actorbroker_service_problems{service="backup",check="state"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "A built-in service has failed or cannot work: actorbroker doctor shows the reason" }
+
+      # By link and not by node, so that a leader change does not restart these alerts.
+      - alert: MirrorPartitionsStopped
+        expr: sum by (job, link) (actorbroker_mirroring_partitions_stopped) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Mirror partitions have stopped: actorbroker links --describe shows the reason and the fix" }
+
+      # Set the threshold to the data loss that a failover may cause. Paused mirrors do not count.
+      - alert: MirrorLagHigh
+        expr: max by (job, link) (actorbroker_mirroring_lag_seconds) > 60
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A cluster link is more than a minute behind its source, or cannot reach it" }
+
+      - alert: RemoteStoreUnavailable
+        expr: min by (job) (avg_over_time(actorbroker_tiering_store_available[2m])) < 0.5
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "Requests to the remote store fail, so segments accumulate on disk: actorbroker doctor shows the error" }
+
+      - alert: RemoteObjectsDamaged
+        expr: sum by (job) (actorbroker_tiering_objects_damaged) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Objects in the remote store are corrupt or missing: actorbroker doctor names them" }
+
+      # By cluster, because every broker reports the same backups. The age is absent while no broker can read the status.
+      - alert: BackupStale
+        expr: max by (job) (actorbroker_backup_max_age_seconds) unless min by (job) (actorbroker_backup_age_seconds) <= max by (job) (actorbroker_backup_max_age_seconds)
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: "The last good backup is older than backup.max-age: actorbroker doctor shows the reason" }
+
+      - alert: BackupFailing
+        expr: max by (job) (actorbroker_backup_consecutive_failures) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "Scheduled backups keep failing: actorbroker doctor shows the error" }
+
+      - alert: FilesUsedUp
+        expr: process_open_fds > 0.85 * process_max_fds
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "The process is using more than 85% of its file descriptor limit" }

@@ -1,0 +1,113 @@
+{{/* The arguments of a node, as JSON. Takes the root context and the component. */}}
+{{- define "actorbroker.nodeArgs" -}}
+{{- $values := (first .).Values -}}
+{{- $args := list "start" "--config" "/etc/actorbroker/cluster.conf" "--data-dir" "/var/lib/actorbroker" -}}
+{{- if eq (last .) "broker" -}}
+  {{- $readsZone := and $values.racks.enabled $values.racks.kubectlImage -}}
+  {{- if or $values.external.enabled $readsZone -}}
+    {{- $args = concat $args (list "--set" "config.providers=env,dir") -}}
+    {{- range $provider, $class := dict "env" "EnvVar" "dir" "Directory" -}}
+      {{- $setting := printf "config.providers.%s.class=org.apache.kafka.common.config.provider.%sConfigProvider" $provider $class -}}
+      {{- $args = concat $args (list "--set" $setting) -}}
+    {{- end -}}
+  {{- end -}}
+  {{- if $values.external.enabled -}}
+    {{- $args = concat $args (list "--properties" "/etc/actorbroker-chart/$(POD_NAME).properties") -}}
+  {{- end -}}
+  {{- if $readsZone -}}
+    {{- $args = concat $args (list "--set" "node.rack=${dir:/tmp:zone}") -}}
+  {{- end -}}
+{{- end -}}
+{{- range $name, $value := $values.config -}}
+  {{- $args = concat $args (list "--set" (printf "%s=%s" $name (ternary $value (toJson $value) (kindIs "string" $value)))) -}}
+{{- end -}}
+{{- toJson $args -}}
+{{- end -}}
+
+{{/* A node's settings that are not secret, as YAML. Takes the root context and the component. */}}
+{{- define "actorbroker.nodeSettings" -}}
+{{- $root := first . -}}
+{{- $values := $root.Values -}}
+{{- $quorum := include "actorbroker.poolName" (list $root (ternary "controller" "broker" $values.controllers.separate)) -}}
+{{- $voters := list -}}
+{{- range until (int $values.controllers.replicas) -}}
+  {{- $id := add . (ternary 1000 0 $values.controllers.separate) -}}
+  {{- $voters = append $voters (printf "%d@%s-%d.%s:9093" $id $quorum $id $quorum) -}}
+{{- end -}}
+{{- $factor := min $values.replication.factor $values.brokers.replicas -}}
+{{- $minInsync := max 1 (min $values.replication.minInsyncReplicas (sub $factor 1)) -}}
+{{- /* A cluster without an id derives it from this list, so its spelling must never change. */ -}}
+cluster.voters: {{ join "," $voters }}
+cluster.listener: $(POD_NAME).{{ include "actorbroker.poolName" . }}:9093
+metrics.listener: ":9404"
+balancing.enabled: {{ $values.scaling.balance }}
+topics.default-replication-factor: {{ $factor }}
+{{- if $values.plainManifest }}
+first-min-insync-replicas: {{ $minInsync }}
+{{- else }}
+topics.defaults.min.insync.replicas: {{ $minInsync }}
+{{- end }}
+{{- if lt (int $values.brokers.replicas) 3 }}
+groups.offsets-topic.replication-factor: {{ $values.brokers.replicas }}
+{{- range list "transactions" "share-groups" }}
+{{ . }}.state-topic.replication-factor: {{ $values.brokers.replicas }}
+{{ . }}.state-topic.min-insync-replicas: 1
+{{- end }}
+{{- end }}
+{{- if or $values.controllers.separate (ne (last .) "broker") }}
+node.roles: {{ last . }}
+{{- end }}
+{{- if $values.tls.secretName }}
+cluster.tls.mode: {{ $values.tls.betweenNodes | quote }}
+cluster.tls.keystore.certificate-chain: /etc/actorbroker-tls/tls.crt
+cluster.tls.keystore.key: /etc/actorbroker-tls/tls.key
+cluster.tls.truststore.location: /etc/actorbroker-tls/ca.crt
+{{- end }}
+{{- if and $values.sasl.enabled $values.sasl.acls }}
+authorizer.type: standard
+authorizer.super-users: User:admin
+{{- end }}
+{{- if eq (last .) "broker" }}
+{{ include "actorbroker.brokerSettings" $root }}
+{{- end }}
+{{- end -}}
+
+{{- define "actorbroker.brokerSettings" -}}
+{{- $name := include "actorbroker.name" . -}}
+{{- $protocol := include "actorbroker.protocol" . -}}
+{{- if .Values.external.enabled -}}
+listeners: {{ $protocol }}://0.0.0.0:9092,EXTERNAL://0.0.0.0:9095
+listener-security-protocols: {{ $protocol }}:{{ $protocol }},EXTERNAL:{{ $protocol }}
+console.client-listener: {{ $protocol }}
+{{- else -}}
+listeners: {{ $protocol }}://0.0.0.0:9092
+advertised-listeners: {{ $protocol }}://$(POD_NAME).{{ $name }}.$(POD_NAMESPACE).svc:9092
+{{- end }}
+{{- if gt (int .Values.workers.replicas) 0 }}
+node.broker-is-worker: false
+{{- end }}
+{{- if .Values.tls.secretName }}
+tls.keystore.certificate-chain: /etc/actorbroker-tls/tls.crt
+tls.keystore.key: /etc/actorbroker-tls/tls.key
+tls.truststore.location: /etc/actorbroker-tls/ca.crt
+console.tls: true
+{{- end }}
+{{- if .Values.http.enabled }}
+{{- $host := printf "%s-http.$(POD_NAMESPACE)" $name }}
+{{- $hosts := list (printf "%s-http" $name) $host (printf "%s.svc" $host) (printf "%s.svc.%s" $host .Values.clusterDomain) }}
+console.hosts: {{ concat $hosts .Values.http.hosts | join "," | quote }}
+console.listener: 0.0.0.0:8080
+registry.listener: 0.0.0.0:8081
+rest.listener: 0.0.0.0:8082
+connect.listener: 0.0.0.0:8083
+sql.listener: 0.0.0.0:8088
+{{- if not .Values.sasl.enabled }}
+console.allow-remote-anonymous: true
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* The ports of the HTTP Service, as YAML. */}}
+{{- define "actorbroker.httpPorts" -}}
+{ console: 8080, registry: 8081, rest: 8082, connect: 8083, sql: 8088 }
+{{- end -}}

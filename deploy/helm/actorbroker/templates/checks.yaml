@@ -1,0 +1,52 @@
+{{- /* Rejects the values that the schema cannot, and the changes that a running cluster would not survive. */ -}}
+{{- $name := include "actorbroker.name" . }}
+{{- if gt (len $name) 41 }}
+  {{- fail (printf "The name %s is too long for the pods' labels. Set fullnameOverride to at most 41 characters." $name) }}
+{{- end }}
+{{- if and (not .Values.controllers.separate) (lt (int .Values.brokers.replicas) (int .Values.controllers.replicas)) }}
+  {{- fail "brokers.replicas must be at least controllers.replicas, because the first brokers are the controllers." }}
+{{- end }}
+{{- if ge (int .Values.replication.minInsyncReplicas) (int (max 2 .Values.replication.factor)) }}
+  {{- fail "replication.minInsyncReplicas must be below replication.factor, or each restart of a pod would block writes." }}
+{{- end }}
+{{- if not .Values.sasl.enabled }}
+  {{- if .Values.sasl.users }}
+    {{- fail "sasl.users requires sasl.enabled." }}
+  {{- end }}
+  {{- if and .Values.http.enabled (ne .Values.http.type "ClusterIP") }}
+    {{- fail "This http.type would expose the console without a login. Set sasl.enabled, or use ClusterIP." }}
+  {{- end }}
+  {{- if and .Values.external.enabled (not .Values.external.allowAnonymous) }}
+    {{- fail "external.enabled would expose the brokers without authentication. Set sasl.enabled or external.allowAnonymous." }}
+  {{- end }}
+{{- end }}
+{{- if and .Values.external.enabled (eq .Values.external.type "LoadBalancer") (not (contains "{id}" .Values.external.host)) }}
+  {{- fail "Each load balancer needs its own DNS name. Set external.host to a pattern such as kafka-{id}.example.com." }}
+{{- end }}
+{{- if and .Values.racks.enabled (not .Values.racks.kubectlImage) (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) }}
+  {{- fail "Before Kubernetes 1.35, pods do not carry their zone. Set racks.kubectlImage to an image with sh and kubectl." }}
+{{- end }}
+{{- if and (or .Values.apply.schemas .Values.apply.connectors) (not .Values.http.enabled) }}
+  {{- fail "apply.schemas and apply.connectors require http.enabled." }}
+{{- end }}
+{{- if and .Values.apply.prune .Values.sasl.users }}
+  {{- fail "apply.prune could delete the users in sasl.users. Declare them in apply.users instead." }}
+{{- end }}
+
+{{- $running := dig "metadata" "annotations" dict (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
+{{- with get $running "actorbroker/controllers" }}
+  {{- if ne . (include "actorbroker.controllerLayout" $) }}
+    {{- fail (printf "The cluster has %s controllers. controllers.replicas and controllers.separate cannot change." .) }}
+  {{- end }}
+{{- end }}
+{{- with get $running "actorbroker/cluster-tls" }}
+  {{- $steps := dict "off" 0 "accept" 1 "prefer" 2 "required" 3 }}
+  {{- $distance := sub (get $steps .) (get $steps (include "actorbroker.clusterTls" $)) }}
+  {{- if or (gt $distance 1) (lt $distance -1) }}
+    {{- fail (printf "TLS between the nodes is %s. Move tls.betweenNodes one step per upgrade: off, accept, prefer, required." .) }}
+  {{- end }}
+{{- end }}
+{{- if and .Values.sasl.enabled (eq (get $running "actorbroker/sasl") "false") }}
+  {{- $advice := "Create it with the password in the Secret (actorbroker users --add --user admin), then run: kubectl annotate" }}
+  {{- fail (printf "Only a new cluster gets the user admin. %s -n %s statefulset %s actorbroker/sasl-" $advice .Release.Namespace $name) }}
+{{- end }}

@@ -1,0 +1,166 @@
+# docs/operations/kubernetes.md explains the tasks that these values serve.
+
+image:
+  # Build the image with deploy/Dockerfile, and push it to a registry that the cluster can reach.
+  repository: actorbroker
+  # Empty uses the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The prefix of all object names. Empty uses the release name, followed by "-actorbroker" unless it contains that word.
+fullnameOverride: ""
+clusterDomain: cluster.local
+
+# The Secret with the keys cookie, cluster-id and, for SASL, admin-password. Empty uses the prefix of the object names.
+# `helm install` generates a missing Secret, and never changes or deletes it. With `helm template`, create it yourself.
+secretName: ""
+
+brokers:
+  replicas: 3
+  storage:
+    size: 100Gi
+    # Empty uses the default storage class.
+    className: ""
+  resources:
+    requests: { cpu: "1", memory: 1Gi }
+    limits: { memory: 4Gi }
+  nodeSelector: {}
+  tolerations: []
+  # Empty prefers a separate Kubernetes node for each pod.
+  affinity: {}
+
+controllers:
+  # With false, the first brokers are also the controllers. Neither value can change after the installation.
+  separate: false
+  replicas: 3
+  # The remaining values apply only to separate controllers, whose node ids start at 1000.
+  storage:
+    size: 10Gi
+    className: ""
+  resources:
+    requests: { cpu: 250m, memory: 512Mi }
+    limits: { memory: 2Gi }
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+# Dedicated nodes for connectors and persistent SQL queries, with node ids from 2000. With 0, the brokers run these.
+workers:
+  replicas: 0
+  resources:
+    requests: { cpu: 500m, memory: 1Gi }
+    limits: { memory: 4Gi }
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
+# The defaults for topics. A factor above brokers.replicas is lowered to fit, and min.insync.replicas stays below it.
+replication:
+  factor: 3
+  minInsyncReplicas: 2
+
+# Uses the zone of each broker's Kubernetes node as its rack, and spreads the pods over the zones.
+racks:
+  enabled: false
+  # From Kubernetes 1.35, pods carry their zone as a label. Earlier versions need an image with sh and kubectl, which
+  # reads the node's label. The chart then creates a ClusterRole that can get nodes.
+  kubectlImage: ""
+
+tls:
+  # A Secret with tls.crt, tls.key and ca.crt. Setting it enables TLS for clients and HTTP. Nodes reload it on renewal.
+  secretName: ""
+  # cluster.tls.mode. To add TLS to a running cluster, upgrade three times: with accept, prefer and required.
+  betweenNodes: required
+
+sasl:
+  # Requires SCRAM authentication from clients and over HTTP, and creates the super user admin.
+  enabled: false
+  # Enforces ACLs. Users other than admin then have only the permissions that ACLs grant.
+  acls: true
+  # SCRAM-SHA-512 users that each installation and upgrade creates or updates, such as:
+  #   - { name: shop, secretName: shop-kafka, secretKey: password }
+  users: []
+
+# A Service for each broker, for clients outside Kubernetes.
+external:
+  enabled: false
+  # LoadBalancer or NodePort.
+  type: LoadBalancer
+  # The host that each broker advertises, where {id} is its node id, such as kafka-{id}.example.com.
+  # With NodePort, empty uses the IP address of the pod's Kubernetes node.
+  host: ""
+  # The port of each load balancer.
+  port: 9095
+  # With NodePort, broker N uses this port plus N.
+  firstNodePort: 30092
+  # In the values, {id} is the broker's node id.
+  annotations: {}
+  loadBalancerSourceRanges: []
+  # Permits outside access without SASL. Anyone who can reach the addresses then has full access.
+  allowAnonymous: false
+
+# A Service for the console (8080), the schema registry (8081), REST (8082), Connect (8083) and SQL (8088). Without SASL,
+# these ports are as open as the Kafka port. With false, the console listens only on loopback, for kubectl port-forward.
+http:
+  enabled: true
+  # Any type other than ClusterIP requires SASL.
+  type: ClusterIP
+  annotations: {}
+  # Further host names under which clients reach the Service, such as that of an Ingress.
+  hosts: []
+
+scaling:
+  # The controller fills new brokers, and rebuilds the replicas of a broker that stays dead (balancing.enabled).
+  balance: true
+  # Rejects any reduction of the brokers that has not drained them, such as kubectl scale. The policy is cluster-scoped,
+  # and is omitted before Kubernetes 1.30.
+  guard: true
+
+# How long a replaced pod must be in sync before an upgrade continues. It gives clients time to resolve the new address.
+minReadySeconds: 10
+
+disruptionBudget:
+  enabled: true
+
+# Objects for the Prometheus Operator.
+monitoring:
+  serviceMonitor: false
+  alerts: false
+  # The labels by which your Prometheus selects these objects.
+  labels: {}
+  interval: 15s
+
+# Topics, users, ACLs, schemas and connectors, in the format of `actorbroker apply`. A Job applies them after each
+# installation and upgrade.
+apply:
+  topics: []
+  users: []
+  acls: []
+  schemas: []
+  connectors: []
+  # Deletes what is not declared.
+  prune: false
+  # Environment variables of the Job, for ${env:NAME} in the declarations.
+  env: []
+
+# Settings for all nodes, under their own or Kafka's names, such as log.retention.hours: 72. They override the chart's.
+# They are visible in the pod's arguments, so pass secrets through extraEnv instead.
+config: {}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+podAnnotations: {}
+priorityClassName: ""
+# 1654 is the image's user. On OpenShift, set the three ids to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1654
+  runAsGroup: 1654
+  fsGroup: 1654
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+
+# Only for generating deploy/kubernetes, whose labels and data must stay compatible with earlier releases.
+plainManifest: false
