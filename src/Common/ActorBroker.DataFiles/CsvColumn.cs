@@ -8,13 +8,24 @@ namespace ActorBroker.DataFiles;
 /// <summary>Finds the type that all of a column's cells have, and writes them with it. A cell that a type would change is text.</summary>
 internal sealed partial class CsvColumn(string name, bool isText, char? separator)
 {
+    private const string Lead = "[1-9][0-9]{0,2}";
+    private const string Whole = $@"0|[1-9][0-9]*|{Lead}([\u00A0\u202F'\u2019][0-9]{{3}})+";
+
+    /// <summary>Ordinary spaces group digits only before a fraction, because 555 123 is more often a telephone number.</summary>
+    private const string Spaced = Lead + "( [0-9]{3})+";
+
+    /// <summary>An exponent needs its sign, because 12E5 is more often a code.</summary>
+    private const string Exponent = "([eE][+-][0-9]{1,2})?";
+
     private static readonly string[] MissingMarks = ["NA", "N/A", "#N/A", "null", "NaN", @"\N"];
 
     private Reading possible = isText ? Reading.Text : Reading.Any & ~Rival(separator);
     private (long Line, string Cell)? firstFraction;
     private (long Line, string Cell)? firstText;
+    private string? firstAccounting;
     private long values;
     private long numbers;
+    private long accountingNumbers;
     private long marks;
 
     [Flags]
@@ -37,14 +48,18 @@ internal sealed partial class CsvColumn(string name, bool isText, char? separato
         _ => null,
     };
 
-    /// <summary>Gets a sentence on a reading that the user may not expect, or null.</summary>
-    public string? Note =>
-        possible == Reading.Text && numbers >= values * 0.7 && firstText is var (line, cell)
-            ? $"The column '{name}' is text, because line {line} has '{TextInput.Excerpt(cell, 40)}'."
-        : possible != Reading.Text && marks > 0 ? $"The column '{name}' has {marks} cell(s) such as NA or null, which are read as null."
-        : separator is null && ProvenSeparator == ',' && firstFraction is var (_, number)
-            ? $"The column '{name}' has decimal commas: {number} is read as {Normalize(number)}."
-        : null;
+    /// <summary>Gets sentences on readings that the user may not expect.</summary>
+    public IEnumerable<string> Notes => new[]
+    {
+        possible == Reading.Text && numbers >= values * 0.5 && firstText is var (line, cell)
+            ? $"is text, because line {line} has '{TextInput.Excerpt(cell, 40)}'"
+            : null,
+        possible != Reading.Text && marks > 0 ? $"has {marks} cell(s) such as NA or null, which are read as null" : null,
+        separator is null && ProvenSeparator == ',' && firstFraction is var (_, number)
+            ? $"has decimal commas: {number} is read as {Normalize(number)}"
+            : null,
+        possible != Reading.Text && firstAccounting is { } negative ? $"has {negative}, which is read as {Normalize(negative)}" : null,
+    }.OfType<string>().Select(note => $"The column '{name}' {note}.");
 
     public void Observe(string cell, long line)
     {
@@ -60,10 +75,15 @@ internal sealed partial class CsvColumn(string name, bool isText, char? separato
             return;
         }
 
-        var readings = (bool.TryParse(text, out _) ? Reading.Boolean : 0) | ReadingsAsNumber(text);
+        var readings = (bool.TryParse(text, out _) ? Reading.Boolean : 0) | ReadingsAsNumber(WithLeadingMinus(text));
+        if (readings >= Reading.DecimalPoint && text[^1] is ')' or '-')
+        {
+            (firstAccounting, accountingNumbers) = (firstAccounting ?? text.ToString(), accountingNumbers + 1);
+        }
+
         (possible, values) = (possible & readings, values + 1);
         numbers += readings >= Reading.DecimalPoint ? 1 : 0;
-        firstText ??= possible == Reading.Text && readings < Reading.DecimalPoint ? (line, cell) : null;
+        firstText ??= possible == Reading.Text && (readings < Reading.DecimalPoint || numbers == values) ? (line, cell) : null;
         firstFraction ??= readings >= Reading.DecimalPoint && text.ContainsAny('.', ',') ? (line, text.ToString()) : null;
     }
 
@@ -72,7 +92,8 @@ internal sealed partial class CsvColumn(string name, bool isText, char? separato
     /// <exception cref="DataFileException">Both readings remain possible.</exception>
     public void Settle(char? fileSeparator, string delimiter)
     {
-        if (values == 0)
+        // Without an ordinary number, cells such as (1) and (2) are labels.
+        if (values == accountingNumbers)
         {
             possible = Reading.Text;
         }
@@ -123,6 +144,15 @@ internal sealed partial class CsvColumn(string name, bool isText, char? separato
         return false;
     }
 
+    /// <summary>Rewrites the typographic minus, and the (5) and 5- of accounting.</summary>
+    private static ReadOnlySpan<char> WithLeadingMinus(ReadOnlySpan<char> text) => text switch
+    {
+        ['\u2212', .. var rest] => $"-{rest}",
+        ['(', >= '0' and <= '9', .., ')'] => $"-{text[1..^1]}",
+        [>= '0' and <= '9', .., '-'] => $"-{text[..^1]}",
+        _ => text,
+    };
+
     private static Reading ReadingsAsNumber(ReadOnlySpan<char> text)
     {
         // Readers of JSON round a longer whole number, which is usually an identifier.
@@ -133,19 +163,27 @@ internal sealed partial class CsvColumn(string name, bool isText, char? separato
             : (WithPoint().IsMatch(text) ? Reading.DecimalPoint : 0) | (WithComma().IsMatch(text) ? Reading.DecimalComma : 0);
     }
 
-    // An exponent needs its sign, because 12E5 is more often a code.
-    [GeneratedRegex(@"^-?((0|[1-9][0-9]*|[1-9][0-9]{0,2}(,[0-9]{3})+)(\.[0-9]+)?|\.[0-9]+)([eE][+-][0-9]{1,2})?\z")]
+    [GeneratedRegex($@"^-?(({Whole}|{Lead}(,[0-9]{{3}})+)(\.[0-9]+)?|({Spaced})?\.[0-9]+){Exponent}\z")]
     private static partial Regex WithPoint();
 
-    [GeneratedRegex(
-        @"^-?((0|[1-9][0-9]*|[1-9][0-9]{0,2}(\.[0-9]{3})+)(,[0-9]+)?|[1-9][0-9]{0,2}([ \u00A0\u202F][0-9]{3})+,[0-9]+)([eE][+-][0-9]{1,2})?\z")]
+    [GeneratedRegex($@"^-?(({Whole}|{Lead}(\.[0-9]{{3}})+)(,[0-9]+)?|{Spaced},[0-9]+){Exponent}\z")]
     private static partial Regex WithComma();
 
     private string Normalize(string number)
     {
-        var plain = possible.HasFlag(Reading.DecimalPoint)
-            ? number.Replace(",", "")
-            : string.Concat(number.Where(static c => c != '.' && !char.IsWhiteSpace(c))).Replace(',', '.');
+        var point = possible.HasFlag(Reading.DecimalPoint) ? '.' : ',';
+        var text = WithLeadingMinus(number);
+        var kept = text.Length <= 64 ? stackalloc char[64] : new char[text.Length];
+        var length = 0;
+        foreach (var character in text)
+        {
+            if (character == point || character is (>= '0' and <= '9') or '-' or '+' or 'e' or 'E')
+            {
+                kept[length++] = character == point ? '.' : character;
+            }
+        }
+
+        var plain = kept[..length].ToString();
         return plain is ['.', ..] or ['-', '.', ..] ? plain.Replace(".", "0.") : plain;
     }
 }

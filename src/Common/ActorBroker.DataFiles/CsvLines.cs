@@ -37,11 +37,11 @@ internal static class CsvLines
         {
             var cells = parser.Record!;
             var problem = hasBadQuotes ? BadQuotes
-                : Array.Exists(cells, static cell => cell.AsSpan().ContainsAny(DataBytes.Undecodable, '\0')) ? DataBytes.UndecodableProblem
+                : Array.Exists(cells, static cell => cell.Contains(DataBytes.Undecodable)) ? DataBytes.UndecodableProblem
+                : Array.Exists(cells, static cell => cell.Contains('\0')) ? "The row contains a NUL character. Remove it."
                 : null;
 
-            // Old DOS programs end a file with Ctrl+Z.
-            if (new CsvLine(line, cells, problem) is { Width: > 0, Cells: not ["\x1a"] } row)
+            if (new CsvLine(line, cells, problem) is { Width: > 0 } row)
             {
                 yield return row;
             }
@@ -49,7 +49,7 @@ internal static class CsvLines
     }
 
     /// <summary>Ends a row that has no end. The parser would keep all of it in memory.</summary>
-    private sealed class LimitedReader(TextReader inner, int limit, Func<long> line) : TextReader
+    internal sealed class LimitedReader(TextReader inner, int limit, Func<long> line) : TextReader
     {
         private const int MaxRead = 16 * 1024;
 
@@ -58,7 +58,9 @@ internal static class CsvLines
 
         public override int Read(char[] buffer, int index, int count)
         {
+            // Old DOS programs end a file with Ctrl+Z.
             var read = inner.Read(buffer, index, Math.Min(count, MaxRead));
+            read = read > 0 && buffer[index + read - 1] == '\x1a' && inner.Peek() < 0 ? read - 1 : read;
             return (Count += read) - MaxRead <= limit
                 ? read
                 : throw new DataFileException($"Line {line()}: The row is longer than {limit} characters. Check it for an unclosed quote.");

@@ -16,13 +16,13 @@ internal sealed partial class CsvRows : IRowSource
     public CsvRows(DataBytes bytes, DataFileOptions options, Action onRow)
     {
         (this.bytes, this.options, layout) = (bytes, options, CsvLayout.Detect(bytes, options));
-        if (options.TextColumns.FirstOrDefault(name => !layout.Names.Contains(name, StringComparer.OrdinalIgnoreCase)) is { } unknown)
+        if (options.TextColumns.Except(layout.Names, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
         {
             throw new DataFileException($"There is no column '{unknown}'. The file has {string.Join(", ", layout.Names)}.");
         }
 
-        columns = Array.ConvertAll(layout.Names, name =>
-            new CsvColumn(name, options.TextColumns.Contains(name, StringComparer.OrdinalIgnoreCase), options.DecimalSeparator));
+        columns = Array.ConvertAll(layout.Names, name => new CsvColumn(
+            name, options.KeepsText || options.TextColumns.Contains(name, StringComparer.OrdinalIgnoreCase), options.DecimalSeparator));
         foreach (var row in ReadLines())
         {
             onRow();
@@ -41,7 +41,7 @@ internal sealed partial class CsvRows : IRowSource
         .. layout.Titles.Select(static title =>
             $"Line {title.Line} is above the header, and is skipped: {TextInput.Excerpt(string.Join(' ', title.Cells).Trim(), 60)}"),
         .. repeatedHeaders > 0 ? [$"{repeatedHeaders} row(s) repeat the header, and are skipped."] : Array.Empty<string>(),
-        .. columns.Select(static column => column.Note).OfType<string>(),
+        .. columns.SelectMany(static column => column.Notes),
     ];
 
     public IAsyncEnumerable<DataRow> ReadAsync(CancellationToken cancellation) => Read().ToAsyncEnumerable();
@@ -75,7 +75,8 @@ internal sealed partial class CsvRows : IRowSource
     {
         // Only the last row can be the sheet's total, and only if no other row starts like one.
         (CsvLine? previous, var totals, repeatedHeaders) = (null, 0, 0);
-        foreach (var row in CsvLines.Read(bytes.OpenText(), layout.Delimiter, options.MaxRowBytes).Where(row => row.Line > layout.HeaderLine))
+        var rows = CsvLines.Read(bytes.OpenText(), layout.Delimiter, options.MaxRowBytes);
+        foreach (var row in rows.Where(row => row.Line > layout.HeaderLine))
         {
             if (row.Cells.Length >= columns.Length && columns.Length > 1 && row.Cells.AsSpan(0, columns.Length).SequenceEqual(layout.Names))
             {

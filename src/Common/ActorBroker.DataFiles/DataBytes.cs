@@ -33,7 +33,7 @@ internal sealed class DataBytes
             [0xD0, 0xCF, 0x11, 0xE0, ..] => "an Excel workbook. Save the sheet as CSV",
             [0x28, 0xB5, 0x2F, 0xFD, ..] or [0xFD, 0x37, 0x7A, 0x58, ..] or [0x42, 0x5A, 0x68, _, 0x31, 0x41, ..] =>
                 "compressed, but not with gzip. Decompress it",
-            _ when !IsParquet && Start.Contains('\0', StringComparison.Ordinal) => "not text or Parquet. Export it as CSV or JSON",
+            _ when !IsParquet && IsBinary(Start) => "not text or Parquet. Export it as CSV or JSON",
             _ => null,
         };
         if (kind is not null)
@@ -63,6 +63,10 @@ internal sealed class DataBytes
     public TextReader OpenText() => new StreamReader(Open(), Encoding, detectEncodingFromByteOrderMarks: false, 64 * 1024);
 
     public Stream OpenUtf8() => Encoding is UTF8Encoding ? Open() : Encoding.CreateTranscodingStream(Open(), Encoding, Encoding.UTF8);
+
+    /// <summary>A few NULs after the first line are padding in a text file, and are reported with their rows.</summary>
+    private static bool IsBinary(ReadOnlySpan<char> text) => text.IndexOf('\0') is >= 0 and var first
+        && (!text[..first].ContainsAny('\r', '\n') || text.ContainsAnyInRange('\x01', '\x08'));
 
     private byte[] ReadStart()
     {

@@ -1,19 +1,13 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ActorBroker.Model.Text;
 
 namespace ActorBroker.DataFiles;
 
-/// <summary>What a file contains, from a reading of all of it.</summary>
-/// <param name="Columns">The fields of the rows that are objects, in the order in which they first appear.</param>
-/// <param name="FirstBadRows">At most ten.</param>
-/// <param name="Notes">Sentences on what was assumed or left out.</param>
-internal sealed record DataSurvey(
-    IReadOnlyList<DataColumn> Columns, long RowCount, long BadRowCount, IReadOnlyList<DataRow> FirstBadRows, IReadOnlyList<string> Notes);
-
-/// <summary>Reads a CSV, JSON or Parquet file of any size as JSON records. See docs/reference/data-files.md.</summary>
+/// <summary>Reads a CSV, JSON or Parquet file of any size as JSON records. See docs/reference/input.md.</summary>
 /// <remarks>All methods throw <see cref="DataFileException"/> for a file that cannot be read. Readings must not overlap.</remarks>
-internal sealed class DataFile : IDisposable
+internal sealed partial class DataFile : IDisposable
 {
     private const int MaxListedRows = 10;
     private const int MaxColumns = 10_000;
@@ -32,27 +26,18 @@ internal sealed class DataFile : IDisposable
         if (Format == DataFormat.Parquet && bytes.IsCompressed)
         {
             using var content = bytes.Open();
-            content.CopyTo(decompressed = CreateScratch());
+            decompressed = ScratchFile.CopyOf(content);
         }
 
         source = Format switch
         {
             DataFormat.Csv => new CsvRows(bytes, options, onRow ?? (static () => { })),
-            DataFormat.Parquet => new ParquetRows(decompressed ?? file),
+            DataFormat.Parquet => new ParquetRows(decompressed ?? file, options.MaxRowGroupBytes),
             _ => new JsonRows(bytes, options, isByLine: Format == DataFormat.JsonLines),
         };
     }
 
     public DataFormat Format { get; }
-
-    /// <summary>Creates a private file that disappears with its stream, for input that can be read only once.</summary>
-    public static FileStream CreateScratch()
-    {
-        var path = Path.GetTempFileName();
-        var scratch = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Delete);
-        File.Delete(path);
-        return scratch;
-    }
 
     /// <summary>Reads all rows from the start, including the bad ones.</summary>
     public async IAsyncEnumerable<DataRow> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
@@ -69,12 +54,13 @@ internal sealed class DataFile : IDisposable
     public async Task<DataSurvey> SurveyAsync(Func<DataRow, string?> check, CancellationToken cancellation)
     {
         var (columns, bad) = (new OrderedDictionary<string, DataTypes>(), new List<DataRow>());
-        var (rowCount, badCount) = (0L, 0L);
+        var (rowCount, badCount, areObjects) = (0L, 0L, true);
         await foreach (var row in ReadAsync(cancellation))
         {
             if ((row.Problem ?? check(row)) is not { } problem)
             {
                 rowCount++;
+                areObjects &= row.Json[0] == '{';
                 AddTypes(row.Json, columns);
             }
             else if (++badCount <= MaxListedRows)
@@ -83,10 +69,22 @@ internal sealed class DataFile : IDisposable
             }
         }
 
-        return new([.. columns.Select(static column => new DataColumn(column.Key, column.Value))], rowCount, badCount, bad, [.. source.Notes]);
+        List<string> notes = [.. source.Notes];
+        if (rowCount == 1 && Format == DataFormat.Json && columns.FirstOrDefault(static c => c.Value == DataTypes.Array).Key is { } list)
+        {
+            notes.Add($"The file is one object, and so one record. If '{TextInput.Excerpt(list, 40)}' has the rows, extract it first.");
+        }
+
+        return new([.. columns.Select(static column => new DataColumn(column.Key, column.Value))], rowCount, badCount, bad, notes)
+        {
+            IsTable = areObjects && columns.Count is > 0 and < MaxColumns,
+        };
     }
 
     public void Dispose() => decompressed?.Dispose();
+
+    [GeneratedRegex(@"\A(?>\s*(//|/\*|#|```)[^\r\n]*)+\s*(\{|\[\s*[{\[""])")]
+    private static partial Regex JsonAfterComments();
 
     private static void AddTypes(byte[] json, OrderedDictionary<string, DataTypes> columns)
     {
@@ -121,6 +119,8 @@ internal sealed class DataFile : IDisposable
         bytes.IsParquet && options.Format is null or DataFormat.Parquet ? DataFormat.Parquet
         : bytes.IsParquet || options.Format == DataFormat.Parquet
             ? throw new DataFileException($"The file is {(bytes.IsParquet ? "" : "not ")}Parquet.", nameof(options.Format))
+        : options.Format is null && JsonAfterComments().IsMatch(bytes.Start)
+            ? throw new DataFileException("The JSON starts with a comment or a Markdown fence. Remove those lines.")
         : options.Format is null && bytes.Start.AsSpan().TrimStart() is not ['{' or '[', ..] ? DataFormat.Csv
         : JsonRows.IsByLine(bytes, options.MaxRowBytes) ? DataFormat.JsonLines
         : DataFormat.Json;

@@ -38,6 +38,9 @@ internal sealed record DataFileOptions
     /// <summary>Gets the columns that stay text, whatever their values look like.</summary>
     public IReadOnlyList<string> TextColumns { get; init; } = [];
 
+    /// <summary>Gets whether all columns stay text.</summary>
+    public bool KeepsText { get; init; }
+
     public string? KeyColumn { get; init; }
 
     /// <summary>Gets the column with each row's time: ISO 8601, or Unix seconds or milliseconds.</summary>
@@ -45,6 +48,44 @@ internal sealed record DataFileOptions
 
     /// <summary>Gets the size above which a row is rejected, so that a missing quote cannot exhaust the memory.</summary>
     public int MaxRowBytes { get; init; } = 16 << 20;
+
+    /// <summary>Gets the limit on the estimated memory for a Parquet row group. The default suits a broker's process.</summary>
+    public long MaxRowGroupBytes { get; init; } = 512 << 20;
+
+    /// <summary>Returns the format for csv, tsv, json, jsonl or parquet, and otherwise null.</summary>
+    public static DataFormat? ParseFormat(string? name) => name switch
+    {
+        "csv" or "tsv" => DataFormat.Csv,
+        "json" => DataFormat.Json,
+        "jsonl" => DataFormat.JsonLines,
+        "parquet" => DataFormat.Parquet,
+        _ => null,
+    };
+
+    /// <summary>Returns the delimiter that a user has typed, or the one that the format's name implies.</summary>
+    /// <exception cref="DataFileException">It cannot be a delimiter.</exception>
+    public static string? ParseDelimiter(string? text, string? formatName) => text switch
+    {
+        null => formatName == "tsv" ? "\t" : null,
+        @"\t" or "tab" => "\t",
+        _ when text is "" or " " || text.AsSpan().ContainsAny("\"\r\n") =>
+            throw new DataFileException("The delimiter cannot be empty, a space, a quote or a line break.", nameof(Delimiter)),
+        _ => text,
+    };
+
+    /// <exception cref="DataFileException">The encoding is unknown.</exception>
+    public static Encoding ParseEncoding(string name)
+    {
+        try
+        {
+            return CodePagesEncodingProvider.Instance.GetEncoding(name) ?? Encoding.GetEncoding(name);
+        }
+        catch (Exception error) when (error is ArgumentException or NotSupportedException)
+        {
+            throw new DataFileException(
+                $"The encoding '{name}' is unknown. Use a name such as windows-1252, iso-8859-15 or shift_jis.", nameof(Encoding));
+        }
+    }
 }
 
 /// <summary>A file that cannot be read as it is. The message says where and why.</summary>

@@ -12,6 +12,9 @@ internal readonly record struct DataRow(long Line, byte[] Json)
     /// <summary>Gets a sentence on what is wrong with the row, or null.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Gets the property of <see cref="DataFileOptions"/> that resolves the problem, if there is one.</summary>
+    public string? Option => Problem == DataBytes.UndecodableProblem ? nameof(DataFileOptions.Encoding) : null;
+
     public static DataRow Bad(long line, string problem) => new(line, []) { Problem = problem };
 }
 
@@ -28,7 +31,12 @@ internal enum DataTypes
     Object = 32,
 }
 
-internal sealed record DataColumn(string Name, DataTypes Types);
+internal sealed record DataColumn(string Name, DataTypes Types)
+{
+    /// <summary>Gets the types as JSON Schema names them.</summary>
+    public string[] TypeNames =>
+        [.. Enum.GetValues<DataTypes>().Where(type => (Types & type) != 0).Select(static type => $"{type}".ToLowerInvariant())];
+}
 
 /// <summary>The reader of one format.</summary>
 internal interface IRowSource

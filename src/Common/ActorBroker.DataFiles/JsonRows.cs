@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 
@@ -12,11 +13,22 @@ internal sealed class JsonRows(DataBytes bytes, DataFileOptions options, bool is
     /// <summary>Returns whether a file starts with a complete value on one line, and continues on another.</summary>
     public static bool IsByLine(DataBytes bytes, int maxRowBytes)
     {
-        using var window = new Window(bytes.OpenUtf8(), maxRowBytes);
+        using var window = new JsonWindow(bytes.OpenUtf8(), maxRowBytes);
         try
         {
-            using var first = window.ReadLine() is { } line ? JsonDocument.Parse(line.ToArray()) : null;
-            return window.ReadLine() is not null;
+            if (window.ReadLine()?.ToArray() is not { } first || window.ReadLine() is not { } second)
+            {
+                return false;
+            }
+
+            // An invalid first object must be a bad row like any other.
+            if (IsBraced(first) && IsBraced(second.Span))
+            {
+                return true;
+            }
+
+            using var document = JsonDocument.Parse(first);
+            return true;
         }
         catch (Exception error) when (error is JsonException or DataFileException)
         {
@@ -26,11 +38,11 @@ internal sealed class JsonRows(DataBytes bytes, DataFileOptions options, bool is
 
     public IAsyncEnumerable<DataRow> ReadAsync(CancellationToken cancellation) => Read().ToAsyncEnumerable();
 
-    private static string Describe(JsonException error) => $"The JSON is invalid. {error.Message.Split(" LineNumber:")[0]}";
+    private static bool IsBraced(ReadOnlySpan<byte> line) => line.TrimEnd(" \t\r\n"u8) is [(byte)'{', .., (byte)'}'];
 
-    private static DataRow Convert(long line, ReadOnlyMemory<byte> value, RowWriter writer)
+    private static DataRow Convert(long line, ReadOnlyMemory<byte> value, RowWriter writer, bool isTranscoded)
     {
-        if (!Utf8.IsValid(value.Span) || value.Span.IndexOf("\uFFFF"u8) >= 0)
+        if (!Utf8.IsValid(value.Span) || (isTranscoded && value.Span.IndexOf("\uFFFF"u8) >= 0))
         {
             return DataRow.Bad(line, DataBytes.UndecodableProblem);
         }
@@ -44,112 +56,17 @@ internal sealed class JsonRows(DataBytes bytes, DataFileOptions options, bool is
         catch (Exception error) when (error is JsonException or InvalidOperationException) // The latter: an unpaired surrogate.
         {
             writer.Take();
-            return DataRow.Bad(line, error is JsonException invalid ? Describe(invalid) : error.Message);
+            return DataRow.Bad(line, error is JsonException invalid ? JsonWindow.Describe(invalid) : error.Message);
         }
     }
 
     private IEnumerable<DataRow> Read()
     {
         using var writer = new RowWriter();
-        using var window = new Window(bytes.OpenUtf8(), options.MaxRowBytes);
+        using var window = new JsonWindow(bytes.OpenUtf8(), options.MaxRowBytes);
         while ((isByLine ? window.ReadLine() : window.ReadValue()) is { } value)
         {
-            yield return Convert(window.Line, value, writer);
-        }
-    }
-
-    /// <summary>The part of a stream that is being read. What it returns is valid until the next call.</summary>
-    private sealed class Window(Stream stream, int maxBytes) : IDisposable
-    {
-        private byte[] buffer = new byte[64 * 1024];
-        private int start;
-        private int end;
-        private bool isFinal;
-        private long lineAtStart = 1;
-        private JsonReaderState state = new(new() { AllowMultipleValues = true });
-
-        /// <summary>Gets the line on which the last value starts.</summary>
-        public long Line { get; private set; }
-
-        private Span<byte> Unread => buffer.AsSpan(start..end);
-
-        /// <summary>Returns the next line that is not blank.</summary>
-        public ReadOnlyMemory<byte>? ReadLine()
-        {
-            while (start < end || !isFinal)
-            {
-                var length = Unread.IndexOf((byte)'\n') + 1;
-                if (length == 0 && !isFinal)
-                {
-                    Fill();
-                }
-                else if (Take(0, length == 0 ? end - start : length) is var line && line.Span.ContainsAnyExcept(" \t\r\n\x1a"u8))
-                {
-                    return line;
-                }
-            }
-
-            return null;
-        }
-
-        /// <summary>Returns the next value outside any array, or directly inside one.</summary>
-        public ReadOnlyMemory<byte>? ReadValue()
-        {
-            while (true)
-            {
-                var reader = new Utf8JsonReader(Unread, isFinal, state);
-                try
-                {
-                    var hasToken = reader.Read();
-                    var from = (int)reader.TokenStartIndex;
-                    var isBracket = reader is { CurrentDepth: 0, TokenType: JsonTokenType.StartArray or JsonTokenType.EndArray };
-                    if (hasToken && (isBracket || reader.TrySkip()))
-                    {
-                        state = reader.CurrentState;
-                        if (Take(from, (int)reader.BytesConsumed) is var value && !isBracket)
-                        {
-                            return value;
-                        }
-                    }
-                    else if (isFinal)
-                    {
-                        return null;
-                    }
-                    else
-                    {
-                        Fill();
-                    }
-                }
-                catch (JsonException error)
-                {
-                    throw new DataFileException($"Line {error.LineNumber + 1}: {Describe(error)}", inner: error);
-                }
-            }
-        }
-
-        public void Dispose() => stream.Dispose();
-
-        private ReadOnlyMemory<byte> Take(int from, int to)
-        {
-            var value = buffer.AsMemory(start + from, to - from);
-            Line = lineAtStart + Unread[..from].Count((byte)'\n');
-            (lineAtStart, start) = (Line + value.Span.Count((byte)'\n'), start + to);
-            return value;
-        }
-
-        private void Fill()
-        {
-            if (end - start > maxBytes)
-            {
-                throw new DataFileException(
-                    $"Line {lineAtStart}: The value is longer than {maxBytes} bytes. The rows must be the file's outermost array or values.");
-            }
-
-            var target = end - start > buffer.Length / 2 ? new byte[buffer.Length * 2] : buffer;
-            Unread.CopyTo(target);
-            (buffer, start, end) = (target, 0, end - start);
-            var (wanted, read) = (buffer.Length - end, stream.ReadAtLeast(buffer.AsSpan(end), buffer.Length - end, throwOnEndOfStream: false));
-            (end, isFinal) = (end + read, read < wanted);
+            yield return Convert(window.Line, value, writer, bytes.Encoding is not UTF8Encoding);
         }
     }
 }

@@ -8,8 +8,11 @@ using Parquet.Serialization;
 namespace ActorBroker.DataFiles;
 
 /// <summary>Reads a Parquet file as JSON objects. One row group is in memory at a time.</summary>
-internal sealed class ParquetRows(Stream file) : IRowSource
+internal sealed class ParquetRows(Stream file, long maxGroupBytes) : IRowSource
 {
+    /// <summary>The memory for a boxed value and its entry in a row's dictionary.</summary>
+    private const int ValueOverheadBytes = 80;
+
     private static readonly ParquetOptions Options = new() { UseDateOnlyTypeForDates = true };
 
     public IEnumerable<string> Notes => [];
@@ -17,20 +20,29 @@ internal sealed class ParquetRows(Stream file) : IRowSource
     public async IAsyncEnumerable<DataRow> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         using var writer = new RowWriter();
-        var (groups, number) = (await GuardAsync(CountGroupsAsync), 0L);
-        for (var group = 0; group < groups; group++)
+        var (sizes, number) = (await GuardAsync(EstimateGroupsAsync), 0L);
+        if (sizes.Find(size => size > maxGroupBytes) is > 0 and var large)
         {
-            foreach (var row in (await GuardAsync(() => ParquetSerializer.DeserializeUntypedAsync(file, Options, group, cancellation))).Data)
+            throw new DataFileException(
+                $"A row group needs about {large / (1 << 20):F0} MiB of memory, and the limit is {maxGroupBytes >> 20} MiB. "
+                + "Write the file with smaller row groups, or use 'actorbroker produce --file'.");
+        }
+
+        for (var group = 0; group < sizes.Count; group++)
+        {
+            var rows = await GuardAsync(() => ParquetSerializer.DeserializeUntypedAsync(file, Options, group, cancellation));
+            foreach (var row in rows.Data)
             {
                 Write(writer.Json, row);
                 yield return new(++number, writer.Take());
             }
         }
 
-        async Task<int> CountGroupsAsync()
+        async Task<List<double>> EstimateGroupsAsync()
         {
             await using var reader = await ParquetReader.CreateAsync(file, Options, leaveStreamOpen: true, cancellation);
-            return reader.RowGroupCount;
+            return reader.Metadata!.RowGroups.ConvertAll(static group => group.Columns.Sum(static column =>
+                (2.0 * column.MetaData!.TotalUncompressedSize) + ((double)ValueOverheadBytes * column.MetaData.NumValues)));
         }
     }
 

@@ -40,6 +40,10 @@ public sealed class DataFileTests
     [InlineData("12E5|1", "\"12E5\"|\"1\"")]
     [InlineData("1.5e-07|-.5|0.10000000000000000001", "1.5e-07|-0.5|0.10000000000000000001")]
     [InlineData("1.234|2", "1.234|2")]
+    [InlineData("\u22121.5|(2.5)|3-|4", "-1.5|-2.5|-3|4")]
+    [InlineData("(1)|(2)", "\"(1)\"|\"(2)\"")]
+    [InlineData("1\u00A0500|1'234.5|1 234.5", "1500|1234.5|1234.5")]
+    [InlineData("555 123|1", "\"555 123\"|\"1\"")]
     [InlineData("TRUE|false|", "true|false|null")]
     [InlineData("1|NA|", "1|null|null")]
     [InlineData("DE|NA", "\"DE\"|\"NA\"")]
@@ -70,6 +74,8 @@ public sealed class DataFileTests
     [InlineData("From:,the shop\na,b,c\nx,y,z\n", "Line 1: This looks like the header, but has 2 names for 3 columns")]
     [InlineData("[\n{\"a\":1},\n{\"a\":}\n]", "Line 3: The JSON is invalid")]
     [InlineData("[\n{\"a\":1},\n{\"a\":2}\n", "The JSON is invalid")]
+    [InlineData("// orders\n[\n{\"a\":1}\n]", "starts with a comment")]
+    [InlineData("```json\n{\"a\":1}\n{\"a\":2}\n```", "a Markdown fence")]
     [InlineData("PK\u0003\u0004", "The file is a workbook")]
     public async Task An_unclear_file_is_rejected_with_the_cause(string text, string message) =>
         Assert.Contains(message, (await Assert.ThrowsAsync<DataFileException>(() => ReadAsync(text))).Message);
@@ -78,6 +84,8 @@ public sealed class DataFileTests
     [InlineData("a,b\n\"x\ny\",1\nz\nw,2\n", "4: The row has 1 cell(s), but the header has 2.")]
     [InlineData("a,b\nx,1\ny,1,2\nz,3\n", "3: The row has 3 cell(s)")]
     [InlineData("a,b\nx,1\nz,2\ny,\"open\nz,2\n", "4: The quotes are unbalanced")]
+    [InlineData("a,b\nx,1\ny\0,2\nz,3\n", "3: The row contains a NUL")]
+    [InlineData("{\"a\":NaN}\n{\"a\":2}\n{\"a\":3}\n", "1: The JSON is invalid")]
     [InlineData("a,b\nx,1\ny,2\nTotal,3\n", "4: The last row looks like the total")]
     [InlineData("{\"a\":1}\n\n{\"a\":\n{\"a\":3}\n", "3: The JSON is invalid")]
     public async Task A_bad_row_has_its_line_and_leaves_the_others(string text, string problem)
@@ -86,6 +94,18 @@ public sealed class DataFileTests
 
         Assert.StartsWith(problem, Assert.Single(rows, static row => row[0] != '{'));
         Assert.Equal(3, rows.Count);
+    }
+
+    [Theory]
+    [InlineData("k,v\nx,(2.5)\ny,1\n", "The column 'v' has (2.5), which is read as -2.5.")]
+    [InlineData("k,v\nx,kg\ny,1\n", "The column 'v' is text, because line 2 has 'kg'.")]
+    [InlineData("k;v\nx;1.5\ny;2,5\n", "The column 'v' is text, because line 3 has '2,5'.")]
+    [InlineData("{\"data\":[{\"a\":1}]}", "The file is one object, and so one record. If 'data' has the rows, extract it first.")]
+    public async Task A_surprising_reading_gets_a_note(string text, string note)
+    {
+        using var file = new DataFile(new MemoryStream(Encoding.UTF8.GetBytes(text)), new());
+
+        Assert.Equal([note], (await file.SurveyAsync(static _ => null, default)).Notes);
     }
 
     [Fact]
@@ -153,6 +173,8 @@ public sealed class DataFileTests
 
         Assert.Equal(expected, await ReadAsync(stream.ToArray()));
         Assert.Equal(expected, await ReadAsync(Gzip(stream.ToArray())));
+        var error = await Assert.ThrowsAsync<DataFileException>(() => ReadAsync(stream.ToArray(), new() { MaxRowGroupBytes = 100 }));
+        Assert.Contains("smaller row groups", error.Message);
     }
 
     private static byte[] Gzip(byte[] bytes)

@@ -1,9 +1,6 @@
 using System.CommandLine;
 using System.Runtime.CompilerServices;
 using System.Text;
-using System.Text.Encodings.Web;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.DataFiles;
 
@@ -27,6 +24,9 @@ internal sealed class FileImport(CommandContext context, FileInputOptions option
 
     public DataSurvey Survey { get; private set; } = null!;
 
+    /// <summary>Gets the JSON Schema of the columns, if the user wants it registered.</summary>
+    public string? Schema { get; private set; }
+
     /// <summary>Reads the input, and reports its bad rows.</summary>
     /// <param name="encoder">The schemas that each row must match, or null.</param>
     /// <exception cref="CommandException">The input cannot be produced.</exception>
@@ -48,6 +48,7 @@ internal sealed class FileImport(CommandContext context, FileInputOptions option
                     return Convert(row, "", null, encoder).Problem;
                 },
                 cancellation);
+            Schema = arguments.GetValue(options.RegistersSchema) && Survey.RowCount > 0 ? Survey.ToJsonSchema() : null;
         }
         catch (DataFileException error)
         {
@@ -58,12 +59,12 @@ internal sealed class FileImport(CommandContext context, FileInputOptions option
             context.EndProgress();
         }
 
-        Survey.Notes.ToList().ForEach(context.Warn);
+        Survey.Notes.ToList().ForEach(note => context.Warn(Printable(note)));
         foreach (var row in Survey.FirstBadRows)
         {
-            var option = row.Problem == DataBytes.UndecodableProblem ? nameof(DataFileOptions.Encoding) : null;
             var place = $"{(file.Format == DataFormat.Parquet ? "row" : "line")} {row.Line}";
-            await context.Error.WriteLineAsync($"actorbroker: {name}, {place}: {FileInputOptions.Explain(row.Problem!, option)}");
+            var problem = Printable(FileInputOptions.Explain(row.Problem!, row.Option));
+            await context.Error.WriteLineAsync($"actorbroker: {name}, {place}: {problem}");
         }
 
         if (Survey.RowCount == 0 || (Survey.BadRowCount > 0 && !arguments.GetValue(options.SkipsBadRows)))
@@ -79,7 +80,7 @@ internal sealed class FileImport(CommandContext context, FileInputOptions option
     {
         var first = await file!.ReadAsync(cancellation).Where(static row => row.Problem is null).Take(PreviewRows)
             .Select(static row => Encoding.UTF8.GetString(row.Json)).ToListAsync(cancellation);
-        var columns = Survey.Columns.Select(static column => new { column.Name, Types = TypesOf(column) }).ToList();
+        var columns = Survey.Columns.Select(static column => new { column.Name, Types = column.TypeNames }).ToList();
         if (asJson)
         {
             context.Json(new { Rows = Survey.RowCount, BadRows = Survey.BadRowCount, Columns = columns, FirstValues = first });
@@ -91,18 +92,6 @@ internal sealed class FileImport(CommandContext context, FileInputOptions option
         context.Line($"\n{Survey.RowCount} row(s), starting with:");
         first.ForEach(context.Line);
     }
-
-    /// <summary>Returns a JSON Schema in which every column is optional, so that a later file may leave one empty.</summary>
-    public string DescribeSchema() => Survey.Columns is []
-        ? throw new CommandException($"{name} has no columns, from which --register-schema could make a schema.")
-        : new JsonObject
-        {
-            ["type"] = "object",
-            ["properties"] = new JsonObject(Survey.Columns.Select(static column => KeyValuePair.Create<string, JsonNode?>(
-                column.Name,
-                new JsonObject { ["type"] = new JsonArray([.. TypesOf(column).DefaultIfEmpty("string").Append("null").Select(Text)]) }))),
-            ["additionalProperties"] = false,
-        }.ToJsonString();
 
     /// <summary>Reads the good rows again.</summary>
     public async IAsyncEnumerable<ProducerRecord> ReadAsync(
@@ -132,12 +121,8 @@ internal sealed class FileImport(CommandContext context, FileInputOptions option
         input?.Dispose();
     }
 
-    private static string Printable(string text) => JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value;
-
-    private static JsonNode? Text(string text) => text;
-
-    private static string[] TypesOf(DataColumn column) =>
-        [.. Enum.GetValues<DataTypes>().Where(type => (column.Types & type) != 0).Select(static type => $"{type}".ToLowerInvariant())];
+    /// <summary>Keeps a file's text from controlling the terminal.</summary>
+    private static string Printable(string text) => string.Concat(text.Select(static c => char.IsControl(c) ? $@"\x{(int)c:X2}" : $"{c}"));
 
     private (ProducerRecord? Record, string? Problem) Convert(DataRow row, string topic, int? partition, SchemaLineEncoder? encoder)
     {
@@ -165,7 +150,7 @@ internal sealed class FileImport(CommandContext context, FileInputOptions option
         var isFile = arguments.GetValue(options.File) is not (null or "-");
         if (isFile && Directory.Exists(name))
         {
-            throw CommandException.Usage($"--file: {name} is a directory. Name one of its files.");
+            throw CommandException.Usage($"--file: {name} is a directory. Name one of its files, or use the connector DirectorySource.");
         }
 
         var source = isFile ? new FileStream(name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite) : context.OpenInput();
@@ -176,7 +161,7 @@ internal sealed class FileImport(CommandContext context, FileInputOptions option
 
         await using (source)
         {
-            await source.CopyToAsync(input = DataFile.CreateScratch(), cancellation);
+            await source.CopyToAsync(input = ScratchFile.Create(), cancellation);
             return input;
         }
     }

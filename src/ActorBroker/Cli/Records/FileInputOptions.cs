@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using ActorBroker.Cli.Options;
 using ActorBroker.DataFiles;
 
@@ -48,6 +47,7 @@ internal sealed class FileInputOptions
         nameof(DataFileOptions.DecimalSeparator) => $"{message} See --decimal-separator and --text-column.",
         nameof(DataFileOptions.HeaderLine) => $"{message} See --header-line and --columns.",
         nameof(DataFileOptions.Format) => $"{message} Check --input-format.",
+        nameof(DataFileOptions.Delimiter) => $"{message} Check --delimiter.",
         _ => message,
     };
 
@@ -77,23 +77,9 @@ internal sealed class FileInputOptions
         var kind = arguments.GetValue(format)?.ToLowerInvariant();
         return new()
         {
-            Format = kind switch
-            {
-                "csv" or "tsv" => DataFormat.Csv,
-                "json" => DataFormat.Json,
-                "jsonl" => DataFormat.JsonLines,
-                "parquet" => DataFormat.Parquet,
-                _ => null,
-            },
-            Encoding = arguments.GetValue(encoding) is { } name ? FindEncoding(name) : null,
-            Delimiter = arguments.GetValue(delimiter) switch
-            {
-                null => kind == "tsv" ? "\t" : null,
-                @"\t" or "tab" => "\t",
-                var text when text == "" || text.AsSpan().ContainsAny("\"\r\n") =>
-                    throw CommandException.Usage("--delimiter cannot be empty, a quote or a line break."),
-                var text => text,
-            },
+            Format = DataFileOptions.ParseFormat(kind),
+            Encoding = arguments.GetValue(encoding) is { } name ? DataFileOptions.ParseEncoding(name) : null,
+            Delimiter = DataFileOptions.ParseDelimiter(arguments.GetValue(delimiter), kind),
             DecimalSeparator = arguments.GetValue(separator)?.ToLowerInvariant() switch { null => null, "point" => '.', _ => ',' },
             HeaderLine = arguments.GetValue(headerLine) is < 1
                 ? throw CommandException.Usage("--header-line counts from 1. For a file without a header, use --columns.")
@@ -102,21 +88,10 @@ internal sealed class FileInputOptions
             TextColumns = arguments.GetRequiredValue(textColumns),
             KeyColumn = arguments.GetValue(key),
             TimestampColumn = arguments.GetValue(timestamp),
+            MaxRowGroupBytes = long.MaxValue,
         };
     }
 
     private static Option? FindGiven(ParseResult arguments, Option[] options) =>
         Array.Find(options, option => arguments.GetResult(option) is { Implicit: false });
-
-    private static Encoding FindEncoding(string name)
-    {
-        try
-        {
-            return CodePagesEncodingProvider.Instance.GetEncoding(name) ?? Encoding.GetEncoding(name);
-        }
-        catch (Exception error) when (error is ArgumentException or NotSupportedException)
-        {
-            throw CommandException.Usage($"--encoding: '{name}' is unknown. Use a name such as windows-1252, iso-8859-15 or shift_jis.");
-        }
-    }
 }

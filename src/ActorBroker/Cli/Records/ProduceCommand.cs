@@ -14,10 +14,15 @@ internal sealed class ProduceCommand(CommandContext context)
 {
     private const int MinLineLimitBytes = 16 << 20;
 
-    private static readonly string[] Properties =
+    private static readonly string[] LineProperties =
     [
         "parse.key", "key.separator", "parse.headers", "headers.delimiter", "headers.separator", "headers.key.separator", "ignore.error",
-        "null.marker", "key.schema", "key.schema.file", "key.schema.id", "value.schema", "value.schema.file", "value.schema.id",
+        "null.marker",
+    ];
+
+    private static readonly string[] Properties =
+    [
+        .. LineProperties, "key.schema", "key.schema.file", "key.schema.id", "value.schema", "value.schema.file", "value.schema.id",
         .. SchemaOptions.ConnectionProperties,
     ];
 
@@ -30,7 +35,11 @@ internal sealed class ProduceCommand(CommandContext context)
         ["--reader-property", "--property"],
         "key=value",
         $"A property that controls how lines are parsed: {string.Join(", ", Properties)}.");
-    private readonly Option<string?> compression = new("--compression-codec", "--compression-type") { Description = "none, gzip, snappy, lz4 or zstd; gzip when given without a value.", HelpName = "codec", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Option<string?> compression = new("--compression-codec", "--compression-type")
+    {
+        Description = "none, gzip, snappy, lz4 or zstd; gzip when given without a value.", HelpName = "codec",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
     private readonly Option<string?> acks = new("--request-required-acks", "--acks")
     {
         Description = "The acknowledgements required for each record: all (-1), 1 or 0.", HelpName = "acks",
@@ -64,7 +73,9 @@ internal sealed class ProduceCommand(CommandContext context)
         var self = new ProduceCommand(context);
         var command = new Command("produce", "Produce a record for each line of standard input, or for each row of a file.")
         {
-            self.topic, self.partition, self.properties, self.readerConfig, self.compression, self.acks, self.batchSize, self.linger, self.maxBlock, self.requestTimeout, self.maxMemory, self.retryPause, self.metadataAge, self.socketBuffer, self.sync, self.access, self.json,
+            self.topic, self.partition, self.properties, self.readerConfig, self.compression, self.acks, self.batchSize, self.linger,
+            self.maxBlock, self.requestTimeout, self.maxMemory, self.retryPause, self.metadataAge, self.socketBuffer, self.sync,
+            self.access, self.json,
         };
         self.files.AddTo(command);
         self.schemas.AddTo(command);
@@ -94,7 +105,7 @@ internal sealed class ProduceCommand(CommandContext context)
 
     private async Task<int> ImportAsync(ParseResult arguments, ConsoleProperties reading, CancellationToken cancellation)
     {
-        if (Properties.TakeWhile(static name => name != "key.schema").FirstOrDefault(name => reading.Optional(name) is not null) is { } unused)
+        if (Array.Find(LineProperties, name => reading.Optional(name) is not null) is { } unused)
         {
             throw CommandException.Usage($"the property {unused} is only for --input-format lines. For a key, use --key-column.");
         }
@@ -105,6 +116,11 @@ internal sealed class ProduceCommand(CommandContext context)
 
         // The format makes the registry's options valid. A preview must not register a schema.
         reading.WithDefault("value.format", infers ? "jsonschema" : null);
+        if (infers && schemas.Apply(arguments, reading) && ChoosesAnotherSchema(arguments, reading))
+        {
+            throw CommandException.Usage("--register-schema registers a JSON Schema for the values. Remove the other formats and schemas.");
+        }
+
         var encoder = isPreview || infers ? null : await CreateEncoderAsync(arguments, reading, cancellation);
         await import.CheckAsync(encoder, cancellation);
         if (isPreview)
@@ -113,9 +129,7 @@ internal sealed class ProduceCommand(CommandContext context)
             return ExitCode.Ok;
         }
 
-        encoder ??= infers
-            ? await CreateEncoderAsync(arguments, reading.WithDefault("value.schema", import.DescribeSchema()), cancellation)
-            : null;
+        encoder ??= infers ? await CreateEncoderAsync(arguments, reading.WithDefault("value.schema", import.Schema), cancellation) : null;
         var code = await SendAsync(arguments, import.ReadAsync(name, arguments.GetValue(partition), encoder, cancellation), cancellation);
         if (code == ExitCode.Ok)
         {
@@ -125,6 +139,10 @@ internal sealed class ProduceCommand(CommandContext context)
 
         return code;
     }
+
+    private static bool ChoosesAnotherSchema(ParseResult arguments, ConsoleProperties reading) => SchemaOptions.IsSet(reading, "key")
+        || arguments.GetValue<string?>("--value-format")?.ToLowerInvariant() is "avro" or "protobuf"
+        || (reading.Optional("value.schema") ?? reading.Optional("value.schema.file") ?? reading.Optional("value.schema.id")) is not null;
 
     private async IAsyncEnumerable<ProducerRecord> ReadLinesAsync(
         ParseResult arguments, LineParser lines, string name, [EnumeratorCancellation] CancellationToken cancellation)
@@ -192,7 +210,9 @@ internal sealed class ProduceCommand(CommandContext context)
             {
                 lock (context)
                 {
-                    context.JsonLine(new { report.Metadata!.Partition.Topic, report.Metadata.Partition.Partition, report.Metadata.Offset, Timestamp = report.Metadata.TimestampMs });
+                    var stored = report.Metadata!;
+                    context.JsonLine(
+                        new { stored.Partition.Topic, stored.Partition.Partition, stored.Offset, Timestamp = stored.TimestampMs });
                 }
             }
         }
@@ -276,7 +296,8 @@ internal sealed class ProduceCommand(CommandContext context)
         }
 
         // The cast keeps null from becoming an empty array, which a null byte[] would turn into.
-        private ReadOnlyMemory<byte>? Bytes(string? text) => text is null || text == nullMarker ? null : (ReadOnlyMemory<byte>?)Encoding.Latin1.GetBytes(text);
+        private ReadOnlyMemory<byte>? Bytes(string? text) =>
+            text is null || text == nullMarker ? null : (ReadOnlyMemory<byte>?)Encoding.Latin1.GetBytes(text);
 
         private static string AsBytes(string text) => Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));
 

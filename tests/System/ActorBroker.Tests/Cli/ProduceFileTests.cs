@@ -6,7 +6,7 @@ namespace ActorBroker.Tests.Cli;
 public sealed class ProduceFileTests(RunningNode node) : IClassFixture<RunningNode>, IDisposable
 {
     private const string Sheet =
-        "\uFEFFOrder ID;City;Total;At\r\n1001;Zürich;12,50;2100-01-01T00:00:00Z\r\n1002;\"two\r\nlines\";7;2100-01-02\r\n";
+        "\uFEFFOrder ID;City;Total;At\r\n1001;Zürich;12,50;2020-01-01T00:00:00Z\r\n1002;\"two\r\nlines\";7;2020-01-02\r\n";
 
     private readonly DirectoryInfo directory = Scratch.Create("produce");
 
@@ -15,12 +15,14 @@ public sealed class ProduceFileTests(RunningNode node) : IClassFixture<RunningNo
     [Fact]
     public async Task A_spreadsheets_rows_become_records_with_keys_and_timestamps()
     {
+        await node.Run("", "topics", "--create", "--topic", "sheet", "--partitions", "1", "--config", "retention.ms=-1");
+
         var run = await node.Run("", "produce", "sheet", "--file", Save(Sheet), "--key-column", "order id", "--timestamp-column", "At");
 
         Assert.EndsWith("Produced 2 record(s) to sheet.\n", run.Error);
         Assert.Equal(
-            "CreateTime:4102444800000\t1001\t" + """{"Order ID":1001,"City":"Zürich","Total":12.50,"At":"2100-01-01T00:00:00Z"}""" + "\n"
-            + "CreateTime:4102531200000\t1002\t" + """{"Order ID":1002,"City":"two\nlines","Total":7,"At":"2100-01-02"}""" + "\n",
+            "CreateTime:1577836800000\t1001\t" + """{"Order ID":1001,"City":"Zürich","Total":12.50,"At":"2020-01-01T00:00:00Z"}""" + "\n"
+            + "CreateTime:1577923200000\t1002\t" + """{"Order ID":1002,"City":"two\nlines","Total":7,"At":"2020-01-02"}""" + "\n",
             await ConsumeAsync("sheet", 2, "--property", "print.key=true", "--property", "print.timestamp=true"));
     }
 
@@ -64,6 +66,14 @@ public sealed class ProduceFileTests(RunningNode node) : IClassFixture<RunningNo
     }
 
     [Fact]
+    public async Task Standard_input_can_be_a_spreadsheet()
+    {
+        await node.Run("\uFEFFPart,Price,Remark\r\n007,1.50,\"a \"\"b\"\",\r\nc\"\r\n", "produce", "piped", "--input-format", "csv");
+
+        Assert.Equal("""{"Part":"007","Price":1.50,"Remark":"a \"b\",\nc"}""" + "\n", await ConsumeAsync("piped", 1));
+    }
+
+    [Fact]
     public async Task A_preview_needs_no_broker()
     {
         var preview = JsonNode.Parse((await CommandRun.Of("produce", "--file", Save(Sheet), "--preview", "--json")).Out)!;
@@ -90,6 +100,8 @@ public sealed class ProduceFileTests(RunningNode node) : IClassFixture<RunningNo
 
     [Theory]
     [InlineData("--key-column a", "--key-column needs --file")]
+    [InlineData("--input-format json --register-schema --value-format avro", "Remove the other formats")]
+    [InlineData("--input-format json --register-schema", "A schema needs rows that are objects")]
     [InlineData("--input-format json --delimiter ;", "--delimiter is only for CSV")]
     [InlineData("--input-format json --property parse.key=true", "parse.key is only for --input-format lines")]
     public async Task An_option_that_would_have_no_effect_is_rejected(string options, string message) =>
