@@ -75,6 +75,21 @@ export async function transfers({ browser, base, check, get }) {
     await click("Resend");
     await submit("Resend");
     await rows.getByText("=Porto").nth(1).waitFor();
+
+    await page.goto("/topics/refunds/messages");
+    await click("Import");
+    const sheet = Buffer.from("Refunds in May\r\nOrder;<b>City</b>;Total\r\n1001;Zürich;12,50\r\n1002\r\n1003;Graz;7\r\n");
+    await dialog.getByLabel("File").setInputFiles({ name: "refunds.csv", mimeType: "text/csv", buffer: sheet });
+    await dialog.getByText("Line 4: The row has 1 cell").waitFor();
+    const columns = (await dialog.getByRole("region", { name: "Columns" }).locator("td").allInnerTexts()).join();
+    check("a spreadsheet's columns and types are previewed", columns === "Order,integer,<b>City</b>,string,Total,number", columns);
+    await dialog.getByLabel("Key column").selectOption("Order");
+    await dialog.getByLabel("Register a JSON Schema").check();
+    await dialog.getByLabel("Skip bad rows").check();
+    await submit("Import");
+    const imported = (await get("/topics/refunds/messages")).records.find((record) => record.key.text === "1001")?.value;
+    const isTyped = Boolean(imported?.schema) && JSON.parse(imported.text).Total === 12.5;
+    check("a spreadsheet's rows become records with keys and a schema", isTyped, JSON.stringify(imported));
     check("a record is resent, and all dialogs are accessible", complaints.length === 0, complaints.join("; "));
     await close();
 }

@@ -4,15 +4,13 @@ import { address, has, query, request } from "../api/client";
 import { useApi } from "../api/hooks";
 import type { Message, Schemas, TopicRow } from "../api/types";
 import { route } from "../router";
-import { bytes, count, plural } from "../ui/format";
+import { count, plural } from "../ui/format";
 import { ActionDialog, Field, say } from "../ui/parts";
+import { ImportDialog } from "./ImportDialog";
+import { type Keep, KeepOptions } from "./KeepOptions";
 import type { Question } from "./MessageTools";
 
-/** The server's limit on a request body. */
-const maxImportBytes = 32 * 1024 * 1024;
-
 type CopyResult = Schemas["RecordCopyResult"];
-interface Keep { keepPartitions: boolean; keepTimestamps: boolean }
 interface DialogProps { topic: string; onClose: () => void }
 /** The listed records, and the search that found them. A single record has no search. */
 interface Results { records: Message[]; question: Question | null }
@@ -111,32 +109,6 @@ function ExportDialog({ topic, records, question, onClose }: DialogProps & Resul
     );
 }
 
-function ImportDialog({ topic, onClose }: DialogProps): JSX.Element {
-    const [file, setFile] = useState<File | null>(null);
-    const [keep, setKeep] = useState<Keep>({ keepPartitions: false, keepTimestamps: false });
-    const work = async () => {
-        if (file && file.size > maxImportBytes) {
-            throw new Error(`${file.name} exceeds the limit of ${bytes(maxImportBytes)}. Split it into smaller files.`);
-        }
-
-        const { records } = await request<{ records: number }>("POST", route("topics", topic, "import") + query({ ...keep }), file);
-        say(`Imported ${plural(records, "record")}`);
-        onClose();
-    };
-    return (
-        <ActionDialog title={`Import into ${topic}`} act="Import" ready={file !== null} work={work} done={null} onClose={onClose}>
-            <Field label="File" hint={`JSON Lines or CSV, up to ${bytes(maxImportBytes)}`}>
-                <input type="file" onChange={(event) => setFile(event.currentTarget.files?.[0] ?? null)} />
-            </Field>
-            <p class="muted">
-                Use an exported file, lines such as <code>{'{"key": "a", "value": "b"}'}</code>, or CSV with the
-                header <code>key,value</code>.
-            </p>
-            <KeepOptions keep={keep} onChange={setKeep} />
-        </ActionDialog>
-    );
-}
-
 function CopyDialog({ topic, records, question, onClose }: DialogProps & Results): JSX.Element {
     const list = useId();
     const topics = useApi<TopicRow[]>("/topics").data ?? [];
@@ -184,21 +156,5 @@ function Scope({ records, all, onChange }: { records: Message[]; all: boolean; o
                 <option value="all">All matching records</option>
             </select>
         </Field>
-    );
-}
-
-function KeepOptions({ keep, onChange }: { keep: Keep; onChange: (keep: Keep) => void }): JSX.Element {
-    const option = (name: keyof Keep, label: string) => (
-        <label class="check">
-            <input type="checkbox" checked={keep[name]} onChange={(event) => onChange({ ...keep, [name]: event.currentTarget.checked })} />
-            {label}
-        </label>
-    );
-    return (
-        <>
-            {option("keepPartitions", "Keep the original partitions")}
-            {option("keepTimestamps", "Keep the original timestamps")}
-            {keep.keepTimestamps && <p class="muted">Records older than the topic's retention time may be deleted soon.</p>}
-        </>
     );
 }

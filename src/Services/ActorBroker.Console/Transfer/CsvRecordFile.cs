@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.DataFiles;
 using ActorBroker.Records;
 using CsvHelper;
 using CsvHelper.Configuration;
@@ -44,13 +45,15 @@ internal static class CsvRecordFile
     }
 
     /// <exception cref="FormatException">The file is invalid. The message starts with the line number.</exception>
-    public static IEnumerable<PortableRecord> Read(string text)
+    public static IEnumerable<PortableRecord> Read(DataBytes file)
     {
+        var line = 1;
+        var text = new CsvLines.LimitedReader(file.OpenText(), RecordUpload.MaxRecordBytes, () => line);
         var configuration =
-            new CsvConfiguration(CultureInfo.InvariantCulture) { Delimiter = FindDelimiter(text), IgnoreBlankLines = false };
-        using var parser = new CsvParser(new StringReader(text), configuration);
+            new CsvConfiguration(CultureInfo.InvariantCulture) { Delimiter = FindDelimiter(file.Start), IgnoreBlankLines = false };
+        using var parser = new CsvParser(text, configuration);
         string[]? columns = null;
-        for (var line = 1; parser.Read(); line = parser.RawRow + 1)
+        for (; parser.Read(); (line, text.Count) = (parser.RawRow + 1, 0))
         {
             if (ReadRow(parser, line, ref columns) is { } record)
             {
@@ -58,6 +61,13 @@ internal static class CsvRecordFile
             }
         }
     }
+
+    /// <summary>Returns the names in the first row that has any.</summary>
+    public static string[] ReadNames(DataBytes file) =>
+        CsvLines.Read(file.OpenText(), FindDelimiter(file.Start), RecordUpload.MaxRecordBytes)
+            .Where(static row => row.Cells[0] != "sep=")
+            .Select(static row => row.Cells.Select(static name => name.Trim()).Where(static name => name.Length > 0).ToArray())
+            .FirstOrDefault([]);
 
     private static void WriteRow(CsvWriter csv, string[] cells, bool quote)
     {

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.DataFiles;
 using ActorBroker.Records;
 
 namespace ActorBroker.WebConsole.Transfer;
@@ -35,15 +36,26 @@ internal static class JsonRecordFile
 
     /// <summary>Reads a sequence of objects or arrays of objects, with any indentation.</summary>
     /// <exception cref="FormatException">The file is invalid. The message starts with the line number.</exception>
-    public static IEnumerable<PortableRecord> Read(ReadOnlyMemory<byte> utf8)
+    public static IEnumerable<PortableRecord> Read(DataBytes file)
     {
-        var state = new JsonReaderState(
-            new JsonReaderOptions { AllowMultipleValues = true });
-        var position = 0;
-        while (ReadNext(utf8.Span, ref position, ref state) is { } record)
+        using var window = new JsonWindow(file.OpenUtf8(), RecordUpload.MaxRecordBytes);
+        while (ReadNext(window) is { } records)
         {
-            yield return record;
+            foreach (var record in records)
+            {
+                yield return record;
+            }
         }
+    }
+
+    /// <summary>Returns the names of the first object, or none if the file starts with another value.</summary>
+    public static string[] ReadNames(DataBytes file)
+    {
+        using var window = new JsonWindow(file.OpenUtf8(), RecordUpload.MaxRecordBytes);
+        using var document = window.ReadValue() is { } value ? JsonDocument.Parse(value) : null;
+        return document is not null && Flatten(document.RootElement).FirstOrDefault() is { ValueKind: JsonValueKind.Object } first
+            ? [.. first.EnumerateObject().Select(static field => field.Name)]
+            : [];
     }
 
     public static string FormatHeaders(IReadOnlyList<RecordHeader> headers)
@@ -119,38 +131,34 @@ internal static class JsonRecordFile
         }
     }
 
-    private static PortableRecord? ReadNext(ReadOnlySpan<byte> utf8, ref int position, ref JsonReaderState state)
+    private static PortableRecord[]? ReadNext(JsonWindow window)
     {
-        var reader = new Utf8JsonReader(utf8[position..], isFinalBlock: true, state);
-        var start = position;
         try
         {
-            do
-            {
-                if (!reader.Read())
-                {
-                    return null;
-                }
-            }
-            while (reader.TokenType is JsonTokenType.StartArray or JsonTokenType.EndArray);
+            using var document = window.ReadValue() is { } value ? JsonDocument.Parse(value) : null;
+            return document is null ? null : [.. Flatten(document.RootElement).Select(ReadRecord)];
+        }
+        catch (DataFileException error) when (error.InnerException is JsonException invalid)
+        {
+            throw new FormatException($"Line {invalid.LineNumber + 1}: invalid JSON. {invalid.Message.Split(" LineNumber:")[0]}", error);
+        }
+        catch (Exception error) when (error is (FormatException and not DataFileException) or InvalidOperationException)
+        {
+            // InvalidOperationException reports an unpaired surrogate.
+            throw new FormatException($"Line {window.Line}: {error.Message}", error);
+        }
+    }
 
-            start += (int)reader.TokenStartIndex;
-            using var document = JsonDocument.ParseValue(ref reader);
-            (position, state) = (position + (int)reader.BytesConsumed, reader.CurrentState);
-            var fields = FieldsOf(document.RootElement, PortableRecord.Fields);
-            return new PortableRecord(
-                ReadBytes(fields, "key"), ReadBytes(fields, "value"), ReadHeaders(fields.GetValueOrDefault("headers")),
-                PortableRecord.ParsePartition(TextOf(fields.GetValueOrDefault("partition"))),
-                PortableRecord.ParseTimestamp(TextOf(fields.GetValueOrDefault("timestamp"))));
-        }
-        catch (JsonException error)
-        {
-            throw new FormatException($"Line {error.LineNumber + 1}: invalid JSON. {error.Message.Split(" LineNumber:")[0]}", error);
-        }
-        catch (Exception error) when (error is FormatException or InvalidOperationException) // The latter: an unpaired surrogate.
-        {
-            throw new FormatException($"Line {utf8[..start].Count((byte)'\n') + 1}: {error.Message}", error);
-        }
+    private static IEnumerable<JsonElement> Flatten(JsonElement value) =>
+        value.ValueKind == JsonValueKind.Array ? value.EnumerateArray().SelectMany(Flatten) : [value];
+
+    private static PortableRecord ReadRecord(JsonElement record)
+    {
+        var fields = FieldsOf(record, PortableRecord.Fields);
+        return new PortableRecord(
+            ReadBytes(fields, "key"), ReadBytes(fields, "value"), ReadHeaders(fields.GetValueOrDefault("headers")),
+            PortableRecord.ParsePartition(TextOf(fields.GetValueOrDefault("partition"))),
+            PortableRecord.ParseTimestamp(TextOf(fields.GetValueOrDefault("timestamp"))));
     }
 
     private static RecordHeader ReadHeader(JsonElement header)

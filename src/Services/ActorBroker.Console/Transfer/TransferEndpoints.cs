@@ -6,11 +6,11 @@ using ActorBroker.WebConsole.Messages.Reading;
 
 namespace ActorBroker.WebConsole.Transfer;
 
-/// <summary>Exports, imports and copies records.</summary>
+/// <summary>Exports and copies records, and maps the import.</summary>
 internal sealed class TransferEndpoints(RecordRegistries registries)
 {
-    private const string CsvType = "text/csv";
-    private const string JsonLinesType = "application/x-ndjson";
+    public const string CsvType = "text/csv";
+    public const string JsonLinesType = "application/x-ndjson";
 
     /// <summary>Separate from the limit on browsing, so that slow downloads cannot block it.</summary>
     private readonly ReadingTurns limiter = new(4, TimeSpan.FromSeconds(10));
@@ -25,13 +25,7 @@ internal sealed class TransferEndpoints(RecordRegistries registries)
         routes.Add(new Route(
             "POST", "/topics/{topic}/export?format&decode", "Downloads selected records. The format is jsonl or csv.", RouteKind.Reads,
             static () => TransferJson.Default.RecordSelection, null, self.ExportSelectionAsync));
-        routes.Add(new Route(
-            "POST", "/topics/{topic}/import?keepPartitions&keepTimestamps&validateOnly",
-            "Validates a JSON Lines or CSV file, then produces its records.", RouteKind.Changes,
-            null, static () => TransferJson.Default.RecordImportResult, self.ImportAsync)
-        {
-            UploadTypes = [JsonLinesType, CsvType],
-        });
+        ImportEndpoints.Map(routes, registries, self.limiter);
         routes.Change(
             "POST", "/topics/{topic}/copy", "Copies or resends records. Repeat the request with next as the selection until next is null.",
             static () => TransferJson.Default.RecordCopyBody, static () => TransferJson.Default.RecordCopyResult, self.CopyAsync);
@@ -96,41 +90,6 @@ internal sealed class TransferEndpoints(RecordRegistries registries)
             {
                 yield return masked.Export(decode);
             }
-        }
-    }
-
-    private async Task ImportAsync(ConsoleRequest request)
-    {
-        var destination = await TransferDestination.FindAsync(
-            request, request.Route("topic"), request.QueryFlag("keepPartitions"), request.QueryFlag("keepTimestamps"))
-            .ConfigureAwait(false);
-        using var permit = await limiter.EnterAsync(request.Services.Time, request.Cancellation).ConfigureAwait(false);
-        var (records, count) = Validate(await request.Hosted.ReadBodyAsync().ConfigureAwait(false), destination);
-        if (!request.QueryFlag("validateOnly"))
-        {
-            count = await destination.WriteAsync(records.ToAsyncEnumerable()).ConfigureAwait(false);
-        }
-
-        await request.AnswerAsync(new RecordImportResult(count), TransferJson.Default.RecordImportResult).ConfigureAwait(false);
-    }
-
-    private static (IEnumerable<PortableRecord> Records, long Count) Validate(ReadOnlyMemory<byte> file, TransferDestination destination)
-    {
-        try
-        {
-            var (records, count) = (RecordUpload.Read(file), 0L);
-            foreach (var record in records)
-            {
-                destination.CheckPartition(record.Partition);
-                count++;
-            }
-
-            return count > 0 ? (records, count) : throw ProblemException.BadInput("The file contains no records.");
-        }
-        catch (FormatException error)
-        {
-            throw ProblemException.BadInput(
-                error.Message, "No records were imported. Use JSON Lines, or CSV that starts with a header row such as key,value.");
         }
     }
 

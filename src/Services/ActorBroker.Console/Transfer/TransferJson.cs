@@ -19,7 +19,31 @@ internal sealed record RecordCopyBody(string To, RecordSelection Selection, bool
 /// <param name="Next">The selection that continues the copy, or null if it is complete.</param>
 internal sealed record RecordCopyResult(long Records, long Remaining, RecordSelection? Next);
 
-internal sealed record RecordImportResult(long Records);
+/// <param name="Format">records for an export, and otherwise csv, json, jsonl or parquet.</param>
+internal sealed record RecordImportResult(long Records, string Format)
+{
+    public IReadOnlyList<ImportColumn> Columns { get; init; } = [];
+
+    /// <summary>Gets the start of the first values, as JSON.</summary>
+    public IReadOnlyList<string> FirstValues { get; init; } = [];
+
+    /// <summary>Gets sentences on what was assumed or left out.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+
+    /// <summary>Gets the number of rows that are skipped.</summary>
+    public long BadRows { get; init; }
+
+    public IReadOnlyList<string> FirstBadRows { get; init; } = [];
+
+    /// <summary>Gets the id of the registered schema.</summary>
+    public int? SchemaId { get; init; }
+}
+
+internal sealed record ImportColumn(string Name, IReadOnlyList<string> Types);
+
+/// <param name="Phase">uploading, analyzing, checking or producing; null if the import is not running on this node.</param>
+/// <param name="Bytes">The position in the file. Each phase reads all of it.</param>
+internal sealed record ImportProgress(string? Phase, long Bytes);
 
 // Strict, because ignoring a misspelled filter would copy the whole topic.
 [JsonSourceGenerationOptions(
@@ -28,4 +52,5 @@ internal sealed record RecordImportResult(long Records);
 [JsonSerializable(typeof(RecordCopyBody))]
 [JsonSerializable(typeof(RecordCopyResult))]
 [JsonSerializable(typeof(RecordImportResult))]
+[JsonSerializable(typeof(ImportProgress))]
 internal sealed partial class TransferJson : JsonSerializerContext;

@@ -16,7 +16,9 @@ public sealed class RecordUploadTests
     public void Common_file_variants_have_the_same_records(string text) =>
         Assert.All([new UTF8Encoding(false), Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode], encoding =>
         {
-            var records = RecordUpload.Read((byte[])[.. encoding.GetPreamble(), .. encoding.GetBytes(text)]);
+            var upload = new MemoryStream([.. encoding.GetPreamble(), .. encoding.GetBytes(text)]);
+            Assert.True(RecordUpload.IsExport(upload));
+            var records = RecordUpload.Read(upload);
 
             Assert.Equal(["a=ü", "null=1"], records.Select(static record => $"{Text(record.Key)}={Text(record.Value)}"));
         });
@@ -42,7 +44,30 @@ public sealed class RecordUploadTests
     [InlineData("value\nü", "Line 2: the file is not Unicode")]
     public void An_error_names_the_line_and_the_cause(string text, string message) =>
         Assert.StartsWith(
-            message, Assert.Throws<FormatException>(() => RecordUpload.Read(Encoding.Latin1.GetBytes(text)).ToList()).Message);
+            message,
+            Assert.Throws<FormatException>(() => RecordUpload.Read(new MemoryStream(Encoding.Latin1.GetBytes(text))).ToList()).Message);
+
+    [Theory]
+    [InlineData("{\"value\":1,\"kye\":1}", true)]
+    [InlineData("key,vaule\na,b", true)]
+    [InlineData("{\"key\":1}", true)]
+    [InlineData("timestamp,value\n1,2", true)]
+    [InlineData("topic,partition,offset,key,value,remarks\nt,0,1,a,b,c", true)]
+    [InlineData("sensor,timestamp,value\na,1,2", false)]
+    [InlineData("{\"day\":1,\"value\":2}", false)]
+    [InlineData("[1]", false)]
+    public void An_export_is_recognized_by_its_fields_even_if_one_is_misspelled(string text, bool isExport) =>
+        Assert.Equal(isExport, RecordUpload.IsExport(new MemoryStream(Encoding.UTF8.GetBytes(text))));
+
+    [Fact]
+    public void Characters_that_span_buffers_and_noncharacters_are_kept()
+    {
+        var value = string.Concat(Enumerable.Repeat("€\uFFFF😀", 20_000));
+
+        var records = RecordUpload.Read(new MemoryStream(Encoding.UTF8.GetBytes($"value\r\n{value}\r\n\x1a")));
+
+        Assert.Equal(value, Text(Assert.Single(records).Value));
+    }
 
     private static string Text(ReadOnlyMemory<byte>? bytes) => bytes is { } data ? Encoding.UTF8.GetString(data.Span) : "null";
 }

@@ -1,0 +1,83 @@
+using ActorBroker.DataFiles;
+using ActorBroker.WebConsole.Http;
+
+namespace ActorBroker.WebConsole.Transfer;
+
+/// <summary>The query of an import.</summary>
+internal sealed class ImportOptions
+{
+    public static readonly string[] ForExports = ["keepPartitions", "keepTimestamps"];
+    public static readonly string[] ForCsv = ["delimiter", "decimalSeparator", "headerLine", "column", "textColumn"];
+    public static readonly string[] ForRows = ["keyColumn", "timestampColumn", "registerSchema", "encoding", .. ForCsv];
+
+    private static readonly string[] Flags = [.. ForExports, "registerSchema"];
+    private static readonly string[] Formats = ["auto", "records", "csv", "tsv", "json", "jsonl", "parquet"];
+
+    private readonly ConsoleRequest request;
+
+    /// <exception cref="ProblemException">A parameter is invalid.</exception>
+    /// <exception cref="DataFileException">The encoding or the delimiter is invalid.</exception>
+    public ImportOptions(ConsoleRequest request)
+    {
+        this.request = request;
+        Format = request.Query("format") ?? "auto";
+        if (!Formats.Contains(Format))
+        {
+            throw ProblemException.BadInput($"Unknown import format '{Format}'.", $"Use one of {string.Join(", ", Formats)}.");
+        }
+
+        (ValidatesOnly, SkipsBadRows, RegistersSchema) =
+            (request.QueryFlag("validateOnly"), request.QueryFlag("skipBadRows"), request.QueryFlag("registerSchema"));
+        File = new()
+        {
+            Format = DataFileOptions.ParseFormat(Format),
+            Encoding = request.Query("encoding") is { } name ? DataFileOptions.ParseEncoding(name) : null,
+            Delimiter = DataFileOptions.ParseDelimiter(request.Query("delimiter"), Format),
+            DecimalSeparator = request.Query("decimalSeparator") switch
+            {
+                null => null,
+                "point" => '.',
+                "comma" => ',',
+                _ => throw ProblemException.BadInput("'decimalSeparator' must be point or comma."),
+            },
+            HeaderLine = request.QueryNumber("headerLine", 0, 1, int.MaxValue) is > 0 and var line ? line : null,
+            ColumnNames = request.QueryAll("column"),
+            TextColumns = request.QueryAll("textColumn"),
+            KeyColumn = request.Query("keyColumn"),
+            TimestampColumn = request.Query("timestampColumn"),
+        };
+    }
+
+    public string Format { get; }
+
+    public bool ValidatesOnly { get; }
+
+    public bool SkipsBadRows { get; }
+
+    public bool RegistersSchema { get; }
+
+    public DataFileOptions File { get; }
+
+    /// <summary>Returns the response for a file that cannot be imported.</summary>
+    /// <param name="option">The property of <see cref="DataFileOptions"/> that resolves the problem, or null.</param>
+    public static ProblemException Rejection(string message, string? option) => ProblemException.BadInput(
+        message,
+        "No records were imported." + option switch
+        {
+            null => "",
+            nameof(DataFileOptions.HeaderLine) => " Set the header line (headerLine), or the column names (column).",
+            nameof(DataFileOptions.DecimalSeparator) => " Set the decimal separator (decimalSeparator), or the text columns (textColumn).",
+            "skipBadRows" => " Correct the bad rows, or skip them (skipBadRows).",
+            _ => $" Check the option '{option.ToLowerInvariant()}'.",
+        });
+
+    /// <summary>Rejects parameters that would have no effect.</summary>
+    /// <param name="reason">The rest of a sentence that starts with the parameter's name.</param>
+    public void Forbid(string[] names, string reason)
+    {
+        if (Array.Find(names, name => Flags.Contains(name) ? request.QueryFlag(name) : request.Query(name) is not null) is { } given)
+        {
+            throw ProblemException.BadInput($"'{given}' {reason}.", "Remove it, or set the format. No records were imported.");
+        }
+    }
+}
