@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connectors.Files;
 
-/// <summary>The log events of the file source.</summary>
+/// <summary>The log events of the file sources.</summary>
 internal static partial class FileTrace
 {
     [LoggerMessage(7500, LogLevel.Warning, "Waiting for {File}, which does not exist")]
@@ -19,4 +19,16 @@ internal static partial class FileTrace
 
     [LoggerMessage(7504, LogLevel.Warning, "The last line of {File}, at byte {Position}, waits for a line feed; append one to send it")]
     public static partial void Unfinished(ILogger logger, string file, long position);
+
+    [LoggerMessage(7505, LogLevel.Warning, "{File}: {Note}")]
+    public static partial void Note(ILogger logger, string file, string note);
+
+    [LoggerMessage(7506, LogLevel.Information, "Finished reading {File}, which has {Rows} row(s)")]
+    public static partial void Finished(ILogger logger, string file, long rows);
+
+    [LoggerMessage(7507, LogLevel.Error, "Skipping {File}: {Problem}")]
+    public static partial void Skipped(ILogger logger, string file, string problem);
+
+    [LoggerMessage(7508, LogLevel.Warning, "The last row of {File} was read before it was complete, and is sent again")]
+    public static partial void Completed(ILogger logger, string file);
 }

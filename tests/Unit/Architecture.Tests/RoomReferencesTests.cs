@@ -49,7 +49,7 @@ public sealed class RoomReferencesTests
         ["Connect.Abstractions"] = ["Model", "Network"],
         ["Connect.Data"] = ["Connect.Abstractions", "Model"],
         ["Connect.Serdes"] = ["Connect.Abstractions", "Connect.Data", "Schemas", "Client.Serdes", "Client", "Model", "Network", "Records"],
-        ["Connectors.Files"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Connectors.Files"] = ["Connect.Abstractions", "Connect.Data", "DataFiles"],
         ["Connectors.Postgres"] = ["Connect.Abstractions", "Connect.Data", "Connectors.Debezium", "Model"],
         ["Connectors.Debezium"] = ["Connect.Abstractions", "Connect.Data", "Model", "Platform"],
         ["Connectors.MySql"] = ["Connect.Abstractions", "Connect.Data", "Connectors.Debezium", "Model", "Network"],

@@ -1,0 +1,95 @@
+using System.Text;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Data;
+using ActorBroker.DataFiles;
+
+namespace ActorBroker.Connectors.Files;
+
+internal sealed class DirectorySourceOptions() : DirectoryOptions(CleanupPolicy.None)
+{
+    private const string Csv = "CSV";
+
+    [Setting("input.format", "The format of the files.", OneOf = ["auto", "csv", "tsv", "json", "jsonl", "parquet"])]
+    public string Format { get; init; } = "auto";
+
+    [Setting("output.format", "Whether a value is a struct with a schema, a map without one, or JSON text with the exact digits.",
+        OneOf = ["struct", "map", "json"])]
+    public string Output { get; init; } = "struct";
+
+    [Setting("key.column", "The column whose text is each record's key.")]
+    public string? KeyColumn { get; init; }
+
+    [Setting("timestamp.column", "The column with each record's timestamp: ISO 8601, or Unix seconds or milliseconds.")]
+    public string? TimestampColumn { get; init; }
+
+    [Setting("file.encoding", "The encoding of files that are not Unicode, such as windows-1252.", Importance = SettingImportance.Low)]
+    public string EncodingName { get; init; } = "UTF-8";
+
+    [Setting("csv.delimiter", "The delimiter. By default, it is detected in each file.", Group = Csv)]
+    public string? Delimiter { get; init; }
+
+    [Setting("csv.decimal.separator", "The decimal separator.", OneOf = ["auto", "point", "comma"], Group = Csv)]
+    public string DecimalSeparator { get; init; } = "auto";
+
+    [Setting("csv.header.line", "The line with the column names. By default, it is detected in each file.", Min = 1, Group = Csv)]
+    public long? HeaderLine { get; init; }
+
+    [Setting("csv.columns", "The column names of files without a header.", Group = Csv)]
+    public IReadOnlyList<string> ColumnNames { get; init; } = [];
+
+    [Setting("csv.text.columns", "The columns that stay text, whatever their cells look like.", Group = Csv)]
+    public IReadOnlyList<string> TextColumns { get; init; } = [];
+}
+
+/// <summary>Produces a record for each row of the CSV, JSON and Parquet files in a directory.</summary>
+[Plugin("ActorBroker.Connectors.Files.DirectorySourceConnector")]
+internal sealed class DirectorySource : DirectorySourceBase<DirectorySourceOptions>
+{
+    public override DataFileOptions FileOptions => new()
+    {
+        Format = DataFileOptions.ParseFormat(Options.Format),
+        Encoding = Parse("file.encoding", () => DataFileOptions.ParseEncoding(Options.EncodingName)),
+        Delimiter = Parse("csv.delimiter", () => DataFileOptions.ParseDelimiter(Options.Delimiter, Options.Format)),
+        DecimalSeparator = Options.DecimalSeparator switch { "point" => '.', "comma" => ',', _ => null },
+        HeaderLine = Options.HeaderLine,
+        ColumnNames = Options.ColumnNames,
+        TextColumns = Options.TextColumns,
+        KeyColumn = Options.KeyColumn is [_, ..] key ? key : null,
+        TimestampColumn = Options.TimestampColumn is [_, ..] time ? time : null,
+    };
+
+    public override Func<DataRow, long, ConnectRecord> CreateConverter(string name, FileStamp stamp, DataSurvey survey)
+    {
+        var (options, reader) = (Options, new ConnectJsonReader { KeepsLargeIntegers = true });
+        var schema = options.Output == "struct" ? SchemaOf(survey) : null;
+        if (options.Output == "struct" && schema is null && survey.RowCount > 0)
+        {
+            FileTrace.Note(Context.Logger, name, "The values have no schema, because the columns are nested or have mixed types.");
+        }
+
+        return (row, _) => new()
+        {
+            Topic = options.Topic,
+            Key = row.Key,
+            Value = options.Output == "json"
+                ? Encoding.UTF8.GetString(row.Json)
+                : new ConnectData(schema, reader.Payload(row.Json, schema)),
+            Timestamp = row.TimestampMs,
+            Headers = [new("file.name", name), new("file.line", new(ConnectSchema.Int64, row.Line))],
+        };
+    }
+
+    private static ConnectSchema? SchemaOf(DataSurvey survey) =>
+        survey.IsTable && survey.Columns.All(static column => SchemaOf(column) is not null)
+            ? ConnectSchema.Struct(survey.Columns.Select(static column => new ConnectField(column.Name, SchemaOf(column)!.Optional())))
+            : null;
+
+    private static ConnectSchema? SchemaOf(DataColumn column) => column.Types switch
+    {
+        DataTypes.Boolean => ConnectSchema.Boolean,
+        DataTypes.Integer => ConnectSchema.Int64,
+        DataTypes.Number => ConnectSchema.Float64,
+        DataTypes.String or DataTypes.None => ConnectSchema.String,
+        _ => null,
+    };
+}
