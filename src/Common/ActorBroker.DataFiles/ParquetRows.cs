@@ -1,111 +1,86 @@
-using System.Collections;
-using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Parquet;
-using Parquet.Serialization;
+using Parquet.Meta;
 
 namespace ActorBroker.DataFiles;
 
-/// <summary>Reads a Parquet file as JSON objects. One row group is in memory at a time.</summary>
+/// <summary>Reads a Parquet file as JSON objects. The columns of one row group are in memory at a time.</summary>
 internal sealed class ParquetRows(Stream file, long maxGroupBytes) : IRowSource
 {
-    /// <summary>The memory for a boxed value and its entry in a row's dictionary.</summary>
-    private const int ValueOverheadBytes = 80;
+    /// <summary>The memory for a value's slot and its levels.</summary>
+    private const int ValueOverheadBytes = 24;
 
-    private static readonly ParquetOptions Options = new() { UseDateOnlyTypeForDates = true };
+    private static readonly ParquetOptions Options = new() { UseDateOnlyTypeForDates = true, UseBigDecimal = true };
 
     public IEnumerable<string> Notes => [];
 
     public async IAsyncEnumerable<DataRow> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        using var writer = new RowWriter();
-        var (sizes, number) = (await GuardAsync(EstimateGroupsAsync), 0L);
-        if (sizes.Find(size => size > maxGroupBytes) is > 0 and var large)
+        await using var reader = await GuardAsync(() => ParquetReader.CreateAsync(file, Options, leaveStreamOpen: true, cancellation));
+        var root = Guard(() => ParquetField.CreateRoot(reader));
+        if (reader.Metadata!.RowGroups.Select(EstimateBytes).FirstOrDefault(size => size > maxGroupBytes) is > 0 and var large)
         {
             throw new DataFileException(
                 $"A row group needs about {large / (1 << 20):F0} MiB of memory, and the limit is {maxGroupBytes >> 20} MiB. "
                 + "Write the file with smaller row groups, or use 'actorbroker produce --file'.");
         }
 
-        for (var group = 0; group < sizes.Count; group++)
+        using var writer = new RowWriter();
+        var writeRow = () =>
         {
-            var rows = await GuardAsync(() => ParquetSerializer.DeserializeUntypedAsync(file, Options, group, cancellation));
-            foreach (var row in rows.Data)
+            root.WriteValue(writer.Json);
+            return writer.Take();
+        };
+        for (var (group, number) = (0, 0L); group < reader.RowGroupCount; group++)
+        {
+            for (var left = await GuardAsync(() => LoadAsync(group)); left > 0; left--)
             {
-                Write(writer.Json, row);
-                yield return new(++number, writer.Take());
+                yield return new(++number, Guard(writeRow));
             }
         }
 
-        async Task<List<double>> EstimateGroupsAsync()
+        async Task<long> LoadAsync(int index)
         {
-            await using var reader = await ParquetReader.CreateAsync(file, Options, leaveStreamOpen: true, cancellation);
-            return reader.Metadata!.RowGroups.ConvertAll(static group => group.Columns.Sum(static column =>
-                (2.0 * column.MetaData!.TotalUncompressedSize) + ((double)ValueOverheadBytes * column.MetaData.NumValues)));
+            using var group = reader.OpenRowGroupReader(index);
+            foreach (var column in group.RowCount > 0 ? root.Columns : [])
+            {
+                await column.LoadAsync(group, cancellation);
+            }
+
+            return root.Columns is [] ? 0 : group.RowCount;
         }
     }
 
+    private static double EstimateBytes(RowGroup group) => group.Columns.Sum(static column =>
+        column.MetaData is { } chunk ? (2.0 * chunk.TotalUncompressedSize) + ((double)ValueOverheadBytes * chunk.NumValues) : 0);
+
     /// <summary>The library reports damage and unsupported types with exceptions of many kinds.</summary>
+    private static bool IsDamage(Exception error) => error is not (OperationCanceledException or OutOfMemoryException);
+
+    private static DataFileException Describe(Exception error) =>
+        new($"The Parquet file cannot be read: {error.Message.TrimEnd('.')}.", inner: error);
+
+    private static T Guard<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception error) when (IsDamage(error))
+        {
+            throw Describe(error);
+        }
+    }
+
     private static async Task<T> GuardAsync<T>(Func<Task<T>> read)
     {
         try
         {
             return await read();
         }
-        catch (Exception error) when (error is not (OperationCanceledException or OutOfMemoryException))
+        catch (Exception error) when (IsDamage(error))
         {
-            throw new DataFileException($"The Parquet file cannot be read: {error.Message}", inner: error);
+            throw Describe(error);
         }
     }
-
-    private static void Write(Utf8JsonWriter json, object? value)
-    {
-        switch (value)
-        {
-            case null:
-                json.WriteNullValue();
-                break;
-            case bool flag:
-                json.WriteBooleanValue(flag);
-                break;
-            case sbyte or byte or short or ushort or int or uint or long or ulong or decimal:
-            case float single when float.IsFinite(single):
-            case double number when double.IsFinite(number):
-                json.WriteRawValue(Text(value));
-                break;
-            case byte[] bytes:
-                json.WriteBase64StringValue(bytes);
-                break;
-            case DateTime time:
-                json.WriteStringValue(time);
-                break;
-            case IDictionary entries:
-                json.WriteStartObject();
-                foreach (DictionaryEntry entry in entries)
-                {
-                    json.WritePropertyName(Text(entry.Key));
-                    Write(json, entry.Value);
-                }
-
-                json.WriteEndObject();
-                break;
-            case IEnumerable items and not string:
-                json.WriteStartArray();
-                foreach (var item in items)
-                {
-                    Write(json, item);
-                }
-
-                json.WriteEndArray();
-                break;
-            default:
-                json.WriteStringValue(Text(value));
-                break;
-        }
-    }
-
-    private static string Text(object value) => value is DateOnly or TimeOnly
-        ? ((IFormattable)value).ToString("O", CultureInfo.InvariantCulture)
-        : Convert.ToString(value, CultureInfo.InvariantCulture)!;
 }

@@ -177,6 +177,23 @@ public sealed class DataFileTests
         Assert.Contains("smaller row groups", error.Message);
     }
 
+    /// <summary>The file has the values below, written with DuckDB's COPY so that the reader is not checked against its library.</summary>
+    [Fact]
+    public async Task Parquet_keeps_nulls_nesting_decimals_and_times()
+    {
+        const string Nulls = """ "small":null,"large":null,"local":null,"utc":null,"day":null,"time":null,"bytes":null}""";
+
+        Assert.Equal(
+            [
+                """{"id":1,"list":[1,null,2],"struct":{"a":1,"b":"x"},"map":{"k":[1],"j":null},"structs":[{"p":1},null],"lists":[[1],[],"""
+                + """[2,3]],"small":-0.05,"large":12345678901234567890123456789012.5,"local":"2026-01-31T12:00:00.5","utc":"2026-01-31T"""
+                + """11:00:00Z","day":"2026-01-31","time":"12:30:01","bytes":"YWI="}""",
+                """{"id":2,"list":null,"struct":null,"map":null,"structs":null,"lists":null,""" + Nulls.Trim(),
+                """{"id":3,"list":[],"struct":{"a":null,"b":"y"},"map":{},"structs":[],"lists":[null],""" + Nulls.Trim(),
+            ],
+            await ReadAsync(File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "types.parquet"))));
+    }
+
     private static byte[] Gzip(byte[] bytes)
     {
         var output = new MemoryStream();
