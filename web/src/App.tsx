@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { begin, loginNeeded, request, session } from "./api/client";
 import { asProblem, forget } from "./api/hooks";
-import type { Problem } from "./api/types";
+import type { Problem, Session } from "./api/types";
 import { go, parts, path } from "./router";
 import { Dialog, Failure, Notes, Page, Skeleton } from "./ui/parts";
 import { theme, turnTheme } from "./ui/theme";
@@ -56,11 +56,11 @@ export function App(): JSX.Element {
 function Side({ menu, now }: { menu: readonly View[]; now: View | undefined }): JSX.Element {
     const [open, setOpen] = useState(false);
     useEffect(() => setOpen(false), [path.value]);
-    const { principal, version, clusterId, nodeId, readOnly } = session.value!;
+    const { principal, groups, version, clusterId, nodeId, readOnly } = session.value!;
     const leave = async () => {
-        await request("DELETE", "/session");
+        const { logoutUrl } = await request<Session>("DELETE", "/session");
         forget();
-        location.assign("/");
+        location.assign(logoutUrl ?? "/");
     };
     return (
         <div class={`side ${open ? "open" : ""}`}>
@@ -72,6 +72,7 @@ function Side({ menu, now }: { menu: readonly View[]; now: View | undefined }): 
             <footer class="foot muted">
                 <span title={`Cluster ${clusterId}`}>{version} · node {nodeId}{readOnly && " · read-only"}</span>
                 {principal && <span>{principal}</span>}
+                {groups && groups.length > 0 && <span title={groups.join("\n")}>{groupSummary(groups)}</span>}
                 <div>
                     <button type="button" class="small" onClick={turnTheme}>{theme.value === "dark" ? "Light mode" : "Dark mode"}</button>
                     {principal && session.value!.mayLogIn.length > 0 && <button type="button" class="small" onClick={() => void leave()}>Log out</button>}
@@ -80,6 +81,10 @@ function Side({ menu, now }: { menu: readonly View[]; now: View | undefined }): 
         </div>
     );
 }
+
+/** A user can be in hundreds of groups. The tooltip lists all of them. */
+const groupSummary = (groups: readonly string[]): string =>
+    `Groups: ${groups.slice(0, 3).join(", ")}${groups.length > 3 ? ` and ${groups.length - 3} more` : ""}`;
 
 const Unknown = (): JSX.Element => (
     <Page title="Page not found">

@@ -120,6 +120,7 @@ internal static class OptionsBinder
     private static void CheckTogether(BrokerOptions options, SettingsReader read)
     {
         ClusterBinder.CheckTogether(options, read);
+        OidcBinder.CheckTogether(options, read);
         if (options.Groups.MinSessionTimeoutMs > options.Groups.MaxSessionTimeoutMs)
         {
             read.Add("groups.min-session-timeout",

@@ -26,6 +26,9 @@ internal sealed record ClusterLink(Guid Id, string Name, ClusterLinkSettings Set
 
     /// <summary>Gets the client address of <see cref="Owner"/>, for ACLs that name a host.</summary>
     public string OwnerHost { get; init; } = "";
+
+    /// <summary>Gets the groups that <see cref="Owner"/> had when it configured the link, separated by line feeds.</summary>
+    public string OwnerGroups { get; init; } = "";
 }
 
 /// <summary>What a link mirrors, and how it connects. Patterns are regular expressions that match a whole source name.</summary>

@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
 
 namespace ActorBroker.Mirroring;
@@ -8,7 +9,10 @@ namespace ActorBroker.Mirroring;
 internal static class LinkOwner
 {
     public static CallerIdentity Of(ClusterLink link) => new(
-        link.Owner is "" ? "User:ANONYMOUS" : link.Owner, IPAddress.TryParse(link.OwnerHost, out var host) ? host : IPAddress.None);
+        link.Owner is "" ? "User:ANONYMOUS" : link.Owner, IPAddress.TryParse(link.OwnerHost, out var host) ? host : IPAddress.None)
+    {
+        Groups = PrincipalGroups.Parse(link.OwnerGroups),
+    };
 
     public static bool Allows(MirroringContext context, ClusterLink link, AclOperation operation, string topic) =>
         context.Gateway.Allows(Of(link), (sbyte)operation, (sbyte)ResourceType.Topic, topic, audit: false);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
 
 namespace ActorBroker.Services.Runtime;
@@ -19,6 +20,8 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
     /// <summary>Gets the principal, such as <c>User:alice</c>.</summary>
     public string Principal => identity.Principal;
+
+    public PrincipalGroups Groups => identity.Groups;
 
     public IPAddress Address => identity.Address;
 

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Model.Access;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
@@ -51,12 +52,15 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
 
     /// <summary>Adds a check of this service to <see cref="Health"/>, until the instance stops.</summary>
     /// <param name="problem">Returns what is wrong, or null. It must not block.</param>
-    public void ReportHealth(string check, Func<string?> problem) =>
-        Health.Add(name, check, () => problem() is { } text ? $"the {name} service is unhealthy: {text}" : null, Stopping);
+    public void ReportHealth(string check, Func<string?> problem) => ReportProblems(check, () => problem() is { } text ? [text] : []);
+
+    /// <summary>Adds a check that can have several findings, as <see cref="ReportHealth"/> does.</summary>
+    public void ReportProblems(string check, Func<IEnumerable<string>> problems) =>
+        Health.AddMany(name, check, () => problems().Select(text => $"the {name} service is unhealthy: {text}"), Stopping);
 
     /// <summary>Creates a caller for work that outlives a request. The service must dispose it.</summary>
-    public Caller CreateCaller(string principal, IPAddress address) =>
-        new(new CallerIdentity(principal, address) { Listener = node.ClientListener.Name }, node.Gateway!, name);
+    public Caller CreateCaller(string principal, PrincipalGroups groups, IPAddress address) =>
+        new(new CallerIdentity(principal, address) { Groups = groups, Listener = node.ClientListener.Name }, node.Gateway!, name);
 
     /// <summary>Returns the schema registry, and starts it if necessary; null if it is disabled.</summary>
     public ValueTask<ISchemaRegistry?> GetRegistryAsync(CancellationToken cancellation) =>

@@ -10,16 +10,11 @@ namespace ActorBroker.Services;
 /// <summary>Chooses the listener for clients through which the console works with the cluster.</summary>
 internal static class ConsoleListener
 {
-    /// <summary>What people type or paste into a page; a ticket of Kerberos is neither.</summary>
-    private static readonly string[] Mechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"];
-
     /// <summary>The one that the settings name; else one with logins if there is one, and of several one in plain text.</summary>
-    public static ListenerOptions Choose(BrokerOptions options) =>
-        options.Listeners is [var only] ? only : options.Listeners.FirstOrDefault(listener => listener.Name == options.Console.ClientListener)
-        ?? options.Listeners.OrderByDescending(static listener => MechanismsOf(listener).Length > 0).ThenBy(static listener => listener.Tls is not null).First();
+    public static ListenerOptions Choose(BrokerOptions options) => options.Console.SelectListener(options.Listeners);
 
     /// <summary>How users may log in at the console.</summary>
-    public static string[] MechanismsOf(ListenerOptions listener) => [.. listener.Sasl?.EnabledMechanisms.Intersect(Mechanisms) ?? []];
+    public static string[] MechanismsOf(ListenerOptions listener) => ConsoleOptions.LoginMechanismsOf(listener);
 
     /// <summary>Returns the address to listen on. A console without a login stays on loopback unless the operator opts out.</summary>
     public static HostPort AddressOf(BrokerOptions options) => Restrict(options.Console.Listener, options);

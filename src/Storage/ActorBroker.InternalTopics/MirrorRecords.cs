@@ -22,6 +22,7 @@ internal static class MirrorRecords
             Promoting = link.IsPromoting,
             Owner = link.Owner,
             OwnerHost = link.OwnerHost,
+            OwnerGroups = link.OwnerGroups,
             Source = settings.Source,
             Topics = settings.Topics,
             Groups = settings.Groups,
@@ -56,6 +57,7 @@ internal static class MirrorRecords
             IsPromoting = record.Promoting,
             Owner = record.Owner,
             OwnerHost = record.OwnerHost,
+            OwnerGroups = record.OwnerGroups,
         });
     }
 

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { barriers, open, overflow } from "./browser.mjs";
 import { Cluster } from "./cluster.mjs";
+import { sso } from "./sso.mjs";
 
 const admin = { user: "admin", password: "secret of admin" };
 const clerk = { user: "clerk", password: "secret of clerk" };
@@ -25,6 +26,8 @@ export async function logins({ browser, work, check, eventually, get, picture })
     } finally {
         cluster.end();
     }
+
+    await sso({ browser, work, check, eventually, get });
 }
 
 /** Whether something is there within ten seconds. */

@@ -71,7 +71,7 @@ function Ask(): JSX.Element {
     return (
         <Section title="Check a permission">
             <form class="tools" onSubmit={submit}>
-                <Field label="User"><input value={principal} required autocomplete="off" placeholder="alice" onInput={(event) => setPrincipal(event.currentTarget.value)} /></Field>
+                <Field label="User"><input value={principal} required autocomplete="off" placeholder="alice or Group:analysts" onInput={(event) => setPrincipal(event.currentTarget.value)} /></Field>
                 <Field label="Operation"><select value={operation} onChange={(event) => setOperation(event.currentTarget.value)}><Options of={operations} /></select></Field>
                 <Field label="Resource type"><select value={resourceType} onChange={(event) => setResourceType(event.currentTarget.value)}><Options of={resources} /></select></Field>
                 {resourceType !== "CLUSTER" && <Field label="Resource name"><input value={resourceName} required autocomplete="off" placeholder="orders" onInput={(event) => setResourceName(event.currentTarget.value)} /></Field>}
@@ -96,7 +96,7 @@ function Add({ onClose }: { onClose: () => void }): JSX.Element {
         <ActionDialog title="Add a rule" act="Add" ready={acl.resourceName !== "" && /^\w+:./.test(acl.principal)} onClose={onClose} done="Rule added" work={() => request("POST", "/acls", acl)}>
             <div class="row">
                 <Field label="Permission"><select value={acl.permission} onChange={(event) => set({ permission: event.currentTarget.value as Acl["permission"] })}><Options of={["ALLOW", "DENY"]} /></select></Field>
-                <Field label="Principal" hint="User:alice, or User:* for all"><input value={acl.principal} autocomplete="off" onInput={(event) => set({ principal: event.currentTarget.value })} /></Field>
+                <Field label="Principal" hint="User:alice, Group:analysts, or User:* for all"><input value={acl.principal} autocomplete="off" onInput={(event) => set({ principal: event.currentTarget.value })} /></Field>
             </div>
             <div class="row">
                 <Field label="Operation"><select value={acl.operation} onChange={(event) => set({ operation: event.currentTarget.value })}><Options of={operations} /></select></Field>

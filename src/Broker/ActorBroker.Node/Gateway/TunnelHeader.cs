@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
 
 namespace ActorBroker.Node.Gateway;
@@ -19,6 +20,11 @@ internal static class TunnelHeader
         writer.Write(caller.Principal);
         writer.Write(caller.Address.ToString());
         writer.Write(caller.Listener!);
+        if (!caller.Groups.IsEmpty)
+        {
+            writer.Write(caller.Groups.Text);
+        }
+
         return bytes.ToArray();
     }
 
@@ -29,8 +35,12 @@ internal static class TunnelHeader
         try
         {
             var (kind, principal, address, listener) = (reader.ReadByte(), reader.ReadString(), reader.ReadString(), reader.ReadString());
+            var groups = PrincipalGroups.Parse(reader.BaseStream.Position < header.Length ? reader.ReadString() : null);
             return kind is CallerKind or NodeKind
-                ? new CallerIdentity(principal, IPAddress.Parse(address)) { Listener = listener, IsNode = kind == NodeKind }
+                ? new CallerIdentity(principal, IPAddress.Parse(address))
+                {
+                    Listener = listener, IsNode = kind == NodeKind, Groups = groups,
+                }
                 : null;
         }
         catch (Exception error) when (error is IOException or FormatException)

@@ -81,14 +81,14 @@ internal sealed class WorkerGateway(NodeId self, Func<WorkerTarget?> current) : 
         var address = caller.Address.IsIPv4MappedToIPv6 ? caller.Address.MapToIPv4() : caller.Address;
         var resource = new Resource((ResourceType)resourceType, name);
         return caller.IsNode || (current() is { } target
-            && target.Authorizer?.Allows(Principal.Parse(caller.Principal), address, (AclOperation)operation, resource) != false);
+            && target.Authorizer?.Allows(Principal.Of(caller), address, (AclOperation)operation, resource) != false);
     }
 
     public bool? FindAcl(CallerIdentity caller, sbyte operation, sbyte resourceType, string name)
     {
         var address = caller.Address.IsIPv4MappedToIPv6 ? caller.Address.MapToIPv4() : caller.Address;
         var resource = new Resource((ResourceType)resourceType, name);
-        var found = current()?.Authorizer?.Explain(Principal.Parse(caller.Principal), address, (AclOperation)operation, resource);
+        var found = current()?.Authorizer?.Explain(Principal.Of(caller), address, (AclOperation)operation, resource);
         return caller.IsNode || found?.Acl is null ? null : found.IsAllowed;
     }
 

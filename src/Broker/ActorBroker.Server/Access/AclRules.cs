@@ -6,16 +6,18 @@ namespace ActorBroker.Server.Access;
 /// <summary>What ACLs say about one question, by the rules of Kafka's StandardAuthorizer: what is denied is denied, then what is allowed is allowed.</summary>
 internal static class AclRules
 {
+    /// <param name="principals">See <see cref="Principal.GetAclPrincipals"/>.</param>
     /// <param name="hasAcls">Whether any ACL is about the resource, whomever it names.</param>
     /// <returns>The ACL that decides; null when none does.</returns>
-    public static Acl? Decide(AclTable acls, string principal, IPAddress host, AclOperation operation, Resource resource, out bool hasAcls)
+    public static Acl? Decide(
+        AclTable acls, string[] principals, IPAddress host, AclOperation operation, Resource resource, out bool hasAcls)
     {
         Acl? allowing = null;
         hasAcls = false;
         foreach (var pattern in acls.PatternsFor(resource.Type, resource.Name))
         {
             hasAcls = true;
-            foreach (var acl in OfPrincipal(acls, pattern, principal))
+            foreach (var acl in OfPrincipals(acls, pattern, principals))
             {
                 if (!Covers(acl, operation) || !HostRange.Contains(acl.EffectiveHost, host))
                 {
@@ -35,7 +37,7 @@ internal static class AclRules
     }
 
     /// <summary>Whether some resource of a type is allowed to a principal, and not denied again as a whole.</summary>
-    /// <param name="acls">Those that name the principal, or everybody.</param>
+    /// <param name="acls">Those that name the principal, one of its groups, or everybody.</param>
     public static bool AllowsOnAny(IEnumerable<Acl> acls, IPAddress host, AclOperation operation, ResourceType type)
     {
         var matching = acls.Where(acl =>
@@ -51,16 +53,11 @@ internal static class AclRules
                 && denied.Any(pattern => pattern.PatternType == AclPatternType.Prefixed && allowed.Name.StartsWith(pattern.Name, StringComparison.Ordinal)));
     }
 
-    private static IEnumerable<Acl> OfPrincipal(AclTable acls, AclPattern pattern, string principal)
+    private static IEnumerable<Acl> OfPrincipals(AclTable acls, AclPattern pattern, string[] principals)
     {
-        foreach (var rule in acls.RulesOf(pattern, principal))
+        foreach (var principal in principals)
         {
-            yield return rule.Value;
-        }
-
-        if (principal != Acl.Everybody)
-        {
-            foreach (var rule in acls.RulesOf(pattern, Acl.Everybody))
+            foreach (var rule in acls.RulesOf(pattern, principal))
             {
                 yield return rule.Value;
             }

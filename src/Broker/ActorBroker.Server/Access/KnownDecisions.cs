@@ -9,7 +9,7 @@ namespace ActorBroker.Server.Access;
 internal readonly record struct AccessQuestion(Principal Principal, IPAddress Host, AclOperation Operation, ResourceType Type, string? Name)
 {
     // That of records hashes the principal's type as well, which is always the same.
-    public override int GetHashCode() => HashCode.Combine(Principal.Name, Host, (int)Operation << 8 | (int)Type, Name);
+    public override int GetHashCode() => HashCode.Combine(Principal.Name, Principal.Groups, Host, (int)Operation << 8 | (int)Type, Name);
 }
 
 /// <summary>Decisions by one state of the ACLs. A bounded number: who asks for ever new names makes it begin anew, and costs others a little time.</summary>
@@ -22,6 +22,7 @@ internal sealed class KnownDecisions(AclTable acls)
 
     private readonly ConcurrentDictionary<AccessQuestion, bool> decisions = new();
     private readonly Lazy<ILookup<string, Acl>> byPrincipal = new(() => acls.ById.Values.ToLookup(static acl => acl.Principal));
+    private readonly ConcurrentDictionary<Principal, Principal> members = new();
     private int count;
 
     public AclTable Acls => acls;
@@ -32,12 +33,19 @@ internal sealed class KnownDecisions(AclTable acls)
 
     public void Add(in AccessQuestion question, bool isAllowed)
     {
-        if ((question.Name?.Length ?? 0) <= LongestName && decisions.TryAdd(question, isAllowed))
+        if ((question.Name?.Length ?? 0) > LongestName)
+        {
+            return;
+        }
+
+        // Each connection has a copy of its user's groups, which can be large. The decisions retain only the first.
+        var principal = question.Principal.Groups.IsEmpty ? question.Principal : members.GetOrAdd(question.Principal, question.Principal);
+        if (decisions.TryAdd(question with { Principal = principal }, isAllowed))
         {
             Interlocked.Increment(ref count);
         }
     }
 
-    /// <summary>The ACLs that name a principal or everybody.</summary>
-    public IEnumerable<Acl> Of(string principal) => principal == Acl.Everybody ? byPrincipal.Value[principal] : byPrincipal.Value[principal].Concat(byPrincipal.Value[Acl.Everybody]);
+    /// <summary>The ACLs that name a principal, one of its groups, or everybody.</summary>
+    public IEnumerable<Acl> Of(Principal principal) => principal.GetAclPrincipals().SelectMany(name => byPrincipal.Value[name]);
 }

@@ -41,11 +41,10 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
         var question = new AccessQuestion(principal, host, operation, type, null);
         if (!decisions.TryGet(question, out var isAllowed))
         {
-            var name = principal.ToString();
             // As Kafka does it, a resource of an odd name stands for those that no ACL is about.
-            isAllowed = superUsers.Contains(name)
+            isAllowed = IsSuperUser(principal)
                 || Explain(decisions.Acls, principal, host, operation, new Resource(type, "hardcode")).IsAllowed
-                || AclRules.AllowsOnAny(decisions.Of(name), host, operation, type);
+                || AclRules.AllowsOnAny(decisions.Of(principal), host, operation, type);
             decisions.Add(question, isAllowed);
         }
 
@@ -56,29 +55,32 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
 
     private AccessExplanation Explain(AclTable table, Principal principal, IPAddress host, AclOperation operation, Resource resource)
     {
-        var name = principal.ToString();
-        if (superUsers.Contains(name))
+        if (IsSuperUser(principal))
         {
             return new AccessExplanation(true, AccessReason.SuperUser);
         }
 
         if (resource.Type == ResourceType.Topic && IsProtected(resource.Name)
-            && !IsGrantedByName(name, operation, resource.Name)
+            && !IsGrantedByName(principal, operation, resource.Name)
             && !Explain(table, principal, host, AclOperation.Alter, Resource.Cluster).IsAllowed)
         {
             return new AccessExplanation(false, AccessReason.ProtectedTopic);
         }
 
-        return AclRules.Decide(table, name, host, operation, resource, out var hasAcls) is { } acl ? new AccessExplanation(acl.Permission == AclPermission.Allow, AccessReason.Acl, acl)
+        return AclRules.Decide(table, principal.GetAclPrincipals(), host, operation, resource, out var hasAcls) is { } acl
+            ? new AccessExplanation(acl.Permission == AclPermission.Allow, AccessReason.Acl, acl)
             : hasAcls ? new AccessExplanation(false, AccessReason.NoMatchingAcl)
             : new AccessExplanation(options.AllowEveryoneIfNoAclFound, AccessReason.NoAclOnResource);
     }
+
+    private bool IsSuperUser(Principal principal) =>
+        superUsers.Contains(principal.ToString()) || (!principal.Groups.IsEmpty && superUsers.Overlaps(principal.Groups.Principals));
 
     /// <summary>The checkpoints are never copied, so a name such as orders__standby belongs to a user.</summary>
     private bool IsProtected(string name) =>
         Array.Exists(ProtectedTopics, topic => topic == Inventory.StandbyTopic ? name == topic : Inventory.IsCopyOf(name, topic));
 
-    private bool IsGrantedByName(string principal, AclOperation operation, string topic) => Current().Of(principal).Any(acl =>
+    private bool IsGrantedByName(Principal principal, AclOperation operation, string topic) => Current().Of(principal).Any(acl =>
         acl is { Permission: AclPermission.Allow, ResourceType: ResourceType.Topic } && acl.ResourceName == topic
         && (acl.Operation == operation || acl.Operation == AclOperation.All || operation == AclOperation.Describe));
 

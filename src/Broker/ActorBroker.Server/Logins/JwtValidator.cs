@@ -1,3 +1,5 @@
+using System.Text.Json;
+using ActorBroker.Model.Access;
 using ActorBroker.Model.Options;
 using ActorBroker.Sasl;
 using Microsoft.Extensions.Logging;
@@ -110,7 +112,25 @@ internal sealed class JwtValidator : ITokenValidator, IDisposable
 
         // Kafka cuts off spaces. Where users choose their names, one could become another so.
         return token.TryGetPayloadValue<string>(options.SubClaim, out var user) && user is { Length: > 0 } && user.Trim().Length == user.Length
-            ? new TokenVerdict(new SaslIdentity(user, new DateTimeOffset(token.ValidTo, TimeSpan.Zero).ToUnixTimeMilliseconds()))
+            ? AddGroups(new SaslIdentity(user, new DateTimeOffset(token.ValidTo, TimeSpan.Zero).ToUnixTimeMilliseconds()), token)
             : Refuse($"its claim {options.SubClaim} is missing, or starts or ends with a space");
+    }
+
+    private TokenVerdict AddGroups(SaslIdentity user, JsonWebToken token)
+    {
+        if (options.GroupsClaim is not { } claim)
+        {
+            return new TokenVerdict(user);
+        }
+
+        try
+        {
+            using var claims = JsonDocument.Parse(Base64UrlEncoder.DecodeBytes(token.EncodedPayload));
+            return new TokenVerdict(user with { Groups = TokenClaims.FindGroups(claims.RootElement, claim) ?? PrincipalGroups.None });
+        }
+        catch (Exception error) when (error is FormatException or JsonException or InvalidOperationException)
+        {
+            return Refuse(error.Message);
+        }
     }
 }

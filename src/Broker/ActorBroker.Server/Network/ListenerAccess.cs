@@ -33,7 +33,7 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
         DateTimeOffset? expires = identity.EndsAtMs is { } ms
             ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(ms, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()))
             : null;
-        return new VerifiedCredential($"{identity.Type}:{identity.Name}", expires, static () => true);
+        return new VerifiedCredential($"{identity.Type}:{identity.Name}", expires, static () => true) { Groups = identity.Groups };
     }
 
     public bool Allows(CallerIdentity caller, AclOperation operation, Resource resource, bool audit)
@@ -43,7 +43,7 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
             return true;
         }
 
-        var (principal, address) = (Principal.Parse(caller.Principal), AddressQuotas.Plain(caller.Address));
+        var (principal, address) = (Principal.Of(caller), AddressQuotas.Plain(caller.Address));
         var isAllowed = authorizer.Allows(principal, address, operation, resource);
         if (!isAllowed && audit)
         {
@@ -55,11 +55,11 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
 
     /// <inheritdoc cref="INodeGateway.FindAcl"/>
     public bool? FindAcl(CallerIdentity caller, AclOperation operation, Resource resource) =>
-        services.Authorizer?.Explain(Principal.Parse(caller.Principal), AddressQuotas.Plain(caller.Address), operation, resource)
+        services.Authorizer?.Explain(Principal.Of(caller), AddressQuotas.Plain(caller.Address), operation, resource)
             is { Acl: not null } found ? found.IsAllowed : null;
 
     public void AuditChange(CallerIdentity caller, string resource, string details) => services.Auditor?.Changed(
-        new AuditedClient(Principal.Parse(caller.Principal), AddressQuotas.Plain(caller.Address), listener.Name, null, AuditedClient.Http),
+        new AuditedClient(Principal.Of(caller), AddressQuotas.Plain(caller.Address), listener.Name, null, AuditedClient.Http),
         new AuditedChange(resource, details, Protocol.ErrorCode.None));
 
     private void Record(IPAddress from, string? failure)

@@ -308,7 +308,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         }
 
         var info = new ConnectionInfo(connections.NextId(), listener, remote, stopping.Token) { IsNode = caller.IsNode };
-        if (Principal.Parse(caller.Principal) is var principal && principal != Principal.Anonymous)
+        if (Principal.Of(caller) is var principal && principal != Principal.Anonymous)
         {
             info.Authenticate(principal, new Authentication("HTTP"));
         }

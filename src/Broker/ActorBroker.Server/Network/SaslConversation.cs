@@ -170,8 +170,8 @@ internal sealed class SaslConversation(SaslServers servers, TimeProvider time)
 
     private LoginAnswer Accept(SaslIdentity identity, byte[] answer)
     {
-        var proved = new Principal(identity.Type, identity.Name);
-        if (principal is { } before && before != proved)
+        var proved = new Principal(identity.Type, identity.Name) { Groups = identity.Groups };
+        if (principal is { } before && !before.IsSameUser(proved))
         {
             var message = $"Cannot change principals during re-authentication from {before.Type}.{before.Name}: {proved.Type}.{proved.Name}";
             return Refuse(message, message);

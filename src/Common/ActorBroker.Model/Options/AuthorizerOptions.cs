@@ -9,7 +9,8 @@ public sealed record AuthorizerOptions
     public bool Enabled { get; init; }
 
     /// <summary>
-    /// Principals that bypass ACLs, for example ["User:admin"]. In a single string, separate them with semicolons, as in Kafka.
+    /// Principals that bypass ACLs, for example ["User:admin", "Group:operators"]. In a single string, separate them with semicolons, as in
+    /// Kafka.
     /// </summary>
     [NodeSetting("super-users", Kafka = "super.users", Separator = ';')]
     public IReadOnlyList<string> SuperUsers { get; init; } = [];

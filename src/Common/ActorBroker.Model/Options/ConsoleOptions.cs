@@ -95,4 +95,17 @@ public sealed record ConsoleOptions
     /// </summary>
     [NodeSetting("schema-registry", IsSecret = true, IsCustom = true)]
     public Uri? SchemaRegistry { get; init; }
+
+    [NodeSection("oidc")]
+    internal OidcOptions Oidc { get; init; } = new();
+
+    /// <summary>Returns the listener's mechanisms whose credentials a user can type or paste. That excludes Kerberos.</summary>
+    internal static string[] LoginMechanismsOf(ListenerOptions listener) =>
+        [.. listener.Sasl?.EnabledMechanisms.Intersect(["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"]) ?? []];
+
+    /// <summary>Returns the listener that <see cref="ClientListener"/> selects.</summary>
+    internal ListenerOptions SelectListener(IReadOnlyList<ListenerOptions> listeners) => listeners is [var only] ? only
+        : listeners.FirstOrDefault(listener => listener.Name == ClientListener)
+            ?? listeners.OrderByDescending(static listener => LoginMechanismsOf(listener).Length > 0)
+                .ThenBy(static listener => listener.Tls is not null).First();
 }

@@ -124,6 +124,13 @@ public sealed record OAuthBearerOptions
     [NodeSetting("sub-claim", Kafka = "sasl.oauthbearer.sub.claim.name")]
     public string SubClaim { get; init; } = "sub";
 
+    /// <summary>
+    /// The claim that lists the user's groups, or a path such as realm_access.roles. ACLs for Group:NAME apply to the group's members. null
+    /// ignores groups.
+    /// </summary>
+    [NodeSetting("groups-claim")]
+    internal string? GroupsClaim { get; init; }
+
     /// <summary>Whether unsigned tokens are accepted. Anyone can forge them, so enable this only in tests.</summary>
     [NodeSetting("allow-unsecured-tokens", Note = "Kafka's default callback handler accepts them")]
     public bool AllowsUnsecured { get; init; }

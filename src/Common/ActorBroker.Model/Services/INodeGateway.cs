@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Model.Access;
 
 namespace ActorBroker.Model.Services;
 
@@ -50,6 +51,8 @@ internal sealed record CallerIdentity(string Principal, IPAddress Address)
     /// <summary>Gets the node's own identity.</summary>
     public static CallerIdentity Node { get; } = new("Node:actorbroker", IPAddress.Loopback) { IsNode = true };
 
+    public PrincipalGroups Groups { get; init; } = PrincipalGroups.None;
+
     /// <summary>Gets the client listener to which the caller's connections are attributed.</summary>
     public string? Listener { get; init; }
 
@@ -61,5 +64,7 @@ internal sealed record CallerIdentity(string Principal, IPAddress Address)
 /// <param name="IsCurrent">Returns false once the password is changed or the user is deleted. It is called for every request.</param>
 internal sealed record VerifiedCredential(string Principal, DateTimeOffset? Expires, Func<bool> IsCurrent)
 {
+    public PrincipalGroups Groups { get; init; } = PrincipalGroups.None;
+
     public bool IsValid(TimeProvider time) => (Expires is not { } expires || expires > time.GetUtcNow()) && IsCurrent();
 }

@@ -17,6 +17,7 @@ internal sealed class ClusterLinkEditor(MirroringContext context, LinkFollowing 
         Settings = ClusterLinkSettingsText.Apply(link.Settings, call.Request.Settings),
         Owner = call.Caller.Principal,
         OwnerHost = call.Caller.Address.ToString(),
+        OwnerGroups = call.Caller.Groups.Text,
     };
 
     public async Task<ClusterLinkResult> CreateAsync(ClusterLinkCall call)

@@ -108,7 +108,7 @@ internal sealed class RestoreTransitions(MirroringContext context)
             var settings = ClusterLinkSettingsText.Apply(ClusterLinkSettingsText.Defaults, saved.Settings);
             link = new ClusterLink(Guid.NewGuid(), saved.Name, settings, saved.SourceClusterId)
             {
-                IsPaused = true, Owner = caller.Principal, OwnerHost = caller.Address.ToString(),
+                IsPaused = true, Owner = caller.Principal, OwnerHost = caller.Address.ToString(), OwnerGroups = caller.Groups.Text,
             };
             await context.ApplyAsync(new CreateClusterLink(link), CancellationToken.None).ConfigureAwait(false);
         }

@@ -14,7 +14,8 @@ internal sealed record ConnectCall(ServiceRequest Request, ConnectWorker Worker,
 {
     public string Name => Request.Route("connector");
 
-    public ConnectorEditor Editor => new(Worker, new(Request.Caller.Principal, Request.Caller.Address.ToString()), Cancellation);
+    public ConnectorEditor Editor =>
+        new(Worker, new(Request.Caller.Principal, Request.Caller.Address.ToString()) { Groups = Request.Caller.Groups }, Cancellation);
 
     public static ServiceException NotFound(string message) => new(404, "NOT_FOUND", message);
 

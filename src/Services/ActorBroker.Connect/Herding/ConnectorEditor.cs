@@ -97,7 +97,8 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
         if (state.Find(name) is { } existing)
         {
             // Deployment tools send the same settings repeatedly, and that must not restart the tasks.
-            return existing.Owner?.Principal == owner.Principal && StoredConnector.AreEqual(existing.Settings, settings) ? [] : [record];
+            var isSameOwner = existing.Owner?.Principal == owner.Principal && existing.Owner.Groups.Equals(owner.Groups);
+            return isSameOwner && StoredConnector.AreEqual(existing.Settings, settings) ? [] : [record];
         }
 
         if (state.Connectors.Count() >= worker.Host.Options.MaxTasks)

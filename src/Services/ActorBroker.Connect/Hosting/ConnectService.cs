@@ -8,6 +8,7 @@ using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
 using ActorBroker.Http;
 using ActorBroker.Model;
+using ActorBroker.Model.Access;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
@@ -46,6 +47,9 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
         using var timeout = Context.Time.Timeout(Context.Options.Connect.RequestTimeoutMs, cancellation);
         return await ConnectorInventory.ListAsync(Worker, timeout.Token).ConfigureAwait(false);
     }
+
+    public Task<IEnumerable<ObjectStatus>> ListStatusesAsync(Caller caller, CancellationToken cancellation) =>
+        Task.FromResult(ConnectorInventory.StatusesOf(Worker));
 
     public override async ValueTask DisposeAsync()
     {
@@ -117,6 +121,7 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
         }
 
         return Context.CreateCaller(
-            principal ?? Caller.Anonymous, IPAddress.TryParse(owner?.Address, out var from) ? from : IPAddress.Loopback);
+            principal ?? Caller.Anonymous, owner?.Groups ?? PrincipalGroups.None,
+            IPAddress.TryParse(owner?.Address, out var from) ? from : IPAddress.Loopback);
     }
 }

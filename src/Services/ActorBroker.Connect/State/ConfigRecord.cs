@@ -2,13 +2,18 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorBroker.Model.Access;
 using ActorBroker.Records;
 using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Connect.State;
 
 /// <summary>The user for whom a connector runs, and the address for which that user's ACLs are evaluated.</summary>
-internal sealed record ConnectorOwner(string Principal, string Address);
+internal sealed record ConnectorOwner(string Principal, string Address)
+{
+    /// <summary>Gets the groups that the user had when saving the connector.</summary>
+    public PrincipalGroups Groups { get; init; } = PrincipalGroups.None;
+}
 
 internal enum TargetState
 {
@@ -33,6 +38,7 @@ internal sealed record ConfigRecord(string Key, string? Value)
     private const string WriteHeader = "actorbroker.write";
     private const string PrincipalHeader = "actorbroker.principal";
     private const string AddressHeader = "actorbroker.address";
+    private const string GroupsHeader = "actorbroker.groups";
 
     private static readonly JsonSerializerOptions Unescaped = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -77,7 +83,9 @@ internal sealed record ConfigRecord(string Key, string? Value)
 
     public static ConfigRecord Decode(StateRecord record)
     {
-        var owner = Header(PrincipalHeader) is { } principal ? new ConnectorOwner(principal, Header(AddressHeader) ?? "") : null;
+        var owner = Header(PrincipalHeader) is { } principal
+            ? new ConnectorOwner(principal, Header(AddressHeader) ?? "") { Groups = PrincipalGroups.Parse(Header(GroupsHeader)) }
+            : null;
         return new(Text(record.Key) ?? "", Text(record.Value)) { Owner = owner, IsForeign = Header(WriteHeader) is null };
 
         string? Header(string name) => Text(Array.Find(record.Headers, header => header.Key == name).Value?.ToArray());
@@ -87,7 +95,8 @@ internal sealed record ConfigRecord(string Key, string? Value)
     public StateRecord Encode(Guid writeId, long timestampMs)
     {
         (string Key, string Value)[] owner = Owner is null ? [] : [(PrincipalHeader, Owner.Principal), (AddressHeader, Owner.Address)];
-        var headers = owner.Prepend((Key: WriteHeader, Value: writeId.ToString("N")))
+        (string Key, string Value)[] groups = Owner is { Groups.IsEmpty: false } ? [(GroupsHeader, Owner.Groups.Text)] : [];
+        var headers = owner.Concat(groups).Prepend((Key: WriteHeader, Value: writeId.ToString("N")))
             .Select(static header => new RecordHeader(header.Key, Encoding.UTF8.GetBytes(header.Value)));
         return new(Encoding.UTF8.GetBytes(Key), Value is null ? null : Encoding.UTF8.GetBytes(Value), timestampMs, [.. headers]);
     }

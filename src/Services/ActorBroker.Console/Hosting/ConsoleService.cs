@@ -3,6 +3,7 @@ using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Messages.Reading;
+using ActorBroker.WebConsole.Sso;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -44,6 +45,8 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
         var options = context.Options.Console with { Masking = [.. context.Options.Console.Masking, .. secrets] };
         services = new ConsoleServices(options, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping)
         {
+            Sso = options.Oidc.Issuer is null ? null
+                : new SingleSignOn(context.Node, sessions, context.Loggers.CreateLogger("ActorBroker.Http")),
             RegistryHost = context.Options.Registry.Enabled && context.Node is not ExternalNode ? context : null,
             Host = context.Node is ExternalNode ? null : context,
             Inventory = context.Inventory,
@@ -67,7 +70,11 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
     public Task WriteErrorAsync(HttpContext http, ServiceException problem) =>
         ConsoleRequest.AnswerAsync(http, new Problem(problem.Error, problem.Message, problem.Hint), FrameJson.Default.Problem);
 
-    public ValueTask DisposeAsync() => services?.Sessions.DisposeAsync() ?? ValueTask.CompletedTask;
+    public async ValueTask DisposeAsync()
+    {
+        await (services?.Sessions.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+        await (services?.Sso?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+    }
 
     private async Task HandleAsync(Route route, ServiceRequest hosted)
     {

@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
+using ActorBroker.WebConsole.Sso;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.WebConsole.Http;
@@ -24,10 +25,13 @@ internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node
 
     public required TimeProvider Time { get; init; }
 
+    /// <summary>Gets single sign-on; null if it is disabled.</summary>
+    public SingleSignOn? Sso { get; init; }
+
     public bool HasConnect { get; init; }
 
     public bool HasSql { get; init; }
 
     /// <summary>Returns whether a topic belongs to the broker or to a service, and not to a user.</summary>
-    public bool IsInternal(TopicDescription topic) => topic.IsInternal || Inventory.FindOwned(topic.Name) is not null;
+    public bool IsInternal(TopicDescription topic) => topic.IsInternal || Inventory.IsInternal(topic.Name);
 }

@@ -19,6 +19,9 @@ internal sealed record Route(string Method, string Template, string Summary, Rou
     /// <summary>Whether it is for everybody, also who has not logged in.</summary>
     public bool IsOpen { get; init; }
 
+    /// <summary>Gets whether unknown query parameters are ignored instead of rejected.</summary>
+    public bool AcceptsAnyQuery { get; init; }
+
     /// <summary>Gets the media types of a request body that is a file instead of JSON.</summary>
     public IReadOnlyList<string> UploadTypes { get; init; } = [];
 
@@ -34,7 +37,7 @@ internal sealed record Route(string Method, string Template, string Summary, Rou
     /// <exception cref="ProblemException">One of them is unknown.</exception>
     public void CheckQuery(IEnumerable<string> names)
     {
-        if (names.FirstOrDefault(name => !QueryNames.Contains(name)) is { } unknown)
+        if (!AcceptsAnyQuery && names.FirstOrDefault(name => !QueryNames.Contains(name)) is { } unknown)
         {
             throw ProblemException.BadInput($"Unknown query parameter '{unknown}'.", QueryNames.Count == 0 ? null : $"Valid parameters: {string.Join(", ", QueryNames)}.");
         }

@@ -7,21 +7,37 @@ namespace ActorBroker.WebConsole.Http;
 /// <summary>A browser's login.</summary>
 internal sealed class Session : IAsyncDisposable
 {
+    private readonly VerifiedCredential login;
     private readonly TimeProvider time;
+    private readonly DateTimeOffset expires;
+    private readonly long idleMs;
+    private readonly CancellationTokenSource closed = new();
+    private readonly Task renewal;
     private long lastUsedMs;
-    private volatile bool isClosed;
 
-    public Session(VerifiedCredential login, ConsoleOptions options, TimeProvider time)
+    public Session(VerifiedCredential login, ConsoleOptions options, TimeProvider time, IProviderLogin? provider = null)
     {
-        (this.time, lastUsedMs) = (time, time.NowMs());
+        (this.login, this.time, lastUsedMs, idleMs, Provider) = (login, time, time.NowMs(), options.SessionIdleMs, provider);
         var latest = time.GetUtcNow().AddMilliseconds(options.SessionMaxMs);
-        Credential = new VerifiedCredential(
-            login.Principal, login.Expires < latest ? login.Expires : latest,
-            () => !isClosed && time.NowMs() - Volatile.Read(ref lastUsedMs) <= options.SessionIdleMs && login.IsCurrent());
+        expires = login.Expires < latest ? login.Expires.Value : latest;
+        using (ExecutionContext.SuppressFlow()) // The renewal outlives the request.
+        {
+            renewal = provider is null ? Task.CompletedTask : Task.Run(() => provider.RenewAsync(closed.Token));
+        }
     }
 
-    /// <summary>Gets a credential that is valid until logout, expiry or a change of the password.</summary>
-    public VerifiedCredential Credential { get; }
+    /// <summary>Gets a credential that is valid until logout, expiry, or a change of the password or the groups.</summary>
+    public VerifiedCredential Credential
+    {
+        get
+        {
+            var current = Provider?.Credential ?? login;
+            return current with { Expires = expires, IsCurrent = () => IsOpen && current.IsCurrent() };
+        }
+    }
+
+    /// <summary>Gets the login at the identity provider; null unless the session uses single sign-on.</summary>
+    public IProviderLogin? Provider { get; }
 
     /// <summary>Gets the token that the page must send with each change.</summary>
     public required string Csrf { get; init; }
@@ -29,14 +45,17 @@ internal sealed class Session : IAsyncDisposable
     /// <summary>Gets the user's own clients, if the in-process transport was unavailable at login.</summary>
     public ConsoleUser? ListenerUser { get; init; }
 
-    public bool HasEnded => !Credential.IsValid(time);
+    public bool HasEnded => !(IsOpen && time.GetUtcNow() < expires && (Provider?.IsActive ?? login.IsCurrent()));
+
+    private bool IsOpen => !closed.IsCancellationRequested && time.NowMs() - Volatile.Read(ref lastUsedMs) <= idleMs;
 
     public void Use() => Volatile.Write(ref lastUsedMs, time.NowMs());
 
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
-        isClosed = true;
-        return ListenerUser?.DisposeAsync() ?? ValueTask.CompletedTask;
+        await closed.CancelAsync().ConfigureAwait(false);
+        await renewal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (ListenerUser?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
     }
 }
 
@@ -45,7 +64,7 @@ public sealed record Login(string? User = null, string? Password = null, string?
 
 /// <summary>What the page has to know first.</summary>
 /// <param name="Principal">Null when nobody has logged in.</param>
-/// <param name="MayLogIn"><c>password</c>, <c>token</c> and <c>certificate</c>, where the node takes them.</param>
+/// <param name="MayLogIn"><c>password</c>, <c>token</c>, <c>certificate</c> and <c>sso</c>, where the node takes them.</param>
 /// <param name="Csrf">Goes into the header <c>X-CSRF-Token</c> of each request that changes something.</param>
 /// <param name="Notice">What users should know of the console's safety; null for nothing.</param>
 /// <param name="Routes">What the API has, as <c>GET /topics</c>.</param>
@@ -60,4 +79,16 @@ public sealed record SessionInfo(string? Principal, IReadOnlyList<string> MayLog
 
     /// <summary>Gets whether this node serves the SQL REST API.</summary>
     public bool Sql { get; init; }
+
+    /// <summary>Gets the user's groups, for which ACLs name <c>Group:NAME</c>.</summary>
+    public IReadOnlyList<string> Groups { get; init; } = [];
+
+    /// <summary>Gets the URL that starts single sign-on; null if it is disabled.</summary>
+    public string? SsoUrl { get; init; }
+
+    /// <summary>Gets why the browser's last single sign-on failed. It is returned once.</summary>
+    public string? SsoError { get; init; }
+
+    /// <summary>Gets the URL that completes a logout at the identity provider. Only the response to a logout has it.</summary>
+    public string? LogoutUrl { get; init; }
 }

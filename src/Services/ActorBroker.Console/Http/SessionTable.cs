@@ -88,7 +88,10 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
         return new SessionInfo(
             session?.Credential.Principal, ways, isRequired, options.ReadOnly, session?.Csrf ?? openCsrf, node.Version, node.ClusterId, node.NodeId,
             !isRequired ? "Authentication is disabled, so the console is only reachable from this machine." : null,
-            routes);
+            routes)
+        {
+            Groups = session?.Credential.Groups.Names ?? [],
+        };
     }
 
     /// <summary>Logs in at the cluster, and remembers it for the browser.</summary>
@@ -117,6 +120,14 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
         var (user, ends) = await Credentials.LogInAsync(access, login, http.RequestAborted).ConfigureAwait(false);
         limit.Succeeded(from);
         return await BeginAsync(http, ServiceAuthenticator.Permanent(user.Principal!) with { Expires = ends }, user).ConfigureAwait(false);
+    }
+
+    /// <summary>Starts a session for a user whom the identity provider has authenticated.</summary>
+    /// <exception cref="ProblemException">There are too many sessions.</exception>
+    public async Task<Session> LogInAsync(HttpContext http, IProviderLogin login)
+    {
+        await CheckCountAsync().ConfigureAwait(false);
+        return await BeginAsync(http, login.Credential, null, login).ConfigureAwait(false);
     }
 
     /// <summary>Who has shown a certificate need not do anything else to log in.</summary>
@@ -152,11 +163,12 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
         }
     }
 
-    private async Task<Session> BeginAsync(HttpContext http, VerifiedCredential login, ConsoleUser? listenerUser)
+    private async Task<Session> BeginAsync(
+        HttpContext http, VerifiedCredential login, ConsoleUser? listenerUser, IProviderLogin? provider = null)
     {
         var id = NewSecret();
         await EndAsync(http).ConfigureAwait(false);
-        var session = new Session(login, options, host.Time) { Csrf = NewSecret(), ListenerUser = listenerUser };
+        var session = new Session(login, options, host.Time, provider) { Csrf = NewSecret(), ListenerUser = listenerUser };
         sessions[Key(id)] = session;
         lock (gate)
         {
@@ -168,13 +180,17 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
     }
 
     /// <summary>Ends the session of the browser, if it has one.</summary>
-    public async Task EndAsync(HttpContext http)
+    /// <returns>The ended session, or null.</returns>
+    public async Task<Session?> EndAsync(HttpContext http)
     {
         if (http.Request.Cookies[CookieName] is { } id && sessions.TryRemove(Key(id), out var session))
         {
             await session.DisposeAsync().ConfigureAwait(false);
             SetCookie(http.Response, "", 0);
+            return session;
         }
+
+        return null;
     }
 
     /// <exception cref="ProblemException">It does not come from our page.</exception>

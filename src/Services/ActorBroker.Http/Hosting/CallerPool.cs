@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Model;
+using ActorBroker.Model.Access;
 
 namespace ActorBroker.Http.Hosting;
 
@@ -8,17 +9,17 @@ namespace ActorBroker.Http.Hosting;
 internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, Task> close) : IAsyncDisposable
 {
     private readonly Lock gate = new();
-    private readonly Dictionary<(string Principal, IPAddress Address), PooledCaller> callers = [];
+    private readonly Dictionary<(string Principal, PrincipalGroups Groups, IPAddress Address), PooledCaller> callers = [];
     private ITimer? sweep;
     private bool isDisposed;
 
     /// <exception cref="ServiceException">The pool is full, and every caller has a request in progress (429).</exception>
-    public PooledCaller Rent(string principal, IPAddress address)
+    public PooledCaller Rent(string principal, PrincipalGroups groups, IPAddress address)
     {
         lock (gate)
         {
             ObjectDisposedException.ThrowIf(isDisposed, this);
-            if (!callers.TryGetValue((principal, address), out var entry))
+            if (!callers.TryGetValue((principal, groups, address), out var entry))
             {
                 if (callers.Count >= context.Options.Http.MaxCallers)
                 {
@@ -28,7 +29,7 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
 
                 var interval = TimeSpan.FromMilliseconds(context.Options.Http.IdleTimeoutMs / 2);
                 sweep ??= context.Time.CreateTimer(_ => EvictIdle(), null, interval, interval);
-                callers[(principal, address)] = entry = new PooledCaller(context.CreateCaller(principal, address));
+                callers[(principal, groups, address)] = entry = new PooledCaller(context.CreateCaller(principal, groups, address));
             }
 
             entry.Requests++;
@@ -71,7 +72,7 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
 
     private void Evict(PooledCaller entry)
     {
-        callers.Remove((entry.Caller.Principal, entry.Caller.Address));
+        callers.Remove((entry.Caller.Principal, entry.Caller.Groups, entry.Caller.Address));
         _ = Task.Run(() => close(entry.Caller));
     }
 }

@@ -32,12 +32,12 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
         var address = peer.Address;
         if (IsForwarded)
         {
-            (var principal, address) = RequestForwarder.CallerOf(Http.Request);
-            credential = ServiceAuthenticator.Permanent(principal);
+            (var principal, var groups, address) = RequestForwarder.CallerOf(Http.Request);
+            credential = ServiceAuthenticator.Permanent(principal) with { Groups = groups };
         }
 
         credential ??= await pipeline.Authenticator.AuthenticateAsync(Http.Request, peer).ConfigureAwait(false);
-        caller ??= instance.Callers.Rent(credential.Principal, address);
+        caller ??= instance.Callers.Rent(credential.Principal, credential.Groups, address);
         return credential;
     }
 

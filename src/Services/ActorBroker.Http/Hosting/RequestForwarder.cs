@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Globalization;
 using System.Net;
 using System.Text;
+using ActorBroker.Model.Access;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Http.Hosting;
@@ -10,13 +11,14 @@ namespace ActorBroker.Http.Hosting;
 internal sealed class RequestForwarder(IServiceNode node) : IDisposable
 {
     private const string PrincipalHeader = "ActorBroker-Forwarded-Principal";
+    private const string GroupsHeader = "ActorBroker-Forwarded-Groups";
     private const string AddressHeader = "ActorBroker-Forwarded-Address";
     private const string BaseUrlHeader = "ActorBroker-Forwarded-Base";
     private const string HostPrefix = "node-";
 
     private static readonly FrozenSet<string> NotRelayed = FrozenSet.Create(
-        StringComparer.OrdinalIgnoreCase, PrincipalHeader, AddressHeader, BaseUrlHeader, "Authorization", "Connection", "Content-Length",
-        "Cookie", "Expect", "Host", "Keep-Alive", "TE", "Trailer", "Transfer-Encoding", "Upgrade");
+        StringComparer.OrdinalIgnoreCase, PrincipalHeader, GroupsHeader, AddressHeader, BaseUrlHeader, "Authorization", "Connection",
+        "Content-Length", "Cookie", "Expect", "Host", "Keep-Alive", "TE", "Trailer", "Transfer-Encoding", "Upgrade");
 
     private readonly HttpMessageInvoker client = new(new SocketsHttpHandler
     {
@@ -31,8 +33,9 @@ internal sealed class RequestForwarder(IServiceNode node) : IDisposable
         UseProxy = false,
     });
 
-    public static (string Principal, IPAddress Address) CallerOf(HttpRequest forwarded) =>
+    public static (string Principal, PrincipalGroups Groups, IPAddress Address) CallerOf(HttpRequest forwarded) =>
         (Uri.UnescapeDataString(forwarded.Headers[PrincipalHeader].ToString()),
+            PrincipalGroups.Parse(Encoding.UTF8.GetString(Convert.FromBase64String(forwarded.Headers[GroupsHeader].ToString()))),
             IPAddress.Parse(forwarded.Headers[AddressHeader].ToString()));
 
     public static string BaseUrlOf(HttpRequest forwarded) => forwarded.Headers[BaseUrlHeader].ToString();
@@ -101,6 +104,11 @@ internal sealed class RequestForwarder(IServiceNode node) : IDisposable
         var message = new HttpRequestMessage(HttpMethod.Parse(call.Method), url) { Content = new ByteArrayContent(call.Body) };
         message.Headers.Add(PrincipalHeader, Uri.EscapeDataString(call.Caller.Principal));
         message.Headers.Add(AddressHeader, call.Caller.Address.ToString());
+        if (call.Caller.Groups is { IsEmpty: false } groups)
+        {
+            message.Headers.Add(GroupsHeader, Convert.ToBase64String(Encoding.UTF8.GetBytes(groups.Text)));
+        }
+
         return message;
     }
 

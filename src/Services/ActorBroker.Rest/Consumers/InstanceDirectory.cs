@@ -1,10 +1,11 @@
 using ActorBroker.Http;
+using ActorBroker.Model.Access;
 using ActorBroker.Rest.Common;
 
 namespace ActorBroker.Rest.Consumers;
 
-/// <summary>Identifies an instance. Other principals cannot see it.</summary>
-internal readonly record struct InstanceKey(string Principal, string Group, string Name);
+/// <summary>Identifies an instance. Other principals cannot see it, nor can its creator with other groups.</summary>
+internal readonly record struct InstanceKey(string Principal, PrincipalGroups Memberships, string Group, string Name);
 
 /// <summary>Finds consumer instances in the cluster.</summary>
 /// <remarks>

@@ -49,7 +49,8 @@ internal sealed class InstanceRoutes(RestNode node, InstanceDirectory instances)
         string method, string path, string summary, Func<ServiceRequest, ConsumerInstance, Task> handle, bool closes = false) =>
         new(method, "/consumers/{group}/instances/{instance}" + path, summary, async request =>
         {
-            var key = new InstanceKey(request.Caller.Principal, request.Group(AclOperation.Read), request.Route("instance"));
+            var key = new InstanceKey(
+                request.Caller.Principal, request.Caller.Groups, request.Group(AclOperation.Read), request.Route("instance"));
             using var lease = instances.Local.Use(key);
             if (lease is null)
             {
@@ -98,7 +99,8 @@ internal sealed class InstanceRoutes(RestNode node, InstanceDirectory instances)
         var group = request.Group(AclOperation.Read);
         var body = await request.ReadBodyAsync().ConfigureAwait(false);
         var settings = InstanceSettings.Parse(body, node.MaxJsonDepth);
-        var key = new InstanceKey(request.Caller.Principal, group, settings.Name ?? $"rest-consumer-{Guid.NewGuid()}");
+        var key = new InstanceKey(
+            request.Caller.Principal, request.Caller.Groups, group, settings.Name ?? $"rest-consumer-{Guid.NewGuid()}");
         if (instances.Local.Contains(key))
         {
             throw NameInUse(key);

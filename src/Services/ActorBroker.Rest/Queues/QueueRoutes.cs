@@ -4,13 +4,14 @@ using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Http;
 using ActorBroker.Model;
+using ActorBroker.Model.Access;
 using ActorBroker.Protocol;
 using ActorBroker.Rest.Common;
 using ActorBroker.Rest.Formats;
 
 namespace ActorBroker.Rest.Queues;
 
-internal readonly record struct QueueKey(string Principal, IPAddress Address, string Group, Guid TopicId);
+internal readonly record struct QueueKey(string Principal, PrincipalGroups Memberships, IPAddress Address, string Group, Guid TopicId);
 
 /// <summary>Queue consumption on share groups. Any node receives, and a receipt leads back to the node that holds the lock.</summary>
 internal sealed class QueueRoutes(RestNode node)
@@ -54,7 +55,7 @@ internal sealed class QueueRoutes(RestNode node)
         var page = new RecordPage(request, node, defaultRecords: 1);
         var clients = node.ClientsOf(request);
         var topic = await clients.GetTopicAsync(name, create: false, request.Cancellation).ConfigureAwait(false);
-        var key = new QueueKey(request.Caller.Principal, request.Caller.Address, group, topic.TopicId);
+        var key = new QueueKey(request.Caller.Principal, request.Caller.Groups, request.Caller.Address, group, topic.TopicId);
         using var lease = Readers.Use(key, () => new QueueReader(node, clients.Options, group, topic))!;
         var reader = lease.Value;
         if (reader.InitializedPartitions < topic.Partitions.Count

@@ -43,14 +43,14 @@ internal sealed class ServiceConnection(
                 ?? throw new ServiceException(401, "SASL_AUTHENTICATION_FAILED", "The credentials are invalid.")
             : authenticator.WithoutLogin(accepted.CertificatePrincipal)
                 ?? throw new ServiceException(401, "LOGIN_REQUIRED", "A password or a token is required.");
-        if (credential is { } previous && previous.Principal != verified.Principal)
+        if (credential is { } previous && (previous.Principal != verified.Principal || !previous.Groups.Equals(verified.Groups)))
         {
-            throw new ServiceException(401, "SASL_AUTHENTICATION_FAILED", "A connection cannot change its principal.");
+            throw new ServiceException(401, "SASL_AUTHENTICATION_FAILED", "A connection cannot change its principal or groups.");
         }
 
         credential = verified;
         await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
-        return caller ??= instance.Context.CreateCaller(verified.Principal, accepted.Address);
+        return caller ??= instance.Context.CreateCaller(verified.Principal, verified.Groups, accepted.Address);
     }
 
     /// <summary>Cancels <see cref="Closing"/> if the client has no valid credential after the login timeout, or has lost it.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace ActorBroker.Sql.Commands;
 
@@ -14,6 +15,10 @@ internal sealed record SqlLogEntry(int Version, Guid WriteId, string Principal, 
 
     private static readonly JsonSerializerOptions Json =
         new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
+
+    /// <summary>Gets the author's groups at the time of the statement, separated by line feeds; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Groups { get; init; }
 
     /// <summary>Gets the planner's command as JSON; null for <c>ALTER SYSTEM</c>.</summary>
     public string? Command { get; init; }

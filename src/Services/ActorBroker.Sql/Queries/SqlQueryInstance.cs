@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Access;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Engine.Topologies;
@@ -138,7 +139,8 @@ internal sealed class SqlQueryInstance(
 
     private async Task RunOnceAsync(SqlQueryPlan plan, SqlLogEntry entry, CancellationToken stopping)
     {
-        await using var author = environment.Context.CreateCaller(entry.Principal, IPAddress.Parse(entry.Address));
+        await using var author = environment.Context.CreateCaller(
+            entry.Principal, PrincipalGroups.Parse(entry.Groups), IPAddress.Parse(entry.Address));
         var options = CreateOptions(author, entry);
         readsProcessingLog = plan.Sources.Any(source => source.Topic == environment.Options.ProcessingLogTopic);
         var topology = SqlTopology.Build(

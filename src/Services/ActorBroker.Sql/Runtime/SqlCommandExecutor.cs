@@ -52,7 +52,10 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
         while (true)
         {
             var state = Log.State;
-            var entry = new SqlLogEntry(SqlLogEntry.CurrentVersion, Guid.NewGuid(), caller.Principal, caller.Address.ToString(), text);
+            var entry = new SqlLogEntry(SqlLogEntry.CurrentVersion, Guid.NewGuid(), caller.Principal, caller.Address.ToString(), text)
+            {
+                Groups = caller.Groups.IsEmpty ? null : caller.Groups.Text,
+            };
             SqlCommand? command = null;
             if (statement is AlterSystemStatement alter)
             {

@@ -21,7 +21,7 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
         "GET /api/v1/events", "GET /api/v1/groups", "GET /api/v1/overview", "GET /api/v1/tokens", "GET /api/v1/topics",
         "GET /api/v1/transactions", "POST /api/v1/filter/check", "GET /api/v1/schemas", "GET /api/v1/mirrors",
         "GET /sql", "GET /sql/info", "GET /sql/healthcheck", "GET /sql/v1/metadata", "GET /sql/v1/metadata/id", "GET /sql/status",
-        "GET /sql/completions",
+        "GET /sql/completions", "GET /api/v1/flow", "GET /api/v1/security",
     ];
 
     /// <summary>Routes that first look up a name, or need a WebSocket. The SQL tests check their permissions.</summary>
@@ -58,7 +58,7 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
 
     [Fact]
     public void Only_the_login_routes_are_open() => Assert.Equal(
-        ["GET /api/v1/session", "POST /api/v1/session", "DELETE /api/v1/session"],
+        ["GET /api/v1/session", "POST /api/v1/session", "DELETE /api/v1/session", "GET /api/v1/sso/login", "GET /api/v1/sso/callback"],
         Declared.Where(static route => route.Value.IsOpen).Select(static route => route.Key));
 
     [Theory]

@@ -24,6 +24,7 @@ internal sealed class SampleService(Action? onStart = null) : IHttpService
         new("GET", "/all-topics", "", request => ListTopicsAsync(request, context.Self)),
         new("POST", "/json", "", static async request => request.CheckJsonDepth(await request.ReadBodyAsync())),
         new("POST", "/nodes/{node}/echo/{name}", "", request => OnNodeAsync(request, EchoAsync)),
+        new("GET", "/nodes/{node}/topics", "", request => OnNodeAsync(request, static local => ListTopicsAsync(local, local.Caller))),
         new("GET", "/nodes/{node}/stream", "", request => OnNodeAsync(request, StreamAsync)),
     ];
 

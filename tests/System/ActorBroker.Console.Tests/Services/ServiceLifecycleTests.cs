@@ -101,7 +101,8 @@ public sealed class ServiceLifecycleTests
             new ProcessStartInfo(Path.Combine(AppContext.BaseDirectory, "actorbroker"), arguments) { RedirectStandardOutput = true })!;
         try
         {
-            while (await node.StandardOutput.ReadLineAsync().WaitAsync(Eventually.Deadline) is { } line && !line.Contains("http://"))
+            string? line;
+            while ((line = await node.StandardOutput.ReadLineAsync().WaitAsync(Eventually.Deadline))?.Contains("http://") == false)
             {
                 // The banner shows the console's URL once the node is ready.
             }
@@ -109,6 +110,13 @@ public sealed class ServiceLifecycleTests
             var mapped = await File.ReadAllTextAsync($"/proc/{node.Id}/maps");
             Assert.Contains("ActorBroker.Services.dll", mapped);
             Assert.DoesNotMatch(@"(ActorBroker\.(Http|Console|Rest|Schemas|Services\.Runtime)|Microsoft\.AspNetCore\.[\w.]+)\.dll", mapped);
+
+            // Using the console does not load single sign-on.
+            Assert.NotNull(line);
+            using var browser = new ScriptClient(new Uri(line[line.IndexOf("http://", StringComparison.Ordinal)..].Split(' ')[0]));
+            await Eventually.Holds(async () => (await browser.CallAsync("GET", "/api/v1/session")).StartsWith("200 "));
+            Assert.StartsWith("404 ", await browser.CallAsync("GET", "/api/v1/sso/login"));
+            Assert.DoesNotMatch("OpenIdConnect|IdentityModel|DataProtection", await File.ReadAllTextAsync($"/proc/{node.Id}/maps"));
         }
         finally
         {

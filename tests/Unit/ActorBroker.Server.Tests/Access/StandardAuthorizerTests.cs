@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Access;
 using ActorBroker.Model.Options;
 using ActorBroker.Server.Access;
 
@@ -174,6 +175,24 @@ public sealed class StandardAuthorizerTests
         var authorizer = new StandardAuthorizer(new AuthorizerOptions(), () => table) { ProtectedTopics = ["_configs", "__standby"] };
 
         Assert.Equal(isAllowed, authorizer.Allows(Alice, Host, AclOperation.Read, new Resource(ResourceType.Topic, topic)));
+    }
+
+    [Theory]
+    [InlineData(true, "Allow Read Topic orders Group:b")]
+    [InlineData(false, "Allow Read Topic orders Group:c", "Allow Read Topic orders User:a", "Allow Read Topic orders Group:*")]
+    [InlineData(false, "Allow Read Topic orders User:alice", "Deny Read Topic orders Group:a")]
+    [InlineData(false, "Allow Read Topic orders Group:a", "Deny All Topic o… Group:b")]
+    [InlineData(false, "Allow Read Topic orders Group:a", "Deny Read Topic orders User:alice")]
+    public void The_acls_of_a_group_apply_to_its_members(bool isAllowed, params string[] acls)
+    {
+        var (authorizer, member) = (Of(acls), Alice with { Groups = PrincipalGroups.Of(["a", "b"]) });
+        var orders = new Resource(ResourceType.Topic, "orders");
+
+        // The cached decision for the same user without groups must not apply.
+        authorizer.Allows(Alice, Host, AclOperation.Read, orders);
+
+        Assert.Equal(isAllowed, authorizer.Allows(member, Host, AclOperation.Read, orders));
+        Assert.Equal(isAllowed, authorizer.AllowsOnAny(member, Host, AclOperation.Read, ResourceType.Topic));
     }
 
     private static (AclOperation Operation, Resource Resource) Read(string text)

@@ -90,7 +90,7 @@ internal sealed class BackupControlHandler(Broker broker, CommitGate commits, Re
             }
         }
 
-        var caller = new CallerIdentity(context.Connection.Principal.ToString(), context.Connection.Remote.Address);
+        var caller = context.Connection.Principal.ToCaller(context.Connection.Remote.Address);
         var (error, message) = await Task.Run(() => run(action, arguments, caller)).ConfigureAwait(false);
         var response = error == ErrorCode.None ? Reply(new(Describe(names.Contains))) : Failed(error, message);
         response.AuditedTopics = [.. names];

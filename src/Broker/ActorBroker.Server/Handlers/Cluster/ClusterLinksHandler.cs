@@ -39,7 +39,7 @@ internal sealed class ClusterLinksHandler(Broker broker, ClusterLinkOperation ru
             return new ClusterLinksResponse { Json = [.. "[]"u8] };
         }
 
-        var caller = new CallerIdentity(context.Connection.Principal.ToString(), context.Connection.Remote.Address);
+        var caller = context.Connection.Principal.ToCaller(context.Connection.Remote.Address);
         return await Task.Run(() => run(request, caller, (needed, topic) => context.Allows(needed, Resource.Topic(topic))))
             .ConfigureAwait(false);
     }

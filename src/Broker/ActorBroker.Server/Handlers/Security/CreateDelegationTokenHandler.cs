@@ -34,8 +34,11 @@ public sealed class CreateDelegationTokenHandler(Broker broker)
             (response.TokenRequesterPrincipalType, response.TokenRequesterPrincipalName) = (requester.Type, requester.Name);
         }
 
-        response.ErrorCode = !context.Connection.MayAskForTokens() ? ErrorCode.DelegationTokenRequestNotAllowed
-            : owner != requester && context.Check(AclOperation.CreateTokens, Resource.User(owner)) is var refusal and not ErrorCode.None ? refusal
+        // A token has no groups, so a member of a group could bypass the group's deny ACLs with it.
+        var isOwn = owner.IsSameUser(requester);
+        response.ErrorCode = !context.Connection.MayAskForTokens() || (isOwn && !requester.Groups.IsEmpty)
+            ? ErrorCode.DelegationTokenRequestNotAllowed
+            : !isOwn && context.Check(AclOperation.CreateTokens, Resource.User(owner)) is var refusal and not ErrorCode.None ? refusal
             : !broker.DelegationTokens.AreEnabled ? ErrorCode.DelegationTokenAuthDisabled
             : request.Renewers.Exists(static renewer => renewer.PrincipalType != Principal.UserType) ? ErrorCode.InvalidPrincipalType
             : owner.Type.Length + owner.Name.Length + requester.Name.Length
