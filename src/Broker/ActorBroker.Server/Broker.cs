@@ -10,6 +10,7 @@ using ActorBroker.Replicas.Upkeep;
 using ActorBroker.Server.Configs;
 using ActorBroker.Server.Logins;
 using ActorBroker.Server.Network;
+using ActorBroker.Server.Tracking;
 using Akka.Actor;
 
 namespace ActorBroker.Server;
@@ -73,6 +74,9 @@ public sealed partial class Broker
     public Tally WaitingAppends { get; } = new();
 
     public DataDirectories DataDirectories { get; }
+
+    /// <summary>Gets or sets the recent writers and readers of the topics; null if they are not tracked.</summary>
+    internal TopicClientTable? TopicClients { get; set; }
 
     public ProducerIds ProducerIds { get; }
 
@@ -159,6 +163,17 @@ public sealed partial class Broker
     /// </summary>
     public static NodeId ControllerFor(IReadOnlyList<VisibleBroker> visible) =>
         visible.Count == 0 ? NodeId.None : visible[Random.Shared.Next(visible.Count)].Id;
+
+    /// <summary>Returns the brokers that are alive, with the addresses that this client can reach.</summary>
+    internal IEnumerable<VisibleBroker> VisibleBrokers(ConnectionInfo client, bool withFenced = false) =>
+        VisibleBrokers(client.Listener.Name, withFenced).Select(broker => Routed(broker, client));
+
+    /// <summary>Returns a broker with the address that this client can reach, or null.</summary>
+    internal VisibleBroker? FindBroker(NodeId id, ConnectionInfo client) =>
+        FindBroker(id, client.Listener.Name) is { } broker ? Routed(broker, client) : null;
+
+    private static VisibleBroker Routed(VisibleBroker broker, ConnectionInfo client) =>
+        client.RouteHost is { } host ? broker with { Host = host } : broker;
 
     private static VisibleBroker? Visible(BrokerImage broker, string listener) =>
         broker.EndpointOf(listener) is { } endpoint ? new VisibleBroker(broker.Id, endpoint.Host, endpoint.Port, broker.Rack, broker.Fenced) : null;

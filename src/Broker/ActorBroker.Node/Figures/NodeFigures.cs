@@ -7,8 +7,10 @@ using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
 using ActorBroker.History;
 using ActorBroker.Node.Status;
+using ActorBroker.Replicas.Partitions;
 using ActorBroker.Replicas.Streams;
 using ActorBroker.Server;
+using ActorBroker.Server.Tracking;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -62,6 +64,7 @@ internal sealed class NodeFigures : IAsyncDisposable
         Peers = new NodePeers(source.System, options.Node.Id, new ImagePeers(cluster), AnswerAsync);
         traffic = new TrafficMeter(partitions, time);
         live = new LiveTraffic(partitions, time);
+        source.Broker.TopicClients = options.Console.MaxTopicClients is > 0 and var max ? new TopicClientTable(max, time) : null;
         lags = new LagReader(cluster, partitions, source.Groups, new ShareProgress(source.Groups, source.Shares), Peers);
         reporter = new GroupReporter(cluster, source.Groups, time);
         history = OpenHistory(options.Console.HistoryMaxSeries, options.Storage.DataDirs[0]);
@@ -91,6 +94,7 @@ internal sealed class NodeFigures : IAsyncDisposable
             Actors = question.Actors ? [.. MailboxLoad.Of(source.System, source.Node).Select(static load => new PartFigures(load.Part, load.Actors, load.Waiting)).OrderBy(static part => part.Path, StringComparer.Ordinal)] : null,
             Quotas = question.Quotas ? source.Quotas() : null,
             Clients = question.Clients ? clients?.All ?? [] : null,
+            TopicClients = question.TopicClients is { } query ? source.Broker.TopicClients?.Read(query.Topic) : null,
             GroupReport = question.Group is { } group ? JsonSerializer.Serialize(await reporter.ReportAsync(group).ConfigureAwait(false), NodeReportJson.Default.GroupReport) : null,
             Segments = question.SegmentsOf is { } topic ? source.Broker.Partitions.All.Where(partition => partition.IsServing && partition.Id.Topic == topic).ToDictionary(static partition => partition.Id.Partition, static partition => partition.SegmentCount) : null,
             Acquired = question.SharedBy is { } shared ? await AcquiredAsync(shared).ConfigureAwait(false) : null,
@@ -136,6 +140,7 @@ internal sealed class NodeFigures : IAsyncDisposable
         try
         {
             var (topics, node) = traffic.Look();
+            SweepTopicClients();
             var groups = await lags.LookAsync().ConfigureAwait(false);
             var (used, at) = (Environment.CpuUsage.TotalTime, time.GetTimestamp());
             var elapsed = time.GetElapsedTime(lookedAt, at);
@@ -148,6 +153,22 @@ internal sealed class NodeFigures : IAsyncDisposable
             // Figures for people: the node goes on without them.
             FiguresTrace.NoLook(logger, e);
         }
+    }
+
+    private void SweepTopicClients()
+    {
+        if (source.Broker.TopicClients is not { IsEmpty: false } table)
+        {
+            return;
+        }
+
+        var present = new HashSet<TopicTraffic>();
+        foreach (var partition in source.Broker.Partitions.All)
+        {
+            present.Add(partition.Traffic);
+        }
+
+        table.Sweep(present.Contains);
     }
 
     private SeriesStore? OpenHistory(int maxSeries, string directory)

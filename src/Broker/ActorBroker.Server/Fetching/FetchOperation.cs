@@ -257,7 +257,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         return response;
     }
 
-    private static void Count(FetchTarget target, FetchResponse.PartitionData? data)
+    private void Count(FetchTarget target, FetchResponse.PartitionData? data)
     {
         if (target.Source is { Traffic: var traffic } source)
         {
@@ -270,6 +270,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
             {
                 traffic.Add(TopicCount.BytesOut, bytes);
                 source.Consumed.Add(bytes, Environment.TickCount64);
+                broker.TopicClients?.Record(context.Connection, context.ClientId, source.Id.Topic, traffic, isWrite: false, bytes, 0);
             }
         }
     }

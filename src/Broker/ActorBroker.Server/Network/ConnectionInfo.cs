@@ -1,6 +1,7 @@
 using System.Net;
 using ActorBroker.Model.Options;
 using ActorBroker.Server.Access;
+using ActorBroker.Server.Tracking;
 
 namespace ActorBroker.Server.Network;
 
@@ -28,6 +29,9 @@ public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint
     /// <summary>How the client proved that; null when it did not have to, or has not yet.</summary>
     public Authentication? Authentication { get; private set; }
 
+    /// <summary>Gets or sets the host to advertise to this client instead of the listener's. Only a standalone node has one.</summary>
+    internal string? RouteHost { get; set; }
+
     /// <summary>The logins of the connection; null where clients do not log in.</summary>
     internal SaslConversation? Sasl { get; init; }
 
@@ -47,6 +51,9 @@ public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint
     public CancellationToken Stopping { get; } = stopping;
 
     internal RefusedBatches RefusedBatches { get; } = new();
+
+    /// <summary>Gets or sets the cache of <see cref="ClientLabel.Of"/>.</summary>
+    internal ClientLabel.Cached? Label { get; set; }
 
     /// <summary>The last one of the connection that was asked for metrics; null for none.</summary>
     internal Guid? TelemetryClient { get; set; }

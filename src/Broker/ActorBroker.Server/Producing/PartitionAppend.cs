@@ -126,6 +126,7 @@ internal sealed class PartitionAppend : Append
         validated.Dispose();
         if (outcome.Error == ReplicaError.None)
         {
+            operation.NoteWritten(partition, Batches.Length, validated.RecordCount);
             answer.BaseOffset = outcome.BaseOffset.Value;
             answer.LogAppendTimeMs = outcome.LogAppendTimeMs;
             answer.LogStartOffset = outcome.LogStartOffset.Value;

@@ -176,6 +176,10 @@ internal sealed class ProduceOperation
         return true;
     }
 
+    /// <summary>Attributes a successful append to the client.</summary>
+    internal void NoteWritten(Partition partition, int bytes, int records) => broker.TopicClients?.Record(
+        context.Connection, context.ClientId, partition.Id.Topic, partition.Traffic, isWrite: true, bytes, records);
+
     /// <summary>The producer will send the batches again, if the error passes.</summary>
     internal void NoteRefused(in TopicPartition partition, ReadOnlySpan<byte> batches, ErrorCode error)
     {
@@ -254,7 +258,7 @@ internal sealed class ProduceOperation
         var leaders = response.Responses.SelectMany(topic => topic.PartitionResponses).Select(answer => answer.CurrentLeader.LeaderId);
         foreach (var id in leaders.Where(id => id >= 0).Distinct())
         {
-            if (broker.FindBroker(new(id), context.Connection.Listener.Name) is { } leader)
+            if (broker.FindBroker(new(id), context.Connection) is { } leader)
             {
                 response.NodeEndpoints.Add(new() { NodeId = id, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
             }

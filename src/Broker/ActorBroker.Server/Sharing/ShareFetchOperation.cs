@@ -113,11 +113,19 @@ internal sealed class ShareFetchOperation(Broker broker, SharePartitions shares,
                 else if (records.Acquired.Count > 0)
                 {
                     found.Add(target.Id, ToData(target.Id, records));
+                    Count(target.Partition!, records.Records.Size);
                 }
             }
         }
 
         return found;
+    }
+
+    private void Count(Partition partition, int bytes)
+    {
+        partition.Traffic.Add(TopicCount.BytesOut, bytes);
+        broker.TopicClients?.Record(
+            context.Connection, context.ClientId, partition.Id.Topic, partition.Traffic, isWrite: false, bytes, 0, session.Member.GroupId);
     }
 
     private static ShareFetchResponse.PartitionData ToData(TopicIdPartition partition, SharedRecords records) => new()

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace ActorBroker.Model.Figures;
 
 /// <summary>What a node is asked for the console of another: each part that is wanted.</summary>
@@ -31,6 +33,9 @@ public sealed record NodeQuestion
 
     /// <summary>Partitions whose ends are wanted, of those that the node leads.</summary>
     public IReadOnlyList<PartitionName>? Ends { get; init; }
+
+    [JsonInclude]
+    internal TopicClientsQuery? TopicClients { get; init; }
 }
 
 /// <summary>A partition by the name of its topic.</summary>
@@ -67,6 +72,10 @@ public sealed record NodeAnswer(int Node)
 
     /// <summary>In the order of the question; -1 for a partition that the node does not lead.</summary>
     public IReadOnlyList<long>? Ends { get; init; }
+
+    /// <summary>Gets the recent writers and readers; also null if the node does not track them.</summary>
+    [JsonInclude]
+    internal TopicClientsReport? TopicClients { get; init; }
 }
 
 /// <param name="Records">How many of the partition's records members of a share group have.</param>
