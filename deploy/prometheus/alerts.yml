@@ -1,4 +1,5 @@
 # Alerting rules. tests/Suites/Metrics/cases.py has a firing and a non-firing case for each rule.
+# A condition of the whole cluster fires once, not on each node.
 groups:
   - name: actorbroker
     rules:
@@ -21,16 +22,16 @@ groups:
         annotations: { summary: "Partitions have no leader: clients cannot produce to or consume from them" }
 
       - alert: PartitionsRefuseWrites
-        expr: kafka_server_replicamanager_underminisrpartitioncount > 0
+        expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount) > 0
         for: 2m
         labels: { severity: critical }
         annotations: { summary: "Fewer replicas are in sync than min.insync.replicas: writes with acks=all are rejected" }
 
       - alert: PartitionsLackReplicas
-        expr: kafka_server_replicamanager_underreplicatedpartitions > 0
+        expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions) > 0
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "The node has under-replicated partitions" }
+        annotations: { summary: "Partitions are under-replicated: actorbroker doctor names the broker" }
 
       - alert: RecordsMayBeLost
         expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[10m]) > 0
@@ -89,7 +90,7 @@ groups:
 
       - alert: BrokerClockWrong
         expr: actorbroker_health_clock_offset_seconds and actorbroker_health_clock_wrong > 0
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations: { summary: "The clock of broker {{ $labels.broker }} is off by {{ $value | humanizeDuration }}: retention is suspended" }
 
       - alert: RetentionSuspended
@@ -147,6 +148,26 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "A connector's tasks keep failing: see actorbroker connectors --describe" }
 
+      # A connector whose tasks fail too has only the alert above.
+      - alert: ConnectorFailed
+        expr: max by (job, connector) (kafka_connect_connector_status{status="failed"}) unless max by (job, connector) (kafka_connect_worker_connector_failed_task_count) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "A connector has failed: see actorbroker connectors --describe" }
+
+      - alert: QueryFailing
+        expr: max by (job, query) (actorbroker_sql_query_status{status="error"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "A persistent SQL query keeps failing: EXPLAIN shows its errors" }
+
+      # Queries and the status of backups have their own alerts.
+      - alert: ServiceUnhealthy
+        expr: max by (job, service) (actorbroker_service_problems{check!="queries"} unless actorbroker_service_problems{service="backup",check="state"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "A built-in service has failed or cannot work: actorbroker doctor shows the reason" }
+
       # By link and not by node, so that a leader change does not restart these alerts.
       - alert: MirrorPartitionsStopped
         expr: sum by (job, link) (actorbroker_mirroring_partitions_stopped) > 0
@@ -162,13 +183,13 @@ groups:
         annotations: { summary: "A cluster link is more than a minute behind its source, or cannot reach it" }
 
       - alert: RemoteStoreUnavailable
-        expr: avg_over_time(actorbroker_tiering_store_available[2m]) < 0.5
+        expr: min by (job) (avg_over_time(actorbroker_tiering_store_available[2m])) < 0.5
         for: 2m
         labels: { severity: critical }
         annotations: { summary: "Requests to the remote store fail, so segments accumulate on disk: actorbroker doctor shows the error" }
 
       - alert: RemoteObjectsDamaged
-        expr: actorbroker_tiering_objects_damaged > 0
+        expr: sum by (job) (actorbroker_tiering_objects_damaged) > 0
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "Objects in the remote store are corrupt or missing: actorbroker doctor names them" }

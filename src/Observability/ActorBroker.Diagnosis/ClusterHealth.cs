@@ -11,6 +11,9 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
     /// <summary>Clocks may differ by this, and an answer may take this long.</summary>
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(2);
 
+    /// <summary>If more topics than this need the same fix, they share a finding.</summary>
+    private const int MaxSimilarFindings = 3;
+
     private const string Least = "min.insync.replicas";
 
     /// <summary>Milliseconds without a word of a controller after which it counts as silent.</summary>
@@ -41,7 +44,8 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
             .Where(voter => !Brokers.Any(health => health.Node.Value == voter.NodeId && health.Disk == DiskCondition.Hung))
             .Select(static voter => Finding.Problem(
                 $"controller {voter.NodeId} is not responding to the other controllers",
-                "Start it, or check the network between the controllers")));
+                "Start it, or check the network between the controllers")
+                with { Subject = new(FindingSubject.Controller, $"{voter.NodeId}") }));
         var difference = DateTimeOffset.FromUnixTimeMilliseconds(last) - now;
         if (difference.Duration() > ClockTolerance)
         {
@@ -105,7 +109,8 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
 
             yield return alive.Contains(broker.Key) ? Lagging(broker.Key, [.. broker]) : Finding.Problem(
                 $"broker {broker.Key} is down: {broker.Count()} partition(s) are under-replicated, including {broker.First()}",
-                $"Start broker {broker.Key}, or remove it with actorbroker cluster --decommission --id {broker.Key}");
+                $"Start broker {broker.Key}, or remove it with actorbroker cluster --decommission --id {broker.Key}")
+                with { Subject = new(FindingSubject.Broker, $"{broker.Key}") };
         }
     }
 
@@ -143,7 +148,20 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
 
     /// <param name="minInSync">By topic.</param>
     public IReadOnlyList<Finding> Settings(IReadOnlyDictionary<string, int> minInSync) =>
-        [.. topics.Where(topic => minInSync.ContainsKey(topic.Name) && topic.Partitions.Count > 0).Select(topic => Settings(topic, minInSync[topic.Name])).OfType<Finding>()];
+    [
+        .. topics.Where(topic => minInSync.ContainsKey(topic.Name) && topic.Partitions.Count > 0)
+            .Select(topic => Settings(topic, minInSync[topic.Name])).OfType<Finding>()
+            .GroupBy(static finding => finding.Advice).SelectMany(static same => Summarize([.. same])),
+    ];
+
+    private static Finding[] Summarize(Finding[] similar) => similar.Length <= MaxSimilarFindings ? similar :
+    [
+        similar[0] with
+        {
+            What = $"{similar[0].What}. The same applies to {similar.Length - 1} other topics, including {similar[1].Topic}",
+            Topic = null,
+        },
+    ];
 
     private static Finding? Settings(TopicDescription topic, int least)
     {

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Diagnosis;
 
@@ -24,7 +25,10 @@ internal static class ClusterLinkHealth
             : found;
     }
 
-    public static IEnumerable<Finding> Of(ClusterLinkDescription link)
+    public static IEnumerable<Finding> Of(ClusterLinkDescription link) =>
+        Check(link).Select(finding => finding with { Subject = new(InventoryObject.Link, link.Name) });
+
+    private static IEnumerable<Finding> Check(ClusterLinkDescription link)
     {
         var details = $"Run actorbroker links --describe --link {link.Name} for details";
         var topics = link.Topics.Where(static topic => topic.State != MirrorStateNames.Writable).ToList();

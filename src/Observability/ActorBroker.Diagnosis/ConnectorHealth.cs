@@ -2,9 +2,14 @@ using System.Text;
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Platform;
 
 namespace ActorBroker.Diagnosis;
+
+/// <summary>The status of a connector or of one of its tasks.</summary>
+/// <param name="Task">Null for the connector itself.</param>
+internal sealed record ConnectorUnit(string Connector, string? Task, string? State, string? Trace);
 
 /// <summary>Reports connectors that are not working.</summary>
 internal static class ConnectorHealth
@@ -17,7 +22,7 @@ internal static class ConnectorHealth
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(ReadTimeout);
-        var latest = new SortedDictionary<string, Finding?>(StringComparer.Ordinal);
+        var latest = new SortedDictionary<string, ConnectorUnit?>(StringComparer.Ordinal);
         await using var consumer = new KafkaConsumer(options);
         TopicPartition[] partitions = [.. topic.Partitions.Select(one => new TopicPartition(topic.Name, one.Partition))];
         var ends = await consumer.EndOffsetsAsync(partitions, deadline.Token);
@@ -31,7 +36,7 @@ internal static class ConnectorHealth
             }
         }
 
-        return [.. latest.Values.OfType<Finding>()];
+        return [.. Of(latest.Values.OfType<ConnectorUnit>())];
     }
 
     /// <summary>Returns the first line without control characters, because messages can quote records and servers.</summary>
@@ -42,35 +47,52 @@ internal static class ConnectorHealth
     public static string CauseIn(string? trace) =>
         FirstLine(trace?.Split("Exception: ", 2) is [var type, var message] && !type.Contains(' ') ? message : trace);
 
-    public static Finding? OfState(string connector, string? task, string? state, string? trace)
-    {
-        var subject = FirstLine(task is null ? $"connector {connector}" : $"task {task} of connector {connector}");
-        return state switch
-        {
-            "FAILED" => Finding.Problem(
-                $"{subject} has failed: {CauseIn(trace).TrimEnd('.')}",
-                $"Fix the cause, then run {CommandFor("--restart --only-failed", connector)}"),
-            "RUNNING" when trace is not null => Finding.Problem(
-                $"{subject} is running, but has a problem with {FirstLine(trace).TrimEnd('.')}",
-                $"Run {CommandFor("--describe", connector)} to see all of its problems"),
-            "UNASSIGNED" => Finding.Warning(
-                $"{subject} is not running on any worker", "If this persists, check that a worker node is running, and read its log"),
-            _ => null,
-        };
-    }
+    /// <summary>Returns one finding for the tasks of a connector that are in the same state for the same reason.</summary>
+    public static IEnumerable<Finding> Of(IEnumerable<ConnectorUnit> units) => units
+        .GroupBy(static unit => (unit.Connector, unit.State, Cause: unit.State == "UNASSIGNED" ? "" : FirstLine(unit.Trace)))
+        .Select(static same => Describe(same.First(), same.Any(static unit => unit.Task is null) ? [] : [.. same.Select(TaskOf).Order()]))
+        .OfType<Finding>();
+
+    public static Finding? OfState(string connector, string? task, string? state, string? trace) =>
+        Of([new(connector, task, state, trace)]).SingleOrDefault();
 
     public static string CommandFor(string action, string name) =>
         $"actorbroker connectors {action} --connector {(CommandArgument.IsExpressible(name) ? CommandArgument.Quote(name) : "NAME")}";
 
-    private static Finding? OfStatus(string key, ReadOnlyMemory<byte> value)
+    /// <summary>Returns a task's id with a key that sorts it as a number.</summary>
+    private static (int Length, string Id) TaskOf(ConnectorUnit unit) => (unit.Task!.Length, unit.Task);
+
+    /// <param name="tasks">Empty if the connector itself is affected.</param>
+    private static Finding? Describe(ConnectorUnit unit, (int Length, string Id)[] tasks)
+    {
+        var (connector, ids) = (unit.Connector, string.Join(", ", tasks.Select(static task => task.Id)));
+        var (noun, has, isOrAre) = tasks.Length > 1 ? ("tasks", "have", "are") : ("task", "has", "is");
+        var subject = FirstLine(tasks is [] ? $"connector {connector}" : $"{noun} {ids} of connector {connector}");
+        var finding = unit.State switch
+        {
+            "FAILED" => Finding.Problem(
+                $"{subject} {has} failed: {CauseIn(unit.Trace).TrimEnd('.')}",
+                $"Fix the cause, then run {CommandFor("--restart --only-failed", connector)}"),
+            "RUNNING" when unit.Trace is not null => Finding.Problem(
+                $"{subject} {isOrAre} running, but {has} a problem with {FirstLine(unit.Trace).TrimEnd('.')}",
+                $"Run {CommandFor("--describe", connector)} to see all of its problems"),
+            "UNASSIGNED" => Finding.Warning(
+                $"{subject} {isOrAre} not running on any worker",
+                "If this persists, check that a worker node is running, and read its log"),
+            _ => null,
+        };
+        return finding is null ? null : finding with { Subject = new(InventoryObject.Connector, connector) };
+    }
+
+    private static ConnectorUnit? OfStatus(string key, ReadOnlyMemory<byte> value)
     {
         try
         {
             var status = JsonSerializer.Deserialize<StoredConnectStatus>(value.Span, JsonSerializerOptions.Web);
             return key.Split('-') switch
             {
-                ["status", "connector", .. var name] => OfState(string.Join('-', name), null, status?.State, status?.Trace),
-                ["status", "task", .. var name, var task] => OfState(string.Join('-', name), task, status?.State, status?.Trace),
+                ["status", "connector", .. var name] => new(string.Join('-', name), null, status?.State, status?.Trace),
+                ["status", "task", .. var name, var task] => new(string.Join('-', name), task, status?.State, status?.Trace),
                 _ => null,
             };
         }

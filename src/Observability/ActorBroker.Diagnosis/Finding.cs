@@ -25,6 +25,12 @@ public sealed record Finding(FindingLevel Level, string What, string Advice)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Broker { get; init; }
 
+    /// <summary>Gets the connector, query, link, group or stopped node that the finding is about; null for other findings.</summary>
+    internal FindingSubject? Subject { get; init; }
+
+    /// <summary>Gets the nodes whose services report the finding.</summary>
+    internal IReadOnlyList<int> Reporters { get; init; } = [];
+
     public static Finding Problem(string what, string advice) => new(FindingLevel.Problem, what, advice);
 
     public static Finding Warning(string what, string advice) => new(FindingLevel.Warning, what, advice);

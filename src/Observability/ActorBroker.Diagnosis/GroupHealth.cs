@@ -40,9 +40,11 @@ public sealed class GroupHealth(KafkaAdmin admin)
         {
             var group = CommandArgument.IsExpressible(first.Group) ? CommandArgument.Quote(first.Group) : "NAME";
             var advice = $"actorbroker groups --describe --why --group {group} shows which members are blocking it";
+            var subject = new FindingSubject(FindingSubject.Group, first.Group);
             if (Rebalancing.Contains(first.State) && first.State == second.State)
             {
-                yield return Finding.Warning($"group {first.Group} has been in state {first.State} for {seconds} s", advice);
+                yield return Finding.Warning($"group {first.Group} has been in state {first.State} for {seconds} s", advice)
+                    with { Subject = subject };
                 continue;
             }
 
@@ -52,7 +54,7 @@ public sealed class GroupHealth(KafkaAdmin admin)
                 yield return Finding.Warning(
                     $"group {first.Group} has members but has made no progress for {seconds} s on {stuck.Length} lagging "
                     + $"partition(s), including {stuck[0]}",
-                    $"Check its consumers; {advice}");
+                    $"Check its consumers; {advice}") with { Subject = subject };
             }
         }
     }

@@ -14,4 +14,14 @@ internal static class InventoryReader
         return described.SelectMany(static broker => broker.Entries).FirstOrDefault(static entry => entry.Name == InventoryEntry.Name)
             is { Value: { } json } ? InventoryEntry.Parse(json) : null;
     }
+
+    /// <summary>Lists topics. Excluding the internal ones also excludes those of the services, if the broker reports them.</summary>
+    public static async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(
+        KafkaAdmin admin, bool includeInternal, CancellationToken cancellation)
+    {
+        var topics = await admin.ListTopicsAsync(includeInternal, cancellation).ConfigureAwait(false);
+        return includeInternal || await TryReadAsync(admin, cancellation).ConfigureAwait(false) is not { } inventory
+            ? topics
+            : [.. topics.Where(topic => !inventory.IsInternal(topic.Name))];
+    }
 }

@@ -1,32 +1,52 @@
+using System.Text.RegularExpressions;
 using ActorBroker.Client;
+using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Diagnosis;
 
-/// <summary>Reports services that have failed or could not open their port.</summary>
-internal static class ServiceChecks
+/// <summary>Reports services that have failed or could not open their port, and failing queries.</summary>
+internal static partial class ServiceChecks
 {
     private const string EntryName = Model.Configs.ServiceProblemsEntry.Name;
 
-    public static Finding Of(int nodeId, string problem) => Finding.Problem(problem, AdviceFor(nodeId));
+    /// <summary>Returns one finding for each problem, however many nodes report it.</summary>
+    public static IEnumerable<Finding> Of(IEnumerable<(int Node, string Problem)> reports) =>
+        from report in reports
+        group report by RestartCount().Replace(report.Problem, "") into same
+        select Of(same.First().Problem, [.. same.Select(static report => report.Node).Distinct().Order()]);
 
     /// <summary>Returns whether the findings cover a node's services. A second query could report the same failure differently.</summary>
-    public static bool IsReported(int nodeId, List<Finding> found) => found.Exists(finding => finding.Advice == AdviceFor(nodeId));
+    public static bool IsReported(int nodeId, List<Finding> found) => found.Exists(finding => finding.Reporters.Contains(nodeId));
 
     /// <summary>Brokers that do not know the entry, such as Kafka's, report nothing.</summary>
     public static async Task<List<Finding>> OfBrokersAsync(
         KafkaAdmin admin, IEnumerable<BrokerAddress> brokers, CancellationToken cancellation)
     {
-        List<Finding> found = [];
-        foreach (var broker in brokers)
+        List<(int Node, string Problem)> reports = [];
+        foreach (var node in brokers.Select(static broker => broker.NodeId).Order())
         {
             var described = await admin.DescribeConfigsAsync(
-                [new(ConfigResourceType.Broker, $"{broker.NodeId}")], [EntryName], cancellation: cancellation);
+                [new(ConfigResourceType.Broker, $"{node}")], [EntryName], cancellation: cancellation);
             var entry = described.SelectMany(static one => one.Entries).FirstOrDefault(static one => one.Name == EntryName);
-            found.AddRange(Model.Configs.ServiceProblemsEntry.Parse(entry?.Value).Select(problem => Of(broker.NodeId, problem)));
+            reports.AddRange(Model.Configs.ServiceProblemsEntry.Parse(entry?.Value).Select(problem => (node, problem)));
         }
 
-        return found;
+        return [.. Of(reports)];
     }
 
-    private static string AdviceFor(int nodeId) => $"Check the log of node {nodeId} for the cause. The broker is not affected";
+    private static Finding Of(string problem, int[] nodes)
+    {
+        var logs = nodes is [var only] ? $"the log of node {only}" : $"the logs of nodes {string.Join(", ", nodes)}";
+        return FailingQuery().Match(problem) is { Success: true, Groups: [_, { Value: var id }] }
+            ? Finding.Problem($"persistent query {id} is failing", $"Run the SQL statement EXPLAIN {id} to see its errors, or check {logs}")
+                with { Reporters = nodes, Subject = new(InventoryObject.Query, id) }
+            : Finding.Problem(problem, $"Check {logs} for the cause. The broker is not affected") with { Reporters = nodes };
+    }
+
+    /// <summary>Matches the part of a supervisor's report that differs between nodes with the same failure.</summary>
+    [GeneratedRegex(@" \d+ time\(s\) and (?:was restarted|is restarting)")]
+    private static partial Regex RestartCount();
+
+    [GeneratedRegex(@"^the sql service is unhealthy: persistent query (\S+) is failing$")]
+    private static partial Regex FailingQuery();
 }

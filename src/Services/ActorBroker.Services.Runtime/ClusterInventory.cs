@@ -10,7 +10,15 @@ internal interface IInventorySource
 {
     /// <summary>Returns the objects, including every change that was acknowledged before the call.</summary>
     Task<IEnumerable<InventoryObject>> ListInventoryAsync(CancellationToken cancellation);
+
+    /// <summary>Returns the current status of the objects that a caller with DescribeConfigs on the cluster may see.</summary>
+    Task<IEnumerable<ObjectStatus>> ListStatusesAsync(Caller caller, CancellationToken cancellation);
 }
+
+/// <summary>The status of a connector or query, or of one of a connector's tasks.</summary>
+/// <param name="State">The service's name of the state, such as <c>RUNNING</c>.</param>
+/// <param name="Error">The last error, which can be a stack trace; null if there is none.</param>
+internal sealed record ObjectStatus(string Kind, string Name, string State, string? Error, int? Task = null);
 
 /// <summary>Reads the whole inventory: the services, their objects, the cluster links and the streams applications.</summary>
 internal static class ClusterInventory

@@ -15,7 +15,11 @@ internal sealed class HealthBoard
 
     /// <summary>Adds a check until the token is canceled.</summary>
     /// <param name="read">Returns a description of what is wrong, or null. It must not block.</param>
-    public void Add(string part, string check, Func<string?> read, CancellationToken until = default)
+    public void Add(string part, string check, Func<string?> read, CancellationToken until = default) =>
+        AddMany(part, check, () => read() is { } text ? [text] : [], until);
+
+    /// <summary>Adds a check that can have several findings, such as one for each failing query.</summary>
+    public void AddMany(string part, string check, Func<IEnumerable<string>> read, CancellationToken until = default)
     {
         var probe = new Probe(part, check, read);
         ImmutableInterlocked.Update(ref probes, all => all.Add(probe));
@@ -24,21 +28,21 @@ internal sealed class HealthBoard
 
     /// <summary>Runs the checks of one part, or of all parts.</summary>
     public IReadOnlyList<HealthFinding> Read(string? part = null) =>
-        [.. Volatile.Read(ref probes).Where(probe => part is null || probe.Part == part).Select(Run).OfType<HealthFinding>()];
+        [.. Volatile.Read(ref probes).Where(probe => part is null || probe.Part == part).SelectMany(Run)];
 
-    private static HealthFinding? Run(Probe probe)
+    private static HealthFinding[] Run(Probe probe)
     {
         try
         {
-            return probe.Read() is { } text ? new(probe.Part, probe.Check, text) : null;
+            return [.. probe.Read().Select(text => new HealthFinding(probe.Part, probe.Check, text))];
         }
         catch (Exception error)
         {
-            return new(probe.Part, probe.Check, $"the {probe.Check} check of {probe.Part} failed: {error.Message.TrimEnd('.')}");
+            return [new(probe.Part, probe.Check, $"the {probe.Check} check of {probe.Part} failed: {error.Message.TrimEnd('.')}")];
         }
     }
 
-    private sealed record Probe(string Part, string Check, Func<string?> Read);
+    private sealed record Probe(string Part, string Check, Func<IEnumerable<string>> Read);
 }
 
 /// <param name="Text">A sentence without its full stop. It can name topics and errors, so only authorized users may see it.</param>

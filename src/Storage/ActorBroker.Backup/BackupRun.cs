@@ -39,7 +39,7 @@ internal sealed record BackupResult(BackupManifest Manifest, BackupManifest? Pre
 internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, ITransferProgress progress)
 {
     /// <summary>The topic with the status of scheduled backups. It describes one cluster, so no backup contains it.</summary>
-    public const string StatusTopic = "__backup_status";
+    public const string StatusTopic = Inventory.BackupStatusTopic;
 
     private const int CheckpointIntervalMs = 5000;
     private const int MaxRounds = 5;

@@ -13,6 +13,7 @@ BROKER = NODE + ',broker="2"'
 TEMPLATES = {"{{ $labels.broker }}": "2", "{{ $value | humanizeDuration }}": "-1m 30s"}
 LINK = NODE + ',link="east"'
 MOVED_LINK = LINK.replace("node-1", "node-2")
+OTHER = NODE.replace("node-1", "node-2")
 PRODUCE = NODE + ',request="Produce",quantile="0.99"'
 # A rule's name; the series that make it speak; those that do not; the labels of the alert but its severity. Values are of one minute each, for an hour.
 CASES = {
@@ -21,9 +22,9 @@ CASES = {
         {f"kafka_controller_kafkacontroller_activecontrollercount{{{NODE}}}": "0x60"},
         {f"kafka_controller_kafkacontroller_activecontrollercount{{{NODE}}}": "0x60", 'kafka_controller_kafkacontroller_activecontrollercount{job="kafka",instance="node-2:9404"}': "1x60"}, "none"),
     "PartitionsWithoutLeader": ({f"kafka_controller_kafkacontroller_offlinepartitionscount{{{NODE}}}": "2x60"}, {f"kafka_controller_kafkacontroller_offlinepartitionscount{{{NODE}}}": "0x60"}, "none"),
-    "PartitionsRefuseWrites": ({f"kafka_server_replicamanager_underminisrpartitioncount{{{NODE}}}": "1x60"}, {f"kafka_server_replicamanager_underminisrpartitioncount{{{NODE}}}": "0x60"}, "node"),
+    "PartitionsRefuseWrites": ({f"kafka_server_replicamanager_underminisrpartitioncount{{{NODE}}}": "1x60"}, {f"kafka_server_replicamanager_underminisrpartitioncount{{{NODE}}}": "0x60"}, "cluster"),
     # A node that is restarted now and then is no alert.
-    "PartitionsLackReplicas": ({f"kafka_server_replicamanager_underreplicatedpartitions{{{NODE}}}": "5x60"}, {f"kafka_server_replicamanager_underreplicatedpartitions{{{NODE}}}": "0x56 5x3"}, "node"),
+    "PartitionsLackReplicas": ({f"kafka_server_replicamanager_underreplicatedpartitions{{{NODE}}}": "5x60"}, {f"kafka_server_replicamanager_underreplicatedpartitions{{{NODE}}}": "0x56 5x3"}, "cluster"),
     "RecordsMayBeLost": ({f"kafka_controller_controllerstats_uncleanleaderelections_total{{{NODE}}}": "0x55 1x5"}, {f"kafka_controller_controllerstats_uncleanleaderelections_total{{{NODE}}}": "0x5 1x55"}, "node"),
     "BrokerFlaps": (
         {f'actorbroker_controller_brokers_lost_total{{{NODE},broker="2",unsteady="true"}}': "0x50 1x10"},
@@ -61,6 +62,17 @@ CASES = {
     "ConnectorTasksFailed": (
         {f'kafka_connect_worker_connector_failed_task_count{{{NODE},connector="orders"}}': "1x56 0 1x2"},
         {f'kafka_connect_worker_connector_failed_task_count{{{NODE},connector="orders"}}': "0x55 8 0x3"}, "connector"),
+    "ConnectorFailed": (
+        {f'kafka_connect_connector_status{{{NODE},connector="orders",status="failed"}}': "1x60"},
+        {f'kafka_connect_connector_status{{{NODE},connector="orders",status="failed"}}': "1x60",
+         f'kafka_connect_worker_connector_failed_task_count{{{OTHER},connector="orders"}}': "1x60"}, "connector"),
+    "QueryFailing": (
+        {f'actorbroker_sql_query_status{{{node},query="CTAS_A_1",status="error"}}': "1x60" for node in (NODE, OTHER)},
+        {f'actorbroker_sql_query_status{{{NODE},query="CTAS_A_1",status="paused"}}': "1x60"}, "query"),
+    "ServiceUnhealthy": (
+        {f'actorbroker_service_problems{{{node},service="registry",check="state"}}': "1x60" for node in (NODE, OTHER)},
+        {f'actorbroker_service_problems{{{NODE},service="sql",check="queries"}}': "1x60",
+         f'actorbroker_service_problems{{{NODE},service="backup",check="state"}}': "1x60"}, "service"),
     "MirrorPartitionsStopped": (
         {f"actorbroker_mirroring_partitions_stopped{{{LINK}}}": "0x55 2x4"},
         {f"actorbroker_mirroring_partitions_stopped{{{LINK}}}": "2x55 0x4"}, "link"),
@@ -68,11 +80,11 @@ CASES = {
         {f"actorbroker_mirroring_lag_seconds{{{LINK}}}": "90x56 0x3", f"actorbroker_mirroring_lag_seconds{{{MOVED_LINK}}}": "0x56 90x3"},
         {f"actorbroker_mirroring_lag_seconds{{{LINK}}}": "1x56 90x3"}, "link"),
     "RemoteStoreUnavailable": (
-        {f"actorbroker_tiering_store_available{{{NODE}}}": "1x50 0x9"},
-        {f"actorbroker_tiering_store_available{{{NODE}}}": "1x58 0 1"}, "node"),
+        {f"actorbroker_tiering_store_available{{{node}}}": "1x50 0x9" for node in (NODE, OTHER)},
+        {f"actorbroker_tiering_store_available{{{NODE}}}": "1x58 0 1"}, "cluster"),
     "RemoteObjectsDamaged": (
         {f"actorbroker_tiering_objects_damaged{{{NODE}}}": "0x55 1x4"},
-        {f"actorbroker_tiering_objects_damaged{{{NODE}}}": "1x55 0x4"}, "node"),
+        {f"actorbroker_tiering_objects_damaged{{{NODE}}}": "1x55 0x4"}, "cluster"),
     # An old age and then no age are one alert. A node with an outdated status causes none.
     "BackupStale": (
         {f"actorbroker_backup_max_age_seconds{{{NODE}}}": "10800x60", f"actorbroker_backup_age_seconds{{{NODE}}}": "20000x55 stale"},
@@ -90,7 +102,8 @@ CASES = {
 def labels_of(kind):
     """The labels that the rule's expression leaves."""
     known = {"none": "", "instance": 'instance="node-1:9404"', "node": NODE, "connector": 'job="kafka",connector="orders"',
-             "link": 'job="kafka",link="east"', "cluster": 'job="kafka"'}
+             "link": 'job="kafka",link="east"', "cluster": 'job="kafka"', "query": 'job="kafka",query="CTAS_A_1"',
+             "service": 'job="kafka",service="registry"'}
     text = known.get(kind, f"{NODE},{kind}")
     return dict(re.findall(r'(\w+)="([^"]*)"', text))
 

@@ -14,7 +14,7 @@ internal static class ConnectChecks
         using var client = await ConnectRestClient.OpenAsync(url, cluster, cancellation);
         try
         {
-            return [.. (await ConnectorSummary.ListAsync(client, cancellation)).SelectMany(Of).OfType<Finding>()];
+            return [.. (await ConnectorSummary.ListAsync(client, cancellation)).SelectMany(Of)];
         }
         catch (CommandException error)
         {
@@ -22,16 +22,17 @@ internal static class ConnectChecks
         }
     }
 
-    private static IEnumerable<Finding?> Of(ConnectorSummary connector)
+    private static IEnumerable<Finding> Of(ConnectorSummary connector)
     {
+        var units = connector.Tasks.Select(task => new ConnectorUnit(connector.Name, $"{task.Id}", task.State, task.Trace));
         if (connector.Trace is not null || connector.Tasks is [])
         {
-            yield return OfState(connector.Name, null, connector.State, connector.Trace);
+            units = units.Prepend(new(connector.Name, null, connector.State, connector.Trace));
         }
 
-        foreach (var task in connector.Tasks)
+        foreach (var finding in ConnectorHealth.Of(units))
         {
-            yield return OfState(connector.Name, $"{task.Id}", task.State, task.Trace);
+            yield return finding;
         }
 
         if (connector.Tasks.Sum(static task => task.Skipped) is > 0 and var skipped)

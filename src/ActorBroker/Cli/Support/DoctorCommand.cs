@@ -58,11 +58,11 @@ internal sealed class DoctorCommand(CommandContext context)
 
         if (report is not null && !ServiceChecks.IsReported(report.NodeId, found))
         {
-            found.AddRange((report.ServiceProblems ?? []).Select(problem => ServiceChecks.Of(report.NodeId, problem)));
+            found.AddRange(ServiceChecks.Of((report.ServiceProblems ?? []).Select(problem => (report.NodeId, problem))));
         }
 
         context.EndProgress();
-        Show([.. found.OrderBy(static one => one.Level)], arguments.GetValue(json));
+        Show(Verdict.Of(found), arguments.GetValue(json));
         return found.Exists(static one => one.Level == FindingLevel.Problem) ? ExitCode.Failed : ExitCode.Ok;
     }
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Diagnosis;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 
@@ -67,7 +68,7 @@ internal sealed class GetOffsetsCommand(CommandContext context)
         await using var admin = access.Admin(arguments);
         var specs = new Dictionary<TopicPartition, OffsetSpec>();
         var without = new List<string>();
-        foreach (var one in await admin.ListTopicsAsync(includeInternal: !arguments.GetValue(excludeInternal), cancellation))
+        foreach (var one in await InventoryReader.ListTopicsAsync(admin, !arguments.GetValue(excludeInternal), cancellation))
         {
             foreach (var partition in one.Partitions)
             {

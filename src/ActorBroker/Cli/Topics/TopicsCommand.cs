@@ -5,6 +5,7 @@ using ActorBroker.Balancing;
 using ActorBroker.Cli.Balancing;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Diagnosis;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 
@@ -326,7 +327,7 @@ internal sealed class TopicsCommand(CommandContext context)
 
     private async Task<IReadOnlyList<TopicDescription>> MatchingAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
     {
-        var all = await admin.ListTopicsAsync(includeInternal: !arguments.GetValue(excludeInternal), cancellation);
+        var all = await InventoryReader.ListTopicsAsync(admin, includeInternal: !arguments.GetValue(excludeInternal), cancellation);
         if (arguments.GetValue(topicId) is { } id)
         {
             return [.. all.Where(one => new TopicId(one.TopicId).ToString() == id)];

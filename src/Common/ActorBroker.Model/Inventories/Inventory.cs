@@ -16,6 +16,9 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
     /// <summary>The topic with the checkpoints of this cluster's links. It is valid only here, so the inventory does not list it.</summary>
     public const string StandbyTopic = "__standby";
 
+    /// <summary>The topic with the results of this cluster's backups. The inventory does not list it either.</summary>
+    public const string BackupStatusTopic = "__backup_status";
+
     /// <summary>Gets a sentence for each kind of object that could not be listed.</summary>
     public IReadOnlyList<string> Omissions { get; init; } = [];
 
@@ -67,6 +70,10 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
         Objects.SelectMany(static owner => owner.Resources
             .Where(static resource => resource is { Use: Owns, Type: Topic, Match: InventoryMatch.Literal })
             .Select(resource => (owner, resource)));
+
+    /// <summary>Returns whether a topic belongs to the broker or to one of the objects, and not to a user.</summary>
+    public bool IsInternal(string topic) =>
+        TopicName.IsInternal(topic) || topic is StandbyTopic or BackupStatusTopic || FindOwned(topic) is not null;
 
     /// <summary>Returns the entry by which an object owns a topic; null if the topic is a user's.</summary>
     public InventoryResource? FindOwned(string topic) => Objects.SelectMany(static owner => owner.Resources)

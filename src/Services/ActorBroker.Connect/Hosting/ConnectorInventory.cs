@@ -15,6 +15,11 @@ internal static class ConnectorInventory
         (await worker.Store.ReadAsync(cancellation).ConfigureAwait(false)).Connectors
             .Select(connector => new InventoryObject(InventoryObject.Connector, connector.Name, ResourcesOf(worker, connector)));
 
+    public static IEnumerable<ObjectStatus> StatusesOf(ConnectWorker worker) =>
+        from connector in worker.Store.State.Connectors
+        from entry in worker.StatusesOf(connector)
+        select new ObjectStatus(InventoryObject.Connector, connector.Name, entry.Status.State, entry.Status.Trace, entry.Unit.Task);
+
     public static List<InventoryResource> ResourcesOf(ConnectWorker worker, StoredConnector connector)
     {
         var (options, used) = (worker.Host.Options, worker.Store.Statuses.TopicsOf(connector.Name));

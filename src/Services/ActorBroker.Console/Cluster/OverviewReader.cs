@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Diagnosis;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Sessions;
@@ -9,8 +10,8 @@ using ActorBroker.WebConsole.Sessions;
 namespace ActorBroker.WebConsole.Cluster;
 
 /// <summary>
-/// Puts the overview together, as one user may see it. What changes quickly is asked for every two seconds while somebody looks (less often where there are thousands of partitions), disks and settings every half minute. What the user may not see, or a node that has
-/// just died does not answer, is left out.
+/// Builds the overview for one user, while a page requests it. Replicas and brokers are checked every two seconds, and disks, settings
+/// and services every ten; both less often in a large cluster. Whatever is denied or unavailable is left out.
 /// </summary>
 internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
 {
@@ -20,7 +21,8 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
     private readonly TimeProvider time = services.Time;
     private readonly Shared<Overview> overview =
         new(services.Time, TimeSpan.FromSeconds(1.5), static overview => TimeSpan.FromMilliseconds(0.1 * overview.Partitions));
-    private readonly Shared<Slow> slow = new(services.Time, TimeSpan.FromSeconds(30));
+    private readonly Shared<Slow> slow = new(services.Time, TimeSpan.FromSeconds(10), static slow => slow.ExtraLifetime);
+    private readonly StuckGroupWatch stuckGroups = new(user.Admin, services.Time);
     private Slow lastSlow = new(new(), [], "");
     private IReadOnlyList<BrokerCondition> lastHealth = [];
 
@@ -28,6 +30,9 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
     private long? unconfirmedSince;
 
     public Task<Overview> GetAsync() => overview.GetAsync(ReadAsync);
+
+    /// <summary>Gets the findings about stuck groups. Reading them starts a check when one is due.</summary>
+    internal IReadOnlyList<Finding> StuckGroups => stuckGroups.Poll();
 
     /// <summary>When each log directory is full; as old as half a minute.</summary>
     public async Task<IReadOnlyList<DirectoryForecast>> DisksAsync()
@@ -57,7 +62,7 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
 
         var partitions = topics.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Name, State: partition))).ToArray();
         var immediate = new ClusterCheckup(admin, cluster, topics, WithoutStartingClocks(health)).Immediate(lastSlow.Report.Disks);
-        Finding[] findings = [.. immediate.Concat(lastSlow.Report.Findings).OrderBy(static finding => finding.Level)];
+        var findings = Verdict.Of([.. immediate, .. lastSlow.Report.Findings, .. stuckGroups.Poll()]);
         findings = findings is [] ? lastSlow.Unchecked : findings;
         var userTopics = topics.Count(topic => !services.IsInternal(topic));
         var offline = partitions.Count(static one => one.State.Leader < 0);
@@ -96,7 +101,11 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
         var failing = report.Skipped.Where(check => !check.IsDenied && lastSlow.Report.Skipped.Any(last => last.Subject == check.Subject));
         return new Slow(
             report, [.. failing.Select(static check => check.Finding with { Level = FindingLevel.Warning })],
-            features?.FirstOrDefault(static feature => feature.Name == "metadata.version")?.Level.ToString(CultureInfo.InvariantCulture) ?? "");
+            features?.FirstOrDefault(static feature => feature.Name == "metadata.version")
+                ?.Level.ToString(CultureInfo.InvariantCulture) ?? "")
+        {
+            ExtraLifetime = TimeSpan.FromMilliseconds(Math.Min(20_000, 10L * topics.Sum(static topic => topic.Partitions.Count))),
+        };
     }
 
     /// <returns>Null for what the user may not see, or nobody answers for now.</returns>
@@ -113,7 +122,7 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
         }
     }
 
-    private static string LevelOf(Finding finding) => finding.Level == FindingLevel.Problem ? "critical" : "warning";
+    internal static string LevelOf(Finding finding) => finding.Level == FindingLevel.Problem ? "critical" : "warning";
 
     private static string SentenceOf(Finding[] findings, int nodes, int topics) => findings switch
     {
@@ -124,13 +133,17 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
 
     private static string Count(int count, string what) => $"{count.ToString(CultureInfo.InvariantCulture)} {what}{(count == 1 ? "" : "s")}";
 
-    private static string Capital(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
+    internal static string Capital(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
     private static OverviewProblem Of(Finding finding) =>
         new(LevelOf(finding), $"{Capital(finding.What)}.", $"{finding.Advice}.", finding switch
     {
         { Topic: { } topic } => $"/topics/{Uri.EscapeDataString(topic)}",
         { Broker: { } broker } => LinkToNode(broker),
+        { Subject: (InventoryObject.Connector, var name) } => $"/connectors/{Uri.EscapeDataString(name)}",
+        { Subject: (InventoryObject.Query, var id) } => $"/queries/running?id={Uri.EscapeDataString(id)}",
+        { Subject: (InventoryObject.Link, var name) } => $"/links/{Uri.EscapeDataString(name)}",
+        { Subject: (FindingSubject.Group, var name) } => $"/groups/{Uri.EscapeDataString(name)}",
         _ => null,
     });
 
@@ -151,5 +164,9 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
         disk.TimeUntilFull is { } left && left < TimeSpan.FromDays(3650) ? (time.GetUtcNow() + left).ToUnixTimeMilliseconds() : null;
 
     /// <param name="Unchecked">The checks that keep failing.</param>
-    private sealed record Slow(CheckupReport Report, Finding[] Unchecked, string MetadataVersion);
+    private sealed record Slow(CheckupReport Report, Finding[] Unchecked, string MetadataVersion)
+    {
+        /// <summary>Gets the time by which a large cluster delays the next checkup.</summary>
+        public TimeSpan ExtraLifetime { get; init; }
+    }
 }

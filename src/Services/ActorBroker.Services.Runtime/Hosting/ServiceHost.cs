@@ -37,6 +37,13 @@ internal sealed class ServiceHost : IServiceDirectory, IAsyncDisposable
             "actorbroker.service.failures",
             () => services.Values.Select(static service => new Measurement<long>(service.Failures, TagOf(service.Name))),
             description: "Failures that caused a restart, by service");
+        Meter.CreateObservableGauge(
+            "actorbroker.service.problems",
+            () => from finding in Health.Read()
+                  where finding.Part != HealthBoard.NodePart
+                  group finding by (finding.Part, finding.Check) into same
+                  select new Measurement<int>(same.Count(), TagOf(same.Key.Part), new("check", same.Key.Check)),
+            description: "Current findings of the services' health checks, by service and check");
     }
 
     public IServiceNode Node { get; }

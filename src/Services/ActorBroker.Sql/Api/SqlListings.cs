@@ -88,8 +88,9 @@ internal sealed class SqlListings(SqlApiSession session)
         isWindowed = source.Window is not null,
     };
 
+    /// <summary>Like ksqlDB, the lists include the processing log, which is meant to be queried.</summary>
     private bool IsHidden(string topic) => topic.StartsWith("_confluent", StringComparison.Ordinal)
-        || session.Server.Context.Inventory.FindOwned(topic) is { IsState: true };
+        || (session.Server.Context.Inventory.IsInternal(topic) && topic != session.Server.Options.ProcessingLogTopic);
 
     private IEnumerable<object> Sources(bool tables) => session.VisibleSources.Where(source => source.IsTable == tables).Select(Summarize);
 

@@ -21,8 +21,9 @@ internal sealed class SqlService : IHttpService, IInventorySource, IStandbyServi
     public Task StartAsync(ServiceContext context, CancellationToken stopping)
     {
         server = new SqlServer(context, stopping);
-        context.ReportHealth("queries", () =>
-            server.FailingQueries is > 0 and var count ? $"failing persistent queries: {count}; run SHOW QUERIES for their errors" : null);
+
+        // ServiceChecks recognizes this text, and links it to the query.
+        context.ReportProblems("queries", () => server.FailingQueryIds.Select(static id => $"persistent query {id} is failing"));
         return Task.CompletedTask;
     }
 
@@ -36,6 +37,11 @@ internal sealed class SqlService : IHttpService, IInventorySource, IStandbyServi
         await server!.CatchUpAsync(null, cancellation);
         return SqlQueryInventory.Of(server.State, Inventory.QueryPrefixOf(server.Options));
     }
+
+    public async Task<IEnumerable<ObjectStatus>> ListStatusesAsync(Caller caller, CancellationToken cancellation) =>
+        from query in await server!.ListQueriesAsync(caller, cancellation)
+        where query.IsPersistent
+        select new ObjectStatus(InventoryObject.Query, query.Id, query.State, query.Errors is [.., var last] ? last.Message : null);
 
     public Task WriteErrorAsync(HttpContext http, ServiceException problem) => SqlApi.WriteErrorAsync(http, problem);
 

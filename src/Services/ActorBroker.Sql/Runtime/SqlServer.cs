@@ -65,7 +65,10 @@ internal sealed class SqlServer : IDisposable
     public string? Problem => Log.Problem;
 
     /// <summary>Gets the number of persistent queries that are failing on this node.</summary>
-    public int FailingQueries => host.Instances.Count(static instance => instance.State == SqlQueryStatus.Failed);
+    public int FailingQueries => FailingQueryIds.Count();
+
+    public IEnumerable<string> FailingQueryIds =>
+        host.Instances.Where(static instance => instance.State == SqlQueryStatus.Failed).Select(static instance => instance.Id);
 
     private SqlCommandLog Log => environment.Log;
 
