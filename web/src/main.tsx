@@ -4,5 +4,6 @@ import "./styles/base.css";
 import "./styles/layout.css";
 import "./styles/controls.css";
 import "./styles/data.css";
+import "./styles/flow.css";
 
 render(<App />, document.getElementById("app")!);

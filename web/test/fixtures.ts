@@ -111,6 +111,7 @@ const answers: Record<string, (match: string[], query: URLSearchParams, body: un
     "POST /reassignments": () => [],
     "DELETE /reassignments": () => [],
     "POST /elections": () => [],
+    "GET /security": (): api.SecurityFeatures => ({ authorizer: true, delegationTokens: true }),
     "GET /users": (): api.User[] => [{ name: "alice", mechanisms: [{ mechanism: "SCRAM-SHA-512", iterations: 8192 }] }],
     "PUT /users/{name}": () => ({}),
     "DELETE /users/{name}": () => ({}),

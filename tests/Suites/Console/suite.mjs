@@ -6,6 +6,7 @@ import { balancing } from "./balancing.mjs";
 import { barriers, launch, open, overflow } from "./browser.mjs";
 import { Cluster, root } from "./cluster.mjs";
 import { Shop } from "./data.mjs";
+import { flow } from "./flow.mjs";
 import { links } from "./links.mjs";
 import { logins } from "./logins.mjs";
 import { connectors } from "./connectors.mjs";
@@ -185,6 +186,8 @@ const shop = new Shop(cluster);
 const base = cluster.console();
 const browser = await launch();
 
+const flowOnItsOwnNode = () => part("the flow diagram", () => flow({ browser, work, check, eventually }));
+
 async function everything() {
     await part("the shop opens", () => shop.open());
     const api = await get(base, "/openapi.json");
@@ -202,6 +205,7 @@ async function everything() {
     await part("a cluster link is created, switched and deleted", () => links(stories));
     await part("a cluster is rebalanced and shrunk", () => balancing(stories));
     await part("a group shows uncommitted partitions", () => uncommitted(stories));
+    await flowOnItsOwnNode();
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));
     }
@@ -215,7 +219,7 @@ async function everything() {
     }
 }
 
-try {
+async function onThreeNodes() {
     cluster.start("console.client-metrics=true", "audit.topic=audit", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS",
         `connect.allowed-paths=${mkdtempSync(join(work, "files-"))}`, "connect.offset-flush-interval=200ms",
         "connect.offset-partitions=1", "connect.status-partitions=1",
@@ -228,6 +232,10 @@ try {
     if (many) {
         await part("ten thousand topics", () => manyTopics(browser, base, shop));
     }
+}
+
+try {
+    await (process.argv.includes("--flow") ? flowOnItsOwnNode() : onThreeNodes());
 } catch (error) {
     check("the suite comes to its end", false, error.stack);
 } finally {

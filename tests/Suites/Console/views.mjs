@@ -1,6 +1,7 @@
 /** Every view with a path that has something to show. `route` is what the API must have for it; `shows` is there once its data is, and a click on `pick` brings what `opens` says. */
 export const views = [
     { name: "overview", path: "/", route: "/overview", shows: "text=Throughput" },
+    { name: "flow", path: "/flow", route: "/flow", shows: ".flow-card >> text=packers" },
     { name: "topics", path: "/topics", route: "/topics", shows: "role=table[name='Topics'] >> tr:has-text('payments') >> a >> nth=1" },
     { name: "topic", path: "/topics/orders", route: "/topics/{topic}", shows: "role=table[name='Partitions'] >> text=Replicas" },
     { name: "messages", path: "/topics/orders/messages", route: "/topics/{topic}/messages", shows: "role=table[name='Records'] >> text=customer-", pick: "role=table[name='Records'] >> tbody >> tr >> nth=2", opens: ".record .cm-content" },

@@ -85,6 +85,10 @@ export function Tabs({ label, tabs, now }: { label: string; tabs: { id: string; 
 /** A word with a colour, which says nothing that the word does not. */
 export const Tag = ({ level, children }: { level?: "ok" | "warning" | "critical" | undefined; children: ComponentChildren }): JSX.Element => <span class={`tag ${level ?? ""}`}>{children}</span>;
 
+/** Says what a view leaves out, and why. */
+export const Omissions = ({ sentences }: { sentences: readonly string[] }): JSX.Element | null => sentences.length === 0 ? null
+    : <ul class="omissions muted" aria-label="Not shown">{sentences.map((sentence) => <li key={sentence}>{sentence}</li>)}</ul>;
+
 export function Meter({ used, total, label }: { used: number; total: number; label: string }): JSX.Element {
     const share = total > 0 ? Math.min(1, used / total) : 0;
     return (

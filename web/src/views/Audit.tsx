@@ -10,7 +10,8 @@ import { type Column, matcher, Search, Table } from "../ui/Table";
 
 /** Who changed what, and who was refused. */
 export function Audit(): JSX.Element {
-    const loaded = useApi<Entry[]>(`/audit${query({ limit: 1000 })}`, 10_000);
+    const [internal, setInternal] = useParam("internal");
+    const loaded = useApi<Entry[]>(`/audit${query({ limit: 1000, internal: String(internal !== "") })}`, 10_000);
     const [search] = useParam("q");
     const [refused, setRefused] = useParam("refused");
     const all = useMemo(() => (loaded.data ?? []).map((entry, index) => ({ ...entry, index })).filter((entry) => refused === "" || !entry.allowed), [loaded.data, refused]);
@@ -20,6 +21,11 @@ export function Audit(): JSX.Element {
             <div class="tools">
                 <Search label="Search events" of="event" total={all.length} found={rows.length} />
                 <label class="check"><input type="checkbox" checked={refused !== ""} onChange={(event) => setRefused(event.currentTarget.checked ? "yes" : "")} />Rejected only</label>
+                <label class="check">
+                    <input type="checkbox" checked={internal !== ""}
+                        onChange={(event) => setInternal(event.currentTarget.checked ? "yes" : "")} />
+                    Show the services' housekeeping
+                </label>
             </div>
             {loaded.problem?.error === "NO_AUDIT" ? <div class="empty"><p><strong>No audit topic is configured.</strong></p><p>{loaded.problem.hint}</p></div>
                 : <Show of={loaded}>{() => <Table label="Audit" rows={rows} columns={columns} rowKey={(entry) => `${entry.atMs} ${entry.index}`} sort="-time" empty={search !== "" || refused !== "" ? <p>No matching events.</p> : <p>No audit events yet.</p>} />}</Show>}

@@ -4,7 +4,7 @@ import { has, query } from "../api/client";
 import { useApi, useEvents } from "../api/hooks";
 import type { History, Overview as Answer, Rates } from "../api/types";
 import { Chart } from "../ui/Chart";
-import { ago, count, duration, none, share, time } from "../ui/format";
+import { ago, count, duration, none, plural, share, time } from "../ui/format";
 import { Facts, Meter, Page, Section, Show, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
 import { route } from "../router";
@@ -29,7 +29,7 @@ function Cluster({ now, history, rates }: { now: Answer; history: History[] | nu
     return (
         <>
             <div class={`health ${now.level}`} role="status">
-                <p>{now.sentence}</p>
+                <p>{now.problems.length === 0 ? now.sentence : summary(now.problems)}</p>
                 {now.problems.length > 0 && (
                     <ul>
                         {now.problems.map((problem) => (
@@ -65,6 +65,13 @@ function Cluster({ now, history, rates }: { now: Answer; history: History[] | nu
             </div>
         </>
     );
+}
+
+/** Counts the findings. The API's sentence would repeat the first of them. */
+function summary(findings: Answer["problems"]): string {
+    const problems = findings.filter(({ level }) => level === "critical").length;
+    const counts = [[problems, "problem"], [findings.length - problems, "warning"]] as const;
+    return `The cluster has ${counts.filter(([found]) => found > 0).map(([found, noun]) => plural(found, noun)).join(" and ")}.`;
 }
 
 type NodeRow = Answer["nodes"][number];

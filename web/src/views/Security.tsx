@@ -1,13 +1,14 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { has, request } from "../api/client";
+import { has, request, session } from "../api/client";
 import { useApi } from "../api/hooks";
-import type { Quota, Token, User } from "../api/types";
+import type { Quota, SecurityFeatures, Token, User } from "../api/types";
 import { parts, route, useParam } from "../router";
 import { bytes, count, duration, time } from "../ui/format";
 import { ActionDialog, DeleteDialog, Field, Page, Show, Tabs } from "../ui/parts";
 import { type Column, matcher, Search, Table } from "../ui/Table";
 import { Acls } from "./Acls";
+import { AclsOff, AuthenticationOff, TokensOff } from "./SecurityOff";
 
 /** Who may log in, who may do what, and how much. */
 export function Security(): JSX.Element {
@@ -15,10 +16,17 @@ export function Security(): JSX.Element {
         { id: "acls", name: "ACLs", needs: "/acls" }, { id: "users", name: "Users", needs: "/users" }, { id: "quotas", name: "Quotas", needs: "/quotas" }, { id: "tokens", name: "Tokens", needs: "/tokens" },
     ].filter((tab) => has("GET", tab.needs)).map((tab, index) => ({ ...tab, link: index === 0 ? "/security" : route("security", tab.id) }));
     const now = parts.value[1] ?? tabs[0]?.id ?? "";
+    const features = useApi<SecurityFeatures>("/security");
+    const authenticates = session.value?.loginRequired === true;
     return (
         <Page title="Security">
             <Tabs label="Security sections" now={now} tabs={tabs} />
-            {now === "users" ? <Users /> : now === "quotas" ? <Quotas /> : now === "tokens" ? <Tokens /> : <Acls />}
+            {now === "users" ? <>{!authenticates && <AuthenticationOff />}<Users /></> : now === "quotas" ? <Quotas /> : (
+                <Show of={features}>{({ authorizer, delegationTokens }) => (now === "tokens"
+                    ? (authenticates && delegationTokens !== false ? <Tokens /> : <TokensOff authenticates={authenticates} />)
+                    : (authorizer !== false ? <Acls /> : <AclsOff authenticates={authenticates} />)
+                )}</Show>
+            )}
         </Page>
     );
 }

@@ -3,8 +3,9 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { session, sqlRoot } from "../api/client";
 import { useApi } from "../api/hooks";
 import type { SqlSession, Vocabulary } from "../api/sql";
-import { parts } from "../router";
+import { parts, useParam } from "../router";
 import { sqlEditing } from "../sql/editing";
+import { topicIdentifier } from "../sql/keywords";
 import { isInternal, relationsOf } from "../sql/relations";
 import { type Outcome, runScript } from "../sql/run";
 import { isQuery } from "../sql/script";
@@ -47,7 +48,7 @@ function Workbench({ hidden }: { hidden: boolean }): JSX.Element | null {
         setText(next);
         setEdited(true);
     };
-    const run = async (range = { from: 0, to: text.length }) => {
+    const run = async (range = { from: 0, to: text.length }, source = text) => {
         // A second Ctrl+Enter may replace a query, but would repeat part of an INSERT.
         if (outcomes.some(({ state, statement }) => state === "Running" && !isQuery(statement))) {
             return;
@@ -57,7 +58,7 @@ function Workbench({ hidden }: { hidden: boolean }): JSX.Element | null {
         active.current?.abort();
         active.current = abort;
         setEdited(false);
-        const script = text.slice(0, range.from).replace(/./g, " ") + text.slice(range.from, range.to);
+        const script = source.slice(0, range.from).replace(/./g, " ") + source.slice(range.from, range.to);
         const properties = settings.current.streamsProperties;
         properties["auto.offset.reset"] = start;
         await runScript(script, settings.current, abort.signal, (next) => {
@@ -68,6 +69,22 @@ function Workbench({ hidden }: { hidden: boolean }): JSX.Element | null {
         });
         vocabulary.reload();
     };
+
+    // A topic's page links here. Its query is added to the draft, and only that query runs.
+    const [linked, setLinked] = useParam("topic");
+    useEffect(() => {
+        if (linked !== "" && (vocabulary.data || vocabulary.problem)) {
+            const sources = new Set(vocabulary.data?.sources.map(({ name }) => name));
+            const before = text.trim() === "" ? "" : `${text.trimEnd()}\n\n`;
+            const next = `${before}SELECT * FROM ${topicIdentifier(linked, sources)} LIMIT 20;`;
+            setLinked("");
+            if (/^[\w.-]+$/.test(linked)) {
+                edit(next);
+                void run({ from: before.length, to: next.length }, next);
+            }
+        }
+    }, [linked, vocabulary.data, vocabulary.problem]);
+
     const latest = useRef({ vocabulary, run });
     latest.current = { vocabulary, run };
     const editing = useMemo(() => sqlEditing(() => latest.current.vocabulary.data, (range) => void latest.current.run(range)), []);

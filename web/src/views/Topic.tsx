@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { changePartitions, has, query, request } from "../api/client";
+import { changePartitions, has, query, request, session } from "../api/client";
 import { useApi } from "../api/hooks";
 import { useMirrors } from "../api/links";
 import type { History, Partition, Producer, Topic as Answer } from "../api/types";
@@ -11,6 +11,7 @@ import { ActionDialog, DeleteDialog, Facts, Field, Page, Section, Show, Tabs, Ta
 import { type Column, Table } from "../ui/Table";
 import { Configs } from "./Configs";
 import { Messages } from "./Messages";
+import { TopicClients, TopicConnections } from "./TopicClients";
 
 /** A topic: its partitions, records, settings, and who writes and reads it. */
 export function Topic({ name }: { name: string }): JSX.Element {
@@ -28,6 +29,7 @@ export function Topic({ name }: { name: string }): JSX.Element {
     ];
     const actions = topic && !topic.internal && (
         <>
+            {session.value?.sql && <a class="button" href={`/queries${query({ topic: name })}`}>Query in SQL</a>}
             {!mirror && has("POST", "/topics/{topic}/partitions")
                 && <button type="button" onClick={() => setDialog("partitions")}>Add partitions</button>}
             {has("POST", "/balancing") && (
@@ -79,6 +81,7 @@ function Partitions({ topic }: { topic: Answer }): JSX.Element {
                 { name: "Under-replicated", value: count(lacking), level: lacking > 0 ? "warning" : undefined },
                 { name: "Offline partitions", value: count(headless), level: headless > 0 ? "critical" : undefined },
             ]} />
+            {has("GET", "/flow") && !topic.internal && <TopicConnections topic={topic.name} />}
             {has("GET", "/history") && (
                 <div class="columns">
                     <Chart title="Throughput" history={history.data} unit="bytes/s" lines={[{ subject, metric: "bytesIn", name: "in" }, { subject, metric: "bytesOut", name: "out" }]} />
@@ -109,10 +112,15 @@ const partitions = (topic: string): Column<Partition>[] => [
 function Producers({ topic }: { topic: string }): JSX.Element {
     const loaded = useApi<Producer[]>(`${route("topics", topic)}/producers`, 5000);
     return (
-        <Show of={loaded}>
-            {(producers) => <Table label="Producers" rows={producers} columns={producerColumns} rowKey={(one) => `${one.partition} ${one.producerId}`} sort="partition" param="order"
-                empty={<p>No active producers. Only idempotent and transactional producers are listed.</p>} />}
-        </Show>
+        <>
+            {has("GET", "/topics/{topic}/clients") && <TopicClients topic={topic} side="writers" />}
+            <Section title="Idempotent and transactional producers">
+                <Show of={loaded}>{(producers) => (
+                    <Table label="Producers" rows={producers} columns={producerColumns} sort="partition" param="order"
+                        rowKey={(one) => `${one.partition} ${one.producerId}`} empty={<p>No active producer IDs.</p>} />
+                )}</Show>
+            </Section>
+        </>
     );
 }
 
@@ -126,8 +134,16 @@ const producerColumns: Column<Producer>[] = [
 ];
 
 const Readers = ({ topic }: { topic: Answer }): JSX.Element => (
+    <>
+        <Groups topic={topic} />
+        {has("GET", "/topics/{topic}/clients") && <TopicClients topic={topic.name} side="readers" />}
+    </>
+);
+
+const Groups = ({ topic }: { topic: Answer }): JSX.Element => (
     <Table label="Consumer groups" rows={topic.groups} rowKey={(one) => one.group} sort="group" param="order" empty={<p>No groups consume this topic.</p>} columns={[
-        { id: "group", head: "Group", value: (one) => one.group, title: (one) => one.group, cell: (one) => (has("GET", "/groups") ? <a href={route("groups", one.group)}>{one.group}</a> : one.group) },
+        { id: "group", head: "Group", value: (one) => one.group, title: (one) => one.group, cell: ({ type, group }) =>
+            (has("GET", "/groups") ? <a href={route(type === "share" ? "share-groups" : "groups", group)}>{group}</a> : group) },
         { id: "type", head: "Type", width: 8, from: "medium", value: (one) => one.type, cell: (one) => one.type },
         { id: "state", head: "State", width: 9, value: (one) => one.state, cell: (one) => <Tag level={one.state.toLowerCase() === "stable" ? "ok" : undefined}>{one.state.toLowerCase()}</Tag> },
         { id: "lag", head: "Lag", width: 8, number: true, value: (one) => one.lag, cell: (one) => count(one.lag) },

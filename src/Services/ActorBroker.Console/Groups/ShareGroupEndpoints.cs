@@ -9,7 +9,7 @@ namespace ActorBroker.WebConsole.Groups;
 /// <summary>Share groups: what became of single records, and dead letters.</summary>
 internal static class ShareGroupEndpoints
 {
-    private const string DeadLetterTopic = "errors.deadletterqueue.topic.name";
+    internal const string DeadLetterTopic = "errors.deadletterqueue.topic.name";
 
     /// <summary>The stored states of so many partitions are read; each is a request.</summary>
     private const int MaxPartitions = 200;

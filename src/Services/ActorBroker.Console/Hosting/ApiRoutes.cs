@@ -1,5 +1,6 @@
 using ActorBroker.WebConsole.Cluster;
 using ActorBroker.WebConsole.ClusterLinks;
+using ActorBroker.WebConsole.Flow;
 using ActorBroker.WebConsole.Groups;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Messages;
@@ -24,6 +25,7 @@ internal static class ApiRoutes
         SessionEndpoints.Map(routes);
         OverviewEndpoints.Map(routes);
         InventoryEndpoints.Map(routes);
+        FlowEndpoints.Map(routes);
         HistoryEndpoints.Map(routes);
         NodeEndpoints.Map(routes);
         ClientEndpoints.Map(routes);
@@ -38,6 +40,7 @@ internal static class ApiRoutes
         ReassignmentEndpoints.Map(routes);
         new BalancingEndpoints().Map(routes);
         ClusterLinkEndpoints.Map(routes);
+        SecurityEndpoints.Map(routes);
         UserEndpoints.Map(routes);
         AclEndpoints.Map(routes);
         QuotaEndpoints.Map(routes);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Sessions;
@@ -18,15 +19,22 @@ internal static class AuditEndpoints
 {
     private const int Most = 5_000;
 
+    /// <summary>The additional entries that are read from each partition, to make up for hidden housekeeping.</summary>
+    private const int HousekeepingMargin = 1_000;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     public static void Map(RouteTable routes) =>
-        routes.Get("/audit?limit", "Lists recent changes and denied requests, newest first.",
+        routes.Get(
+            "/audit?limit&internal",
+            "Lists recent changes and denied requests, newest first. Set internal=true to include the services' housekeeping.",
             static () => SecurityJson.Default.IReadOnlyListAuditRow, ReadAsync);
 
     private static async Task<IReadOnlyList<AuditRow>> ReadAsync(ConsoleRequest request)
     {
         var limit = request.QueryNumber("limit", 200, 1, Most);
+        var showsAll = request.QueryFlag("internal");
+        var depth = showsAll ? limit : limit + HousekeepingMargin;
         var topic = request.Services.Node.AuditTopic
             ?? throw new ProblemException(404, "NO_AUDIT", "No audit topic is configured.",
                 "Set audit.topic = audit on all nodes to enable it.");
@@ -40,9 +48,13 @@ internal static class AuditEndpoints
         TopicPartition[] partitions = [.. described.Partitions.Select(partition => new TopicPartition(topic, partition.Partition))];
         var ends = await OffsetsAsync(OffsetSpec.Latest).ConfigureAwait(false);
         var starts = await OffsetsAsync(OffsetSpec.Earliest).ConfigureAwait(false);
-        var from = ends.Where(end => end.Value > starts.GetValueOrDefault(end.Key)).ToDictionary(static end => end.Key, end => Math.Max(starts.GetValueOrDefault(end.Key), end.Value - limit));
+        var from = ends.Where(end => end.Value > starts.GetValueOrDefault(end.Key))
+            .ToDictionary(static end => end.Key, end => Math.Max(starts.GetValueOrDefault(end.Key), end.Value - depth));
         var lines = await ConsumeAsync(request, from, ends).ConfigureAwait(false);
-        return [.. lines.OrderByDescending(static line => line.AtMs).Take(limit)];
+
+        // Services act as the node only for their own state. Everything else is recorded under the user's principal.
+        return [.. lines.Where(line => showsAll || line.Principal != CallerIdentity.Node.Principal)
+            .OrderByDescending(static line => line.AtMs).Take(limit)];
 
         async Task<Dictionary<TopicPartition, long>> OffsetsAsync(OffsetSpec spec) =>
             (await request.User.Admin.ListOffsetsAsync(partitions.ToDictionary(static one => one, _ => spec), cancellation: request.Cancellation).ConfigureAwait(false))

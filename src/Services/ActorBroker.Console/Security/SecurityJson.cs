@@ -12,4 +12,5 @@ namespace ActorBroker.WebConsole.Security;
 [JsonSerializable(typeof(NewQuotas))]
 [JsonSerializable(typeof(IReadOnlyList<TokenRow>))]
 [JsonSerializable(typeof(IReadOnlyList<AuditRow>))]
+[JsonSerializable(typeof(SecurityFeatures))]
 internal sealed partial class SecurityJson : JsonSerializerContext;

@@ -47,7 +47,7 @@ internal static class TopicTable
         return worst;
     }
 
-    private static IReadOnlyList<string> Problems(TopicDescription topic, int minInsyncReplicas)
+    internal static IReadOnlyList<string> Problems(TopicDescription topic, int minInsyncReplicas)
     {
         var (leaderless, unwritable, lacking) = (0, 0, 0);
         foreach (var partition in topic.Partitions)
