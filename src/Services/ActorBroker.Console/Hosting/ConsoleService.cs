@@ -72,8 +72,15 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
 
     public async ValueTask DisposeAsync()
     {
-        await (services?.Sessions.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
-        await (services?.Sso?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+        if (services is { Sessions: var sessions })
+        {
+            await sessions.DisposeAsync().ConfigureAwait(false);
+        }
+
+        if (services is { Sso: { } sso })
+        {
+            await sso.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private async Task HandleAsync(Route route, ServiceRequest hosted)

@@ -55,7 +55,10 @@ internal sealed class Session : IAsyncDisposable
     {
         await closed.CancelAsync().ConfigureAwait(false);
         await renewal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await (ListenerUser?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
+        if (ListenerUser is { } user)
+        {
+            await user.DisposeAsync().ConfigureAwait(false);
+        }
     }
 }
 
