@@ -137,7 +137,7 @@ internal sealed partial class DataFile : IDisposable
                     + "is not a time since 1970 such as 2026-01-31T12:00:00Z, or in Unix seconds or milliseconds.")
             : row with
             {
-                Key = key?.ValueKind switch { null or JsonValueKind.Null => null, JsonValueKind.String => $"{key}", _ => key?.GetRawText() },
+                Key = key?.ValueKind is JsonValueKind.String or JsonValueKind.Null ? key?.GetString() : key?.GetRawText(),
                 TimestampMs = timestampMs,
             };
 
