@@ -12,7 +12,8 @@ image:
 fullnameOverride: ""
 clusterDomain: cluster.local
 
-# The Secret with the keys cookie, cluster-id and, for SASL, admin-password. Empty uses the prefix of the object names.
+# The Secret with the keys cookie, cluster-id and, for SASL, admin-password (without commas; it applies only to a new
+# cluster). Empty uses the prefix of the object names.
 # `helm install` generates a missing Secret, and never changes or deletes it. With `helm template`, create it yourself.
 secretName: ""
 
@@ -119,6 +120,8 @@ scaling:
 
 # How long a replaced pod must be in sync before an upgrade continues. It gives clients time to resolve the new address.
 minReadySeconds: 10
+# Permits an upgrade while a broker or controller is not ready. It may then stop a second pod, and block writes.
+allowDegradedUpgrade: false
 
 disruptionBudget:
   enabled: true

@@ -1,5 +1,5 @@
 # Alerting rules. tests/Suites/Metrics/cases.py has a firing and a non-firing case for each rule.
-# A condition of the whole cluster fires once, not on each node. What `actorbroker doctor` calls a problem is critical.
+# A condition of the whole cluster fires once, not on each node.
 groups:
   - name: actorbroker
     rules:

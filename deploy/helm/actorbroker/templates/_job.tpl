@@ -9,8 +9,8 @@ metadata:
     {{- include "actorbroker.selector" (list $root (index . 1)) | nindent 4 }}
   annotations:
     helm.sh/hook: {{ last . }}
-    # The users must exist before `apply` refers to them. A finished Job stays until the next run, for its log.
-    helm.sh/hook-weight: {{ ternary "0" "1" (eq (index . 1) "users") | quote }}
+    # `apply` needs the brokers and users of the other Jobs. A finished Job stays until the next run, for its log.
+    helm.sh/hook-weight: {{ ternary "1" "0" (eq (index . 1) "apply") | quote }}
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
   backoffLimit: 1
@@ -42,7 +42,8 @@ volumes:
 {{/* A container that runs a command as admin. Takes a dict with root, name and args, and optionally env and mounts. */}}
 {{- define "actorbroker.command" -}}
 {{- $values := .root.Values -}}
-{{- $access := list "-b" (include "actorbroker.bootstrap" .root) "--command-config" "/etc/actorbroker-chart/client.properties" -}}
+{{- $bootstrap := include "actorbroker.bootstrap" .root -}}
+{{- $access := list "--bootstrap-server" $bootstrap "--command-config" "/etc/actorbroker-chart/client.properties" -}}
 - name: {{ .name }}
   image: {{ include "actorbroker.image" .root | quote }}
   imagePullPolicy: {{ $values.image.pullPolicy }}

@@ -104,6 +104,8 @@ sql.listener: 0.0.0.0:8088
 {{- if not .Values.sasl.enabled }}
 console.allow-remote-anonymous: true
 {{- end }}
+{{- else }}
+console.listener: 127.0.0.1:8080
 {{- end }}
 {{- end -}}
 

@@ -50,3 +50,19 @@
   {{- $advice := "Create it with the password in the Secret (actorbroker users --add --user admin), then run: kubectl annotate" }}
   {{- fail (printf "Only a new cluster gets the user admin. %s -n %s statefulset %s actorbroker/sasl-" $advice .Release.Namespace $name) }}
 {{- end }}
+
+{{- /*
+A StatefulSet waits for each pod that it replaces, but not for a pod that was already down. An upgrade that resumes a stuck
+rollout, changes the number of pods or repairs a cluster that is completely down must still be possible.
+*/}}
+{{- range $component, $pool := dict "broker" .Values.brokers "controller" .Values.controllers }}
+  {{- $set := lookup "apps/v1" "StatefulSet" $.Release.Namespace (include "actorbroker.poolName" (list $ $component)) }}
+  {{- $status := dig "status" dict $set }}
+  {{- $ready := int $status.readyReplicas }}
+  {{- $isRolledOut := eq (get $status "currentRevision") (get $status "updateRevision") }}
+  {{- $isSteady := and $isRolledOut (eq (int $status.replicas) (int $pool.replicas)) }}
+  {{- if and (not $.Values.allowDegradedUpgrade) $isSteady (gt $ready 0) (lt $ready (int $pool.replicas)) }}
+    {{- $advice := "Wait until they are in sync, or set allowDegradedUpgrade." }}
+    {{- fail (printf "Only %d of %d %ss are ready, and an upgrade could stop another. %s" $ready (int $pool.replicas) $component $advice) }}
+  {{- end }}
+{{- end }}
