@@ -14,8 +14,8 @@ internal static class Termination
         var stopping = new CancellationTokenSource();
         var running = command.InvokeAsync(settings, stopping.Token);
 
-        // A Connect worker limits its own shutdown, in which its tasks commit their offsets.
-        var timeout = command.CommandResult.Command.Name == "connect" ? Timeout.InfiniteTimeSpan : Patience;
+        // A Connect worker limits its own shutdown, in which its tasks commit their offsets. So does the demo's node.
+        var timeout = command.CommandResult.Command.Name is "connect" or "demo" ? Timeout.InfiniteTimeSpan : Patience;
         return running.IsCompleted ? running : EndInOrderAsync(running, stopping, timeout);
     }
 

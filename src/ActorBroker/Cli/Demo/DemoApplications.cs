@@ -1,0 +1,58 @@
+using System.Net.Mail;
+using System.Text.Json.Nodes;
+using ActorBroker.Client;
+
+namespace ActorBroker.Cli.Demo;
+
+/// <summary>The shop's two applications. They are ordinary Kafka clients, and run until they are cancelled.</summary>
+internal sealed class DemoApplications(string bootstrapServer)
+{
+    // The checkout writes about ten orders a second.
+    private static readonly TimeSpan BillingTime = TimeSpan.FromMilliseconds(160);
+
+    private readonly TaskCompletionSource firstOrder = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Gets a task that completes when billing has received an order.</summary>
+    public Task FirstOrder => firstOrder.Task;
+
+    /// <summary>Writes an invoice for each order, more slowly than the orders arrive.</summary>
+    public async Task BillAsync(CancellationToken cancellation)
+    {
+        await using var producer = new KafkaProducer(
+            new ProducerOptions { BootstrapServers = bootstrapServer, ClientId = DemoShop.Billing });
+        await using var consumer = new KafkaConsumer(new ConsumerOptions
+        {
+            BootstrapServers = bootstrapServer,
+            ClientId = DemoShop.Billing,
+            GroupId = DemoShop.Billing,
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            AutoCommitIntervalMs = 1_000,
+        });
+        await consumer.SubscribeAsync([DemoShop.Orders], null, cancellation);
+        await foreach (var order in consumer.ConsumeAllAsync(cancellation))
+        {
+            firstOrder.TrySetResult();
+            var invoice = new JsonObject { ["to"] = order.KeyText, ["invoice"] = $"{order.Partition.Partition}-{order.Offset}" };
+            await producer.ProduceAsync(new ProducerRecord(DemoShop.Invoices, order.KeyText, invoice.ToJsonString()), cancellation);
+            await Task.Delay(BillingTime, cancellation);
+        }
+    }
+
+    /// <summary>Works the invoices as a queue, and rejects those whose key is not an email address. It sends no mail.</summary>
+    public async Task MailAsync(CancellationToken cancellation)
+    {
+        await using var consumer = new KafkaShareConsumer(new ShareConsumerOptions
+        {
+            BootstrapServers = bootstrapServer,
+            ClientId = DemoShop.Mailer,
+            GroupId = DemoShop.Mailer,
+            AcknowledgementMode = ShareAcknowledgementMode.Explicit,
+        });
+        await consumer.SubscribeAsync(DemoShop.Invoices);
+        await foreach (var invoice in consumer.ConsumeAllAsync(cancellation))
+        {
+            var outcome = MailAddress.TryCreate(invoice.KeyText, out _) ? AcknowledgeType.Accept : AcknowledgeType.Reject;
+            await consumer.AcknowledgeAsync(invoice, outcome, cancellation);
+        }
+    }
+}

@@ -1,0 +1,25 @@
+namespace ActorBroker.Cli.Demo;
+
+/// <summary>Something to try on a running demo.</summary>
+/// <param name="Action">A URL or a shell command.</param>
+internal sealed record DemoSuggestion(string Title, string Action)
+{
+    /// <param name="isDefaultTarget">Whether a command without options reaches the demo.</param>
+    public static DemoSuggestion[] For(DemoAddresses demo, bool isDefaultTarget)
+    {
+        var broker = isDefaultTarget ? "" : $" -b {demo.BootstrapServer}";
+        var sql = isDefaultTarget ? "" : $"{broker} --sql-url {demo.Console}/sql";
+        return
+        [
+            new("See how the shop's parts connect", $"{demo.Console}/flow"),
+            new("Query the orders", $"actorbroker sql{sql} \"SELECT country, COUNT(*) AS n FROM {DemoShop.Orders} GROUP BY country\""),
+            new("Watch billing fall behind", $"actorbroker groups describe {DemoShop.Billing}{broker}"),
+            new(
+                "Read the invoices that the mailer rejected",
+                $"actorbroker consume {DemoShop.DeadLetters} --from-beginning --max-messages 3{broker}"),
+            new(
+                $"Break the {DemoShop.Sink} sink with a bad record, then find the cause from the console's overview",
+                $"echo oops | actorbroker produce {DemoShop.Orders}{broker}"),
+        ];
+    }
+}
