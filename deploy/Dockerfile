@@ -1,5 +1,5 @@
 # ActorBroker in a container:  docker build -f deploy/Dockerfile -t actorbroker .
-# By default it runs one node on port 9092. docker-compose.yml adds a cluster, external addresses and the console.
+# By default it runs one node on port 9092. It also accepts the variables of Kafka's images (docs/guides/docker.md).
 # For an image without a shell, add --build-arg RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra.
 # deploy/release builds both images.
 ARG RUNTIME=mcr.microsoft.com/dotnet/aspnet:10.0
@@ -12,22 +12,25 @@ COPY src src
 COPY web web
 # BuildKit sets the target architecture.
 ARG TARGETARCH
-RUN dotnet publish src/ActorBroker -c Release -r "linux-$(echo "${TARGETARCH:-amd64}" | sed s/amd64/x64/)" --self-contained false -p:PublishReadyToRun=true -o /app --nologo && mkdir /data
+RUN dotnet publish src/ActorBroker -c Release -r "linux-$(echo "${TARGETARCH:-amd64}" | sed s/amd64/x64/)" --self-contained false -p:PublishReadyToRun=true -o /app --nologo
+COPY deploy/bin deploy/bin
+COPY deploy/image deploy/image
+RUN deploy/image/assemble /layout
 
 FROM $RUNTIME
-# 1654 is the user `app` of the base images.
-COPY --from=build --chown=1654:1654 /data /var/lib/actorbroker
-COPY --from=build --chown=1654:1654 /data /var/lib/actorbroker-secrets
+COPY --from=build /layout /
 COPY --from=build /app /opt/actorbroker
-COPY deploy/bin /opt/actorbroker/bin
 COPY deploy/compose/with-cookie /usr/local/bin/
 COPY hocon /etc/actorbroker
-ENV PATH=/opt/actorbroker:/opt/actorbroker/bin:$PATH
+ENV PATH=/opt/actorbroker:/opt/actorbroker/bin:$PATH:/opt/actorbroker/fallback
+# The marker enables the variables of other images. The others are defaults, which any setting overrides.
+ENV ACTORBROKER_IMAGE=true ACTORBROKER_IMAGE_DATA=/var/lib/actorbroker \
+    ACTORBROKER_IMAGE_LISTENER=0.0.0.0:9092 ACTORBROKER_IMAGE_CONSOLE=0.0.0.0:8080
+# 1654 is the user `app` of the base images.
 USER 1654
 VOLUME /var/lib/actorbroker
-EXPOSE 9092 9093
+EXPOSE 9092 9093 8080
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=15s --timeout=10s --start-period=10s --retries=3 \
-  CMD ["actorbroker", "topics", "--bootstrap-server", "127.0.0.1:9092", "--list"]
+HEALTHCHECK --interval=5s --timeout=10s --start-period=30s --retries=6 CMD ["actorbroker", "--image-health"]
 ENTRYPOINT ["actorbroker"]
-CMD ["start", "--data-dir", "/var/lib/actorbroker", "--listener", "0.0.0.0:9092"]
+CMD ["start"]

@@ -7,6 +7,11 @@ using ActorBroker.Sql.Analytics;
 using ActorBroker.Sql.Analytics.Child;
 using ActorBroker.Start;
 
+if (ImageCommands.IsImage && ImageCommands.TryRun(args, static name => CommandLine.IsCommand(name)) is { } exitCode)
+{
+    return exitCode;
+}
+
 // A node's start reads its few options by hand: the command line library would cost it a tenth of its time.
 return args is [DuckDbProcess.Argument] ? RunQueryProcess() : StartArguments.IsStart(args) ? await Start(args) : await Command(args);
 

@@ -30,6 +30,11 @@ internal static class StartCommand
                 await Console.Error.WriteLineAsync($"  {problem}");
             }
 
+            if (ImageCommands.IsImage)
+            {
+                await Console.Error.WriteLineAsync("To set a key such as cluster.cookie, use the variable ACTORBROKER__CLUSTER__COOKIE.");
+            }
+
             return ExitCode.Usage;
         }
 
@@ -81,13 +86,33 @@ internal static class StartCommand
         using var memory = new BurstMemory();
         signals.OnUser(() => StartTrace.Actors(log.CreateLogger("ActorBroker"), node.DescribeActors()));
         await using var stopping = stop.Token.Register(() => _ = StopAsync(services, node)).ConfigureAwait(false);
-        if (options.LogFormat == LogFormat.Plain)
+        if (ImageCommands.IsImage)
+        {
+            _ = AnnounceInImageAsync(options, node, services, log, stop.Token);
+        }
+        else if (options.LogFormat == LogFormat.Plain)
         {
             _ = node.Ready.ContinueWith(_ => StartBanner.Write(Console.Out, options, node.ClusterId, node.Listeners, services.Url),
                 CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
         }
 
         await node.Ended.ConfigureAwait(false);
+    }
+
+    private static async Task AnnounceInImageAsync(
+        BrokerOptions options, BrokerNode node, NodeServices services, ConsoleLog log, CancellationToken stop)
+    {
+        var hasClients = options.Node.Roles.HasFlag(NodeRoles.Broker);
+        _ = ImageHealth.ServeAsync(() => node.Ready.IsCompletedSuccessfully && (!hasClients || node.Listeners.Count > 0), stop);
+        await node.Ready.ConfigureAwait(false);
+
+        // Tools wait for this line, whatever the log level is.
+        log.SetLevel("Image", LogSeverity.Info);
+        StartTrace.Ready(log.CreateLogger("Image"), ImageBanner.ReadyMarkers(options));
+        if (options.LogFormat == LogFormat.Plain)
+        {
+            ImageBanner.Write(Console.Out, options, node.ClusterId, node.Listeners, services.Url);
+        }
     }
 
     private static async Task StopAsync(NodeServices services, BrokerNode node)

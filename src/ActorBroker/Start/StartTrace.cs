@@ -19,4 +19,7 @@ internal static partial class StartTrace
 
     [LoggerMessage(920, LogLevel.Warning, "Failed to notify systemd at {Address}: {Reason}. Check NOTIFY_SOCKET, or use Type=simple.")]
     public static partial void NotifyFailed(ILogger logger, string address, string reason);
+
+    [LoggerMessage(930, LogLevel.Information, "The node is ready. For tools that wait for Kafka's messages: {Markers}")]
+    public static partial void Ready(ILogger logger, string markers);
 }

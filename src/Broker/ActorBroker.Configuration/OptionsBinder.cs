@@ -48,9 +48,9 @@ internal static class OptionsBinder
 
     private static NodeOptions Node(SettingsReader read, NodeOptions options)
     {
-        if (options.ClusterId is { } clusterId && !TopicId.TryParse(clusterId, out _))
+        if (options.ClusterId is { } clusterId && !NodeOptions.IsClusterId(clusterId))
         {
-            read.Add("node.cluster-id", $"expected 22 characters of URL-safe base64 or null, found \"{clusterId}\".");
+            read.Add("node.cluster-id", $"expected up to 100 letters, digits, hyphens, underscores and dots, found \"{clusterId}\".");
         }
 
         return options with { Id = new NodeId(read.Int("node.id")), Roles = ClusterBinder.Roles(read) };

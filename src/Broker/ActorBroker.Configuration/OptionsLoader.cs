@@ -28,6 +28,9 @@ public sealed record SettingSources
 
     /// <summary>The process's environment variables.</summary>
     public IDictionary Environment { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Gets the directory that stands for the root of the image's file system in a test.</summary>
+    internal string ImageRoot { get; init; } = "";
 }
 
 /// <summary>The options to start with, and what the user should know about them.</summary>
@@ -47,12 +50,20 @@ public static class OptionsLoader
     public static LoadedOptions Load(SettingSources sources)
     {
         var document = new SettingsDocument();
+        var image = ImageEnvironment.Find(sources, document);
+        var mounted = image is null ? null : ImageSettings.FindPropertiesFile(image);
+        var properties = document.ReadProperties(sources.PropertiesFile ?? mounted);
+        if (image is not null)
+        {
+            ImageSettings.Apply(image, properties, document);
+        }
+
         if (sources.ConfigFile is { } file)
         {
             document.AddFile(file);
         }
 
-        document.AddProperties(sources);
+        document.AddProperties(properties, sources);
         document.AddEnvironment(sources.Environment);
         foreach (var assignment in sources.Sets)
         {
@@ -66,6 +77,7 @@ public static class OptionsLoader
 
         AddListeners(document, sources.Listeners);
         var loaded = document.Parse() is { } parsed ? Bind(document, parsed) : null;
+        loaded = image is null || loaded is null ? loaded : loaded with { Options = ImageSettings.AdvertiseRoutes(loaded.Options) };
         return document.Problems.Count == 0 ? loaded! : throw new OptionsException(Abridge(document.Problems));
     }
 

@@ -48,19 +48,23 @@ internal sealed class SettingsDocument
         }
     }
 
-    /// <summary>Adds the properties file with its overrides. Config providers may be declared there or with <c>--set</c>.</summary>
-    public void AddProperties(SettingSources given)
+    /// <summary>Returns the properties of a file, if one is given. A failure is added to the problems.</summary>
+    public List<Property> ReadProperties(string? file)
     {
-        List<Property> read = [];
         try
         {
-            read = given.PropertiesFile is { } file ? PropertiesFile.Read(file) : [];
+            return file is null ? [] : PropertiesFile.Read(file);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            problems.Add($"--properties {given.PropertiesFile}: {Reason(error)}");
+            problems.Add($"--properties {file}: {Reason(error)}");
+            return [];
         }
+    }
 
+    /// <summary>Adds the properties with their overrides. Config providers may be declared there or with <c>--set</c>.</summary>
+    public void AddProperties(List<Property> read, SettingSources given)
+    {
         read.AddRange(given.Overrides.Select(text => Assignment("--override", text, problems)).OfType<Property>());
         var sets = given.Sets.Select(static text => Assignment("--set", text, [])).OfType<Property>();
         providers = new ConfigProviders(read.Concat(sets), given.Environment);

@@ -225,7 +225,8 @@ public sealed class OptionsLoaderTests : IDisposable
     [InlineData("actorbroker.advertised-listeners = [\"PLAINTEXT://0.0.0.0:9092\"]",
         ":1:1: actorbroker.advertised-listeners: PLAINTEXT advertises a wildcard address, which clients cannot connect to; "
         + "set a host name or IP address that they can reach.")]
-    [InlineData("actorbroker.node.cluster-id = abc", ":1:1: actorbroker.node.cluster-id: expected 22 characters of URL-safe base64 or null, found \"abc\".")]
+    [InlineData("actorbroker.node.cluster-id = a/c",
+        ":1:1: actorbroker.node.cluster-id: expected up to 100 letters, digits, hyphens, underscores and dots, found \"a/c\".")]
     [InlineData("actorbroker.metrics.listener = 9404", ":1:1: actorbroker.metrics.listener: expected host:port or null, found \"9404\".")]
     [InlineData("actorbroker.otlp.endpoint = \"collector:4318\"",
         ":1:1: actorbroker.otlp.endpoint: expected a URL such as http://collector:4318, or null, found \"collector:4318\".")]

@@ -55,7 +55,7 @@ internal sealed class StorageFormatCommand(CommandContext context)
     {
         var id = CommonOptions.Required(arguments, clusterId).Trim();
         var options = Load(arguments);
-        if (id.Length == 0 || !id.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '='))
+        if (!NodeOptions.IsClusterId(id))
         {
             throw CommandException.Usage($"--cluster-id: \"{id}\" is not a valid id. Create one with storage random-uuid.");
         }

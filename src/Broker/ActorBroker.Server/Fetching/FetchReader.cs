@@ -114,7 +114,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
         foreach (var data in response.Responses.SelectMany(topic => topic.Partitions))
         {
             if (data.CurrentLeader.LeaderId >= 0 && response.NodeEndpoints.All(node => node.NodeId != data.CurrentLeader.LeaderId)
-                && broker.FindBroker(new NodeId(data.CurrentLeader.LeaderId), context.Connection.Listener.Name) is { } leader)
+                && broker.FindBroker(new NodeId(data.CurrentLeader.LeaderId), context.Connection) is { } leader)
             {
                 response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
             }

@@ -481,6 +481,11 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         Begin(listener, remote, info =>
         {
             Configure(socket);
+            if (listener.Options.AdvertisesRoute)
+            {
+                info.RouteHost = ClientRoute.FindHost(remote.Address, AddressQuotas.Plain(((IPEndPoint)socket.LocalEndPoint!).Address));
+            }
+
             return listener.Tls is { } tls ? new KafkaConnection(services, Wired(tls.Encrypt(socket)), info, tls) : new KafkaConnection(services, Wired(new SocketTransport(socket)), info);
         });
     }

@@ -1,6 +1,7 @@
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
+using ActorBroker.Server.Network;
 
 namespace ActorBroker.Server.Sharing;
 
@@ -25,6 +26,6 @@ internal static class ShareAnswers
         : (NodeId.None.Value, LeaderEpoch.Unknown.Value);
 
     /// <summary>The addresses of the leaders that an answer names.</summary>
-    public static IEnumerable<VisibleBroker> EndpointsOf(Broker broker, IEnumerable<int> leaders, string listener) =>
-        leaders.Distinct().Select(leader => broker.FindBroker(new NodeId(leader), listener)).OfType<VisibleBroker>();
+    public static IEnumerable<VisibleBroker> EndpointsOf(Broker broker, IEnumerable<int> leaders, ConnectionInfo client) =>
+        leaders.Distinct().Select(leader => broker.FindBroker(new NodeId(leader), client)).OfType<VisibleBroker>();
 }

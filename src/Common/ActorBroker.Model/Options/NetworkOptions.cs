@@ -20,6 +20,9 @@ public sealed record ListenerOptions
     /// <summary>What Metadata responses say; null for the port listened on.</summary>
     public int? AdvertisedPort { get; init; }
 
+    /// <summary>Gets whether each client is told the address by which it arrived, as in an unconfigured container.</summary>
+    internal bool AdvertisesRoute { get; init; }
+
     /// <summary>Null exactly where <see cref="Protocol"/> does not encrypt.</summary>
     public TlsOptions? Tls { get; init; }
 

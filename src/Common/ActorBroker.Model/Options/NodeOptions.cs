@@ -26,8 +26,8 @@ public sealed record NodeOptions
     public NodeId Id { get; init; } = new(1);
 
     /// <summary>
-    /// The cluster id: 22 characters of URL-safe base64. null uses the id in the data directory, or generates an id if the directory is
-    /// empty. A directory that belongs to another cluster is rejected.
+    /// The cluster id, usually 22 characters of URL-safe base64. null uses the id in the data directory, or generates an id if the
+    /// directory is empty. A directory that belongs to another cluster is rejected.
     /// </summary>
     [NodeSetting("cluster-id", Note = "Kafka sets this when storage is formatted")]
     public string? ClusterId { get; init; }
@@ -67,4 +67,8 @@ public sealed record NodeOptions
     /// </summary>
     [NodeSetting("shutdown-timeout")]
     public int ShutdownTimeoutMs { get; init; } = 30_000;
+
+    /// <summary>Returns whether a text is a valid cluster id. As in Kafka, it need not encode a UUID.</summary>
+    internal static bool IsClusterId(string id) =>
+        id.Length is > 0 and <= 100 && id.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '=');
 }

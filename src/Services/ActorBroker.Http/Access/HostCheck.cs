@@ -4,7 +4,8 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Http.Access;
 
 /// <summary>Stops pages on other sites from using a browser to reach the host.</summary>
-internal sealed class HostCheck(IReadOnlyList<string> names)
+/// <param name="isShared">Whether the operator allows remote clients without a login.</param>
+internal sealed class HostCheck(IReadOnlyList<string> names, bool isShared)
 {
     private readonly string machineName = Dns.GetHostName();
 
@@ -15,7 +16,10 @@ internal sealed class HostCheck(IReadOnlyList<string> names)
         var isKnown = IPAddress.IsValid(host.AsSpan().Trim("[]")) || host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
             || names.Contains(host, StringComparer.OrdinalIgnoreCase)
             || (!IPAddress.IsLoopback(listening) && host.Equals(machineName, StringComparison.OrdinalIgnoreCase));
-        if (!isKnown)
+
+        // No public site has a name without a dot, such as that of a container. A neighbour on the LAN could claim one, so a port that
+        // relies on loopback for its protection does not accept it.
+        if (!isKnown && (host.Contains('.') || (IPAddress.IsLoopback(listening) && !isShared)))
         {
             throw new ServiceException(
                 421, "UNKNOWN_HOST", "This host name is not allowed. Use the node's IP address, or add the name to console.hosts.");

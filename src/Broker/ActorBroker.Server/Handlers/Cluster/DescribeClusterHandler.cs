@@ -32,7 +32,7 @@ public sealed class DescribeClusterHandler(Broker broker) : AsyncApiHandler<Desc
             response.ClusterAuthorizedOperations = context.Allows(AclOperation.Describe, Resource.Cluster) ? context.OperationsOn(Resource.Cluster) : 0;
         }
 
-        var registered = broker.VisibleBrokers(context.Connection.Listener.Name, request.IncludeFencedBrokers).ToList();
+        var registered = broker.VisibleBrokers(context.Connection, request.IncludeFencedBrokers).ToList();
         response.ControllerId = Broker.ControllerFor([.. registered.Where(entry => !entry.IsFenced)]).Value;
         response.Brokers = [.. registered.Select(entry => new DescribeClusterResponse.DescribeClusterBroker
         {

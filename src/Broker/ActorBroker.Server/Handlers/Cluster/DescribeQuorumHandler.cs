@@ -38,7 +38,7 @@ public sealed class DescribeQuorumHandler(Broker broker)
             ],
             Nodes = !isDetailed ? [] :
             [
-                .. broker.VisibleBrokers(context.Connection.Listener.Name).Select(visible => new DescribeQuorumResponse.Node
+                .. broker.VisibleBrokers(context.Connection).Select(visible => new DescribeQuorumResponse.Node
                 {
                     NodeId = visible.Id.Value,
                     Listeners = [new() { Name = context.Connection.Listener.Name, Host = visible.Host, Port = (ushort)visible.Port }],

@@ -86,7 +86,7 @@ public sealed class FindCoordinatorHandler(Broker broker, GroupCoordinators grou
             Transaction => transactions.LeaderOf(key),
             _ => shares.LeaderOf(key),
         };
-        return broker.FindBroker(leader, context.Connection.Listener.Name) is { } node
+        return broker.FindBroker(leader, context.Connection) is { } node
             ? new() { Key = key, NodeId = node.Id.Value, Host = node.Host, Port = node.Port }
             : NotFound(key, ErrorCode.CoordinatorNotAvailable,
                 broker.WhyMissing(topic) ?? $"The partition of {topic} currently has no leader.");

@@ -41,7 +41,7 @@ public sealed class MetadataHandler(Broker broker) : AsyncApiHandler<MetadataReq
 
         broker.Partitions.Failover.NoteClientTold();
         var image = broker.Cluster.Image;
-        var visible = broker.VisibleBrokers(context.Connection.Listener.Name).ToList();
+        var visible = broker.VisibleBrokers(context.Connection).ToList();
         var view = new ListenerView(context, creates, request.IncludeTopicAuthorizedOperations, image, visible.Select(entry => entry.Id).ToHashSet());
         return new MetadataResponse
         {

@@ -1,0 +1,51 @@
+using ActorBroker.Model.Options;
+using ActorBroker.Node.Status;
+using ActorBroker.Server.Network;
+using ActorBroker.Services;
+
+namespace ActorBroker.Start;
+
+/// <summary>The banner in a container, where loopback addresses are of no use to the reader.</summary>
+internal static class ImageBanner
+{
+    /// <summary>Returns the text of Kafka's log for which Testcontainers and start scripts wait.</summary>
+    public static string ReadyMarkers(BrokerOptions options) =>
+        $"[KafkaServer id={options.Node.Id}] started, Transitioning from RECOVERY to RUNNING, Kafka Server started";
+
+    /// <param name="console">The console's URL inside the container, or null.</param>
+    public static void Write(
+        TextWriter output, BrokerOptions options, string clusterId, IReadOnlyList<BoundListener> listeners, string? console)
+    {
+        if (listeners.Count == 0)
+        {
+            return;
+        }
+
+        var addresses = listeners.Select(listener => options.Listeners.Any(one => one.Name == listener.Name && one.AdvertisesRoute)
+            ? $"localhost:{listener.AdvertisedPort} from the host, with -p {listener.AdvertisedPort}:{listener.AdvertisedPort}; "
+                + $"this container's name or IP address, port {listener.AdvertisedPort}, from other containers\n             "
+                + $"For any other address, add -e KAFKA_ADVERTISED_LISTENERS={listener.Name}://HOST:PORT "
+                + $"-e KAFKA_LISTENERS={listener.Name}://:{listener.AdvertisedPort}"
+            : $"{listener.Name}://{new HostPort(listener.AdvertisedHost, listener.AdvertisedPort)}");
+        output.WriteLine($"""
+            ActorBroker {BrokerVersion.Text}
+              node       {options.Node.Id}
+              cluster    {clusterId}
+              listeners  {string.Join(", ", addresses)}
+              data       {string.Join(", ", options.Storage.DataDirs)}
+              console    {(console is null ? "none" : DescribeConsole(options, console))}
+
+            """);
+        output.Flush();
+    }
+
+    private static string DescribeConsole(BrokerOptions options, string url)
+    {
+        var console = new Uri(url);
+        return ConsoleListener.AddressOf(options).Host is not ("127.0.0.1" or "localhost" or "::1")
+            ? $"{console.Scheme}://localhost:{console.Port} from the host, with -p {console.Port}:{console.Port}"
+            : ConsoleListener.HasLogin(options)
+                ? $"inside the container only. To open it, add -e ACTORBROKER__CONSOLE__LISTENER=0.0.0.0:{console.Port}"
+                : "inside the container only. To open it without a login, add -e ACTORBROKER__CONSOLE__ALLOW_REMOTE_ANONYMOUS=true";
+    }
+}

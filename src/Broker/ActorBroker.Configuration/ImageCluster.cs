@@ -1,0 +1,90 @@
+using System.Globalization;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Configuration;
+
+/// <summary>Decides from a container's Kafka properties whether it is a standalone node or a member of a cluster.</summary>
+internal sealed class ImageCluster(ImageEnvironment image, ImageProperties properties)
+{
+    private const string Voters = "controller.quorum.voters";
+    private const string ZooKeeper = "zookeeper.connect";
+    private const string Profile = "/etc/actorbroker/cluster.conf";
+
+    private static readonly string[] ReplicationFactors =
+        ["default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor"];
+
+    private string NodeId => properties["node.id"] ?? properties["broker.id"] ?? "1";
+
+    /// <summary>Adds the profile for clusters where the properties describe one.</summary>
+    public void Apply(SettingsDocument document)
+    {
+        var voters = properties.ListOf(Voters);
+        if (voters.Count == 0 && properties.Find(ZooKeeper) is { } zooKeeper && !image.Has("ACTORBROKER__CLUSTER__VOTERS"))
+        {
+            CheckSingleBroker(zooKeeper, document);
+        }
+
+        var isCombined = properties["process.roles"] is null || properties.ListOf("process.roles").Count > 1;
+        var own = isCombined && voters is [var only] && only.Split('@') is [var id, var address] && id == NodeId ? address : null;
+        if (own is not null && IsStandalone(own))
+        {
+            properties.Remove(Voters);
+            return;
+        }
+
+        var joins = voters.Count > 0 || (!isCombined && properties[KafkaClusterSettings.BootstrapServers] is not null);
+        if (joins && image.FindFile(Profile) is { } profile)
+        {
+            document.AddFile(profile);
+        }
+
+        if (own is not null)
+        {
+            // The only controller is usually also the only broker, which could not create the profile's replicated topics.
+            document.AddHocon("the image's default", "groups.offsets-topic.replication-factor", "1");
+            document.AddHocon("the image's default", "transactions.state-topic", "{ replication-factor = 1, min-insync-replicas = 1 }");
+            document.AddHocon("the image's default", "share-groups.state-topic", "{ replication-factor = 1, min-insync-replicas = 1 }");
+        }
+    }
+
+    /// <summary>Without ZooKeeper, brokers do not find each other. Each would silently become a cluster with its own data.</summary>
+    private void CheckSingleBroker(Property zooKeeper, SettingsDocument document)
+    {
+        if (ReplicationFactors.Select(name => properties[name]).Append(NodeId).Any(IsAboveOne))
+        {
+            document.Problems.Add($"{zooKeeper.Label}: the broker id or a replication factor suggests several brokers, which cannot find "
+                + "each other through ZooKeeper. Set KAFKA_CONTROLLER_QUORUM_VOTERS=ID@HOST:PORT,... to the same list on all brokers. "
+                + "For a single broker, remove this variable.");
+        }
+        else
+        {
+            document.Warnings.Add($"{zooKeeper.Label}: ZooKeeper is not used, and this broker runs standalone. Remove its container.");
+        }
+
+        properties.Remove(ZooKeeper);
+
+        static bool IsAboveOne(string? text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number > 1;
+    }
+
+    /// <summary>Returns whether the only controller opens no cluster port, because it would be unreachable or insecure.</summary>
+    private bool IsStandalone(string address)
+    {
+        if (HostPort.TryParse(address)?.Host is "localhost" or "127.0.0.1" or "::1" or "0.0.0.0" or "")
+        {
+            return true;
+        }
+
+        string[] names = ["inter.broker.listener.name", "security.inter.broker.protocol", KafkaProperties.ControllerListenerNames];
+        var secured = names.FirstOrDefault(name => properties.ListOf(name) is [var listener, ..]
+            && properties.ProtocolOf(listener) is not (null or SecurityProtocol.Plaintext));
+        if (secured is null || image.Remaining("ACTORBROKER__CLUSTER__").Count > 0
+            || properties.ToList().Exists(static property => property.Name.StartsWith("cluster.", StringComparison.Ordinal)))
+        {
+            return false;
+        }
+
+        image.Warn(properties.Find(secured)!.Label, "nodes do not use Kafka's listeners to reach each other, so this node runs standalone. "
+            + "To let other nodes join, set ACTORBROKER__CLUSTER__COOKIE on all of them.");
+        return true;
+    }
+}

@@ -1,0 +1,25 @@
+namespace ActorBroker.Configuration;
+
+/// <summary>Chooses the default data directory of a container, so that the data goes to the volume that the user has mounted.</summary>
+internal static class ImageDataDirectory
+{
+    private static readonly string[] OtherImages =
+        ["/var/lib/kafka/data", "/bitnami/kafka/data", "/tmp/kraft-combined-logs", "/tmp/kafka-logs"];
+
+    public static string Choose(ImageEnvironment image)
+    {
+        var own = image.Take("ACTORBROKER_IMAGE_DATA") ?? "/var/lib/actorbroker";
+        if (File.Exists(Path.Join(image.PathOf(own), "meta.properties")) || !File.Exists(image.PathOf("/proc/self/mountinfo")))
+        {
+            return image.PathOf(own);
+        }
+
+        // The fifth field is the mount point. A volume at /tmp or /var/lib is not meant for Kafka.
+        var mounts = File.ReadLines(image.PathOf("/proc/self/mountinfo")).Select(static line => line.Split(' ').ElementAtOrDefault(4))
+            .Where(static mount => mount is "/bitnami" || mount?.Contains("kafka", StringComparison.Ordinal) == true
+                || mount is "/tmp/kraft-combined-logs").ToList();
+        return image.PathOf(Array.Find(OtherImages, path => mounts.Exists(mount => IsWithin(path, mount))) ?? own);
+    }
+
+    private static bool IsWithin(string path, string? directory) => $"{path}/".StartsWith($"{directory}/", StringComparison.Ordinal);
+}

@@ -1,0 +1,86 @@
+using System.Collections;
+using ActorBroker.Model.Text;
+
+namespace ActorBroker.Configuration;
+
+/// <summary>The variables and files of a container that runs our image. It tracks which variables have been read.</summary>
+internal sealed class ImageEnvironment
+{
+    /// <summary>The variable that the image sets to <c>true</c>. Without it, the variables of other images mean nothing.</summary>
+    public const string Marker = "ACTORBROKER_IMAGE";
+
+    private readonly SortedDictionary<string, string> variables = new(StringComparer.Ordinal);
+    private readonly HashSet<string> taken = [];
+    private readonly SettingsDocument document;
+    private readonly string root;
+
+    private ImageEnvironment(SettingSources sources, SettingsDocument document)
+    {
+        (this.document, root) = (document, sources.ImageRoot);
+        foreach (DictionaryEntry variable in sources.Environment)
+        {
+            if (variable is { Key: string name, Value: string { Length: > 0 } value } && !IsServiceLink(name, value))
+            {
+                variables[name] = value;
+            }
+        }
+    }
+
+    /// <summary>Returns null outside the image.</summary>
+    public static ImageEnvironment? Find(SettingSources sources, SettingsDocument document) =>
+        sources.Environment.Contains(Marker) && sources.Environment[Marker] is "true" ? new(sources, document) : null;
+
+    public bool Has(string name) => variables.ContainsKey(name);
+
+    /// <summary>Returns a variable's value, and marks it as read. An empty variable counts as unset.</summary>
+    public string? Take(string name)
+    {
+        taken.Add(name);
+        return variables.GetValueOrDefault(name);
+    }
+
+    /// <summary>Returns a variable's value, or the content of the file that its <c>_FILE</c> variant names.</summary>
+    public string? TakeSecret(string name)
+    {
+        var value = Take(name);
+        return Take($"{name}_FILE") is { } file ? Read($"{name}_FILE", file)?.TrimEnd('\r', '\n') : value;
+    }
+
+    /// <summary>Returns the names with a prefix that have not been read.</summary>
+    public List<string> Remaining(string prefix) =>
+        [.. variables.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && !taken.Contains(name))];
+
+    /// <summary>Returns the location of an absolute path of the container.</summary>
+    public string PathOf(string path) => root is "" ? path : Path.Join(root, path);
+
+    /// <summary>Returns the location of the first of these files that exists and is not empty.</summary>
+    public string? FindFile(params string[] paths) =>
+        paths.Select(PathOf).FirstOrDefault(static path => new FileInfo(path) is { Exists: true, Length: > 0 });
+
+    /// <summary>Returns the text of a file that a variable names. A failure is reported, and returns null.</summary>
+    public string? Read(string variable, string path)
+    {
+        try
+        {
+            return TextInput.ReadText(PathOf(path));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            Fail(variable, $"failed to read {path}: {error.Message}");
+            return null;
+        }
+    }
+
+    public void Fail(string variable, string message) => document.Problems.Add($"{variable}: {message}");
+
+    public void Warn(string variable, string message) => document.Warnings.Add($"{variable}: {message}");
+
+    /// <summary>Returns the property for a name without its prefix. One underscore is a dot, two are one, and three are a hyphen.</summary>
+    public static string PropertyName(string name) => name.ToLowerInvariant().Replace('_', '.').Replace("...", "-").Replace("..", "_");
+
+    /// <summary>Returns whether Kubernetes, or a Docker link, added the variable for a service with a name such as <c>kafka</c>.</summary>
+    private static bool IsServiceLink(string name, string value) =>
+        name.EndsWith("_SERVICE_HOST", StringComparison.Ordinal) || name.Contains("_SERVICE_PORT", StringComparison.Ordinal)
+        || (name.EndsWith("_PORT", StringComparison.Ordinal) && value.Split("://") is ["tcp" or "udp" or "sctp", _])
+        || name.Split("_PORT_") is [.., _, [>= '0' and <= '9', ..]];
+}

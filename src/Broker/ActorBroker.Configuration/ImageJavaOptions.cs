@@ -1,0 +1,113 @@
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
+
+namespace ActorBroker.Configuration;
+
+/// <summary>Reads the variables for Kafka's JVM. The JAAS file and the log level apply. Other security options are errors.</summary>
+internal sealed class ImageJavaOptions
+{
+    private const string JaasOption = "-Djava.security.auth.login.config=";
+    private const string KerberosOption = "-Djava.security.krb5.conf=";
+    private const string Server = "KafkaServer";
+    private const string LogLevel = "KAFKA_LOG4J_ROOT_LOGLEVEL";
+
+    private readonly ImageEnvironment image;
+    private readonly ImageProperties properties;
+    private readonly List<(string Variable, string Option)> options = [];
+
+    public ImageJavaOptions(ImageEnvironment image, ImageProperties properties)
+    {
+        (this.image, this.properties) = (image, properties);
+        foreach (var variable in (string[])["JAVA_TOOL_OPTIONS", "KAFKA_OPTS", "EXTRA_ARGS"])
+        {
+            var words = image.TakeSecret(variable)?.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) ?? [];
+            options.AddRange(words.Select(word => (variable, word.Replace("\"", "").Replace("'", ""))));
+        }
+
+        properties.SetDefault(LogLevel, "log-level", image.Take(LogLevel)?.ToLowerInvariant() switch
+        {
+            "warn" => "warning",
+            "fatal" or "off" => "error",
+            "all" or "trace" => "debug",
+            var level => level,
+        });
+
+        _ = image.Take("KAFKA_VERSION");
+        string[] prefixes = ["KAFKA_HEAP_OPTS", "KAFKA_JVM_", "KAFKA_GC_LOG_", "KAFKA_JMX_", "KAFKA_LOG4J_", "KAFKA_TOOLS_LOG4J_"];
+        if (prefixes.SelectMany(image.Remaining).ToList() is { Count: > 0 } ignored)
+        {
+            ignored.ForEach(variable => image.Take(variable));
+            image.Warn(string.Join(", ", ignored), "the image has no JVM, so this has no effect. For metrics, set metrics.listener.");
+        }
+    }
+
+    public void Apply()
+    {
+        var jaas = image.FindFile("/opt/bitnami/kafka/config/kafka_jaas.conf") is not null ? "/opt/bitnami/kafka/config/kafka_jaas.conf"
+            : image.FindFile("/bitnami/kafka/config/kafka_jaas.conf") is not null ? "/bitnami/kafka/config/kafka_jaas.conf"
+            : null;
+        var source = "kafka_jaas.conf";
+        foreach (var (variable, option) in options)
+        {
+            // Only the name is shown, because a value can be a password.
+            var name = option.Split('=', ':')[0];
+            if (option.StartsWith(JaasOption, StringComparison.Ordinal))
+            {
+                (source, jaas) = (variable, option[JaasOption.Length..].TrimStart('=').Replace("file:", ""));
+            }
+            else if (option.StartsWith(KerberosOption, StringComparison.Ordinal))
+            {
+                if (!image.Has("KRB5_CONFIG") && option[KerberosOption.Length..] != "/etc/krb5.conf")
+                {
+                    image.Fail(variable, $"{name} has no effect without a JVM. Set KRB5_CONFIG to the same file.");
+                }
+            }
+            else if (name.Split('.') is ["-Djava", "security", not "egd" and not "debug", ..] or ["-Djavax", "net", "ssl", ..]
+                or ["-Djdk", "tls", ..])
+            {
+                image.Fail(variable, $"{name} has no effect without a JVM, and ignoring it could weaken security. Use the ssl properties.");
+            }
+            else
+            {
+                image.Warn(variable, $"{name} has no effect without a JVM.");
+            }
+        }
+
+        if (jaas is not null && image.Read(source, jaas) is { } text)
+        {
+            try
+            {
+                AddModules(source, JaasFile.Parse(text));
+            }
+            catch (FormatException error)
+            {
+                image.Fail(source, $"{jaas}: {error.Message}");
+            }
+        }
+    }
+
+    /// <summary>As in Kafka, a listener's property precedes its section, which precedes the section for all listeners.</summary>
+    private void AddModules(string variable, List<(string Section, string Module)> modules)
+    {
+        var sections = modules.ToLookup(static one => one.Section, static one => one.Module, StringComparer.OrdinalIgnoreCase);
+        foreach (var listener in properties.ClientListeners(static protocol => protocol.UsesSasl()))
+        {
+            foreach (var module in sections[sections.Contains($"{listener}.{Server}") ? $"{listener}.{Server}" : Server])
+            {
+                var type = JaasEntry.Parse(module).Module;
+                var mechanism = type switch
+                {
+                    "org.apache.kafka.common.security.plain.PlainLoginModule" => "plain",
+                    "com.sun.security.auth.module.Krb5LoginModule" => "gssapi",
+                    "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule" => "oauthbearer",
+                    "org.apache.kafka.common.security.scram.ScramLoginModule" => null,
+                    _ => throw new FormatException($"the login module {type} cannot be loaded. Use PLAIN, SCRAM, OAUTHBEARER or GSSAPI."),
+                };
+                if (mechanism is not null)
+                {
+                    properties.SetDefault(variable, $"{ListenerKeys.KafkaPrefix}{listener}.{mechanism}.sasl.jaas.config", module);
+                }
+            }
+        }
+    }
+}

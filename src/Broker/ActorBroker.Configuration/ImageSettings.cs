@@ -1,0 +1,139 @@
+using System.Net;
+using ActorBroker.Hocon;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Configuration;
+
+/// <summary>
+/// Makes our image a replacement for apache/kafka, confluentinc/cp-kafka and bitnami/kafka. It turns their variables and mounted files
+/// into Kafka properties, which are then checked like those of a server.properties file (docs/reference/image.md).
+/// </summary>
+internal sealed class ImageSettings
+{
+    private const string Prefix = "KAFKA_";
+    private const string BitnamiPrefix = "KAFKA_CFG_";
+
+    private static readonly string[] MountedProperties =
+    [
+        "/mnt/shared/config/server.properties", "/bitnami/kafka/config/server.properties", "/opt/bitnami/kafka/config/server.properties",
+        "/opt/kafka/config/server.properties", "/opt/kafka/config/kraft/server.properties", "/etc/kafka/server.properties",
+        "/etc/kafka/kafka.properties",
+    ];
+
+    private readonly ImageEnvironment image;
+    private readonly ImageProperties properties;
+
+    /// <param name="read">The properties of the file, to which those of the variables are added.</param>
+    private ImageSettings(ImageEnvironment image, List<Property> read) => (this.image, properties) = (image, new(read));
+
+    /// <summary>Returns the properties file that is mounted at one of the other images' paths.</summary>
+    public static string? FindPropertiesFile(ImageEnvironment image) => image.FindFile(MountedProperties);
+
+    /// <summary>Adds the variables to the properties, and the image's defaults to the document. Call it before adding any source.</summary>
+    public static void Apply(ImageEnvironment image, List<Property> read, SettingsDocument document)
+    {
+        var self = new ImageSettings(image, read);
+        var services = new ImageServices(image, self.properties);
+        var isBroker = read.Count > 0 || image.Remaining(Prefix).Count > image.Remaining(ImageServices.RestPrefix).Count;
+        services.Apply(isBroker || image.Remaining("ACTORBROKER__").Count > 0);
+        self.AddVariables();
+        new ImageCluster(image, self.properties).Apply(document);
+        self.AddDefaults(document, services.HasOpenedPorts);
+    }
+
+    /// <summary>No single address suits both the host and other containers. Certificates and tickets are for fixed names.</summary>
+    public static BrokerOptions AdvertiseRoutes(BrokerOptions options) => options.Cluster.IsClustered ? options : options with
+    {
+        Listeners =
+        [
+            .. options.Listeners.Select(static listener => listener with
+            {
+                AdvertisesRoute = listener is { AdvertisedHost: null, Host: "" or "0.0.0.0" or "::", Tls: null }
+                    && listener.Sasl?.EnabledMechanisms.Contains("GSSAPI") != true,
+            }),
+        ],
+    };
+
+    private void AddVariables()
+    {
+        string[] clusterIds = ["CLUSTER_ID", "KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"];
+        foreach (var variable in clusterIds)
+        {
+            properties.SetDefault(variable, "node.cluster-id", image.TakeSecret(variable));
+        }
+
+        // Each of these takes its variables, so that they do not become properties.
+        var java = new ImageJavaOptions(image, properties);
+        var bitnami = new ImageBitnamiSecurity(image, properties);
+        var secrets = new ImageSecretFiles(image, properties);
+        foreach (var prefix in (string[])[Prefix, BitnamiPrefix])
+        {
+            foreach (var variable in image.Remaining(prefix))
+            {
+                if (prefix == BitnamiPrefix || !variable.StartsWith(BitnamiPrefix, StringComparison.Ordinal))
+                {
+                    properties.Set(variable, ImageEnvironment.PropertyName(variable[prefix.Length..]), image.Take(variable)!);
+                }
+            }
+        }
+
+        CompleteListeners();
+        CorrectListenerPrefixes();
+        secrets.Apply();
+        java.Apply();
+        bitnami.Apply();
+    }
+
+    /// <summary>Listens on the advertised ports by default, and advertises the container's name for an empty host.</summary>
+    private void CompleteListeners()
+    {
+        if (properties.Find("advertised.listeners") is not { } advertised)
+        {
+            return;
+        }
+
+        properties.Replace(advertised, advertised with { Value = advertised.Value.Replace("://:", $"://{Dns.GetHostName()}:") });
+        if (properties["listeners"] is null)
+        {
+            var host = HostPort.TryParse(DefaultListener)?.Host;
+            var listeners = properties.ListOf(advertised.Name).Select(one => $"{one.Split(':')[0]}://{host}:{one.Split(':')[^1]}");
+            properties.Set("KAFKA_ADVERTISED_LISTENERS", "listeners", string.Join(',', listeners));
+        }
+    }
+
+    /// <summary>Restores the names of listeners and mechanisms that were written with single underscores, such as SASL_SSL.</summary>
+    private void CorrectListenerPrefixes()
+    {
+        var listeners = properties.ListenerNames().OrderByDescending(static name => name.Length).ToList();
+        foreach (var property in properties.ToList().Where(static one => one.Line == 0 && ListenerKeys.IsKafkas(one.Name)))
+        {
+            var rest = property.Name[ListenerKeys.KafkaPrefix.Length..].Replace(".scram.sha.", ".scram-sha-");
+            var meant = listeners.Find(name => rest.StartsWith($"{name.Replace('_', '.').Replace('-', '.')}.", StringComparison.Ordinal));
+            if (meant is not null)
+            {
+                rest = meant + rest[meant.Length..];
+            }
+
+            properties.Replace(property, property with { Name = ListenerKeys.KafkaPrefix + rest });
+        }
+    }
+
+    private string DefaultListener => image.Take("ACTORBROKER_IMAGE_LISTENER") ?? "0.0.0.0:9092";
+
+    /// <param name="hasAnonymousServices">Whether a service's variables opened its port. That must not open the console.</param>
+    private void AddDefaults(SettingsDocument document, bool hasAnonymousServices)
+    {
+        const string Source = "the image's default";
+        document.AddHocon(Source, "storage.data-dirs", $"[{HoconPrinter.Quote(ImageDataDirectory.Choose(image))}]");
+        document.AddHocon(Source, "listeners", $"[{HoconPrinter.Quote($"PLAINTEXT://{DefaultListener}")}]");
+        if (hasAnonymousServices)
+        {
+            document.AddHocon(Source, "console.allow-remote-anonymous", "true");
+        }
+
+        if (!hasAnonymousServices || image.Has("ACTORBROKER__CONSOLE__ALLOW_REMOTE_ANONYMOUS"))
+        {
+            document.AddHocon(Source, "console.listener", HoconPrinter.Quote(image.Take("ACTORBROKER_IMAGE_CONSOLE") ?? "0.0.0.0:8080"));
+        }
+    }
+}

@@ -1,0 +1,29 @@
+// Starts the image with Testcontainers' Kafka module in each of its modes:  node testcontainers.mjs IMAGE TAGGED_8 SECRETS
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { KafkaContainer } from "@testcontainers/kafka";
+
+const [image, asVersion8, secrets] = process.argv.slice(2);
+const secure = {
+    port: 9096,
+    sasl: { mechanism: "SCRAM-SHA-512", user: { name: "app", password: "app-secret" } },
+    keystore: { content: readFileSync(`${secrets}/kafka.p12`), passphrase: "store-secret" },
+};
+const login = [
+    "security.protocol=SASL_SSL", "sasl.mechanism=SCRAM-SHA-512", "sasl.username=app", "sasl.password=app-secret",
+    `ssl.ca.location=${secrets}/kafka.pem`,
+].flatMap((setting) => ["-X", setting]);
+
+for (const name of [image, asVersion8]) {
+    for (const isSecure of [false, true]) {
+        const builder = new KafkaContainer(name);
+        const kafka = await (isSecure ? builder.withSaslSslListener(secure) : builder).start();
+        try {
+            const options = ["-b", `${kafka.getHost()}:${kafka.getMappedPort(isSecure ? secure.port : 9093)}`, ...isSecure ? login : []];
+            execFileSync("kcat", [...options, "-P", "-t", "orders"], { input: "apples", timeout: 60_000 });
+            console.log(execFileSync("kcat", [...options, "-C", "-t", "orders", "-e", "-q"], { timeout: 60_000 }).toString().trim());
+        } finally {
+            await kafka.stop();
+        }
+    }
+}

@@ -1,0 +1,137 @@
+using System.Diagnostics;
+using System.Net;
+using System.Text.RegularExpressions;
+using ActorBroker.Client;
+
+namespace ActorBroker.Tests.Deploy;
+
+/// <summary>Runs the program with the variables and the command of the Dockerfile. tests/Suites/Image runs the image itself.</summary>
+public sealed class ImageTests : IDisposable
+{
+    private readonly DirectoryInfo directory = Scratch.Create("image-");
+    private readonly List<Process> processes = [];
+    private readonly int port = FreePorts.One();
+    private readonly int consolePort = FreePorts.One();
+
+    public void Dispose()
+    {
+        foreach (var process in processes)
+        {
+            process.Kill();
+            process.WaitForExit();
+            process.Dispose();
+        }
+
+        directory.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Without_settings_each_client_is_told_the_address_by_which_it_arrived()
+    {
+        var banner = await StartAsync([]);
+
+        Assert.Contains("[KafkaServer id=1] started", banner);
+        Assert.Contains("add -e ACTORBROKER__CONSOLE__ALLOW_REMOTE_ANONYMOUS=true", banner);
+        Assert.Equal("localhost", await AdvertisedHostAsync($"127.0.0.1:{port}"));
+        Assert.Equal("127.0.0.2", await AdvertisedHostAsync($"127.0.0.2:{port}"));
+        Assert.Equal(0, (await RunAsync([], "--image-health")).ExitCode);
+    }
+
+    [Fact]
+    public async Task Kafkas_variables_apply_and_a_service_accepts_a_containers_name()
+    {
+        var (advertised, registry) = (FreePorts.One(), FreePorts.One());
+        var banner = await StartAsync(
+        [
+            "CLUSTER_ID=the-shop", $"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://127.0.0.3:{advertised}",
+            $"SCHEMA_REGISTRY_LISTENERS=http://127.0.0.1:{registry}",
+        ]);
+
+        Assert.Contains("the-shop", banner);
+        Assert.Equal("127.0.0.3", await AdvertisedHostAsync($"127.0.0.1:{advertised}"));
+        Assert.Equal(HttpStatusCode.OK, await GetAsync(registry, "/subjects", "schema-registry:8081"));
+        Assert.Equal(HttpStatusCode.MisdirectedRequest, await GetAsync(registry, "/subjects", "other.example.com:8081"));
+    }
+
+    [Fact]
+    public async Task Security_variables_keep_out_a_client_without_a_password()
+    {
+        await StartAsync([$"KAFKA_LISTENERS=SASL_PLAINTEXT://127.0.0.1:{port}", "KAFKA_SASL_ENABLED_MECHANISMS=SCRAM-SHA-512"]);
+
+        var (exitCode, output) = await RunAsync([], "topics", "create", "open", "-b", $"127.0.0.1:{port}");
+
+        Assert.Equal(1, exitCode);
+        Assert.Contains("SASL", output);
+    }
+
+    [Fact]
+    public async Task Our_own_variable_overrides_the_default_listener_and_a_local_console_rejects_other_names()
+    {
+        var own = FreePorts.One();
+        await StartAsync([$"ACTORBROKER__LISTENERS=PLAINTEXT://127.0.0.1:{own}"]);
+
+        Assert.Equal("127.0.0.1", await AdvertisedHostAsync($"127.0.0.1:{own}"));
+        Assert.Equal(HttpStatusCode.MisdirectedRequest, await GetAsync(consolePort, "/api/v1/topics", "neighbour"));
+    }
+
+    [Fact]
+    public async Task The_command_can_be_another_program_only_in_the_image()
+    {
+        Assert.Equal((7, "a b\n"), await RunAsync([], "sh", "-c", "echo 'a b'; exit 7"));
+        Assert.Contains("did you mean topics?", (await RunAsync([], "topcs")).Output);
+        Assert.Equal(2, (await RunAsync(["ACTORBROKER_IMAGE="], "sh", "-c", "exit 7")).ExitCode);
+    }
+
+    private static async Task<string> AdvertisedHostAsync(string address)
+    {
+        await using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = address });
+        return Assert.Single((await admin.DescribeClusterAsync()).Brokers).Host;
+    }
+
+    private static async Task<HttpStatusCode> GetAsync(int httpPort, string path, string host)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { Host = host } };
+        using var response = await http.GetAsync($"http://127.0.0.1:{httpPort}{path}");
+        return response.StatusCode;
+    }
+
+    /// <summary>Returns the output up to the end of the banner.</summary>
+    private async Task<string> StartAsync(string[] variables)
+    {
+        var node = Spawn(variables, "start");
+        var output = "";
+        while (!output.Contains("  console  "))
+        {
+            output += await node.StandardOutput.ReadLineAsync().WaitAsync(Eventually.Deadline)
+                ?? throw new InvalidOperationException(output + await node.StandardError.ReadToEndAsync());
+        }
+
+        _ = node.StandardOutput.ReadToEndAsync();
+        return output;
+    }
+
+    private async Task<(int ExitCode, string Output)> RunAsync(string[] variables, params string[] arguments)
+    {
+        var process = Spawn(variables, arguments);
+        var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        return (process.ExitCode, string.Concat(output));
+    }
+
+    private Process Spawn(string[] variables, params string[] arguments)
+    {
+        var dockerfile = File.ReadAllText(Path.Combine(Checkout.Root, "deploy", "Dockerfile"));
+        Assert.Contains("CMD [\"start\"]", dockerfile);
+        var defaults = Regex.Matches(dockerfile, @"ACTORBROKER_IMAGE\w*=\S+").Select(match => match.Value
+            .Replace("/var/lib/actorbroker", directory.FullName).Replace(":9092", $":{port}").Replace(":8080", $":{consolePort}"));
+        var start = new ProcessStartInfo(ScriptRun.Program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        start.Environment["DOTNET_ROOT"] = ScriptRun.DotnetRoot;
+        foreach (var parts in defaults.Concat(variables).Select(static one => one.Split('=', 2)))
+        {
+            start.Environment[parts[0]] = parts[1];
+        }
+
+        processes.Add(Process.Start(start)!);
+        return processes[^1];
+    }
+}
