@@ -35,6 +35,7 @@ public sealed partial class ComposeTests : IDisposable
         Assert.All(nodes.Where(static node => OptionsOf(node).Cluster.IsClustered), static node =>
         {
             Assert.Empty(node.Environment[CookieVariable]);
+            Assert.Equal(2, OptionsOf(node).FirstMinInSyncReplicas);
             Assert.Equal("with-cookie", node.Entrypoint[0]);
             Assert.Contains($"secrets:{Path.GetDirectoryName(node.Entrypoint[1])}", node.Volumes);
         });

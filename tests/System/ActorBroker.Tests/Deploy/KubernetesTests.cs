@@ -46,6 +46,7 @@ public sealed class KubernetesTests
     {
         var container = Container;
         var environment = container.Env.Where(static variable => variable.Name.StartsWith("ACTORBROKER__", StringComparison.Ordinal))
+            .Where(static variable => variable.ValueFrom?.SecretKeyRef?.Optional != true)
             .ToDictionary(static variable => variable.Name, static variable => variable.Value?.Replace("$(POD_NAME)", "actorbroker-0").Replace("$(POD_NAMESPACE)", "default") ?? (variable.Name.EndsWith("ID", StringComparison.Ordinal) ? "0" : "a cookie"));
         Assert.Equal("/etc/actorbroker/cluster.conf", container.Args[2]);
 
@@ -102,6 +103,23 @@ public sealed class KubernetesTests
         };
 
         Assert.Equal(isReady, InSyncHealth.Check(broker.Id, image).IsReady);
+    }
+
+    [Fact]
+    public void A_broker_stays_ready_while_a_reassignment_copies_to_it()
+    {
+        var broker = new BrokerImage(new NodeId(2), default, Guid.Empty, [], null, false);
+        var partition = new PartitionImage(0, Replicas: [new(1), new(2)], Isr: [new(1)], Leader: new(1), default, default)
+        {
+            Adding = [broker.Id],
+        };
+        var image = ClusterImage.Empty with
+        {
+            Brokers = ClusterImage.Empty.Brokers.Add(broker.Id, broker),
+            Topics = ClusterImage.Empty.Topics.Add("orders", new TopicImage(default, "orders", [partition])),
+        };
+
+        Assert.True(InSyncHealth.Check(broker.Id, image).IsReady);
     }
 
     private static async Task<HttpStatusCode> ProbeAsync(V1Probe probe, int port)

@@ -64,6 +64,21 @@ public sealed class DecommissionCheckTests
     }
 
     [Fact]
+    public async Task Keep_decommissions_all_other_brokers_and_can_be_repeated()
+    {
+        await using var shell = await BalancingShell.StartAsync(4, "1:3,4:2");
+        await shell.Kafka.Nodes[3].KillAsync();
+
+        Assert.Contains("Decommissioned broker(s) 3,4", (await shell.RunAsync("cluster --decommission --keep 1,2")).Out);
+
+        await shell.ExpectAsync(static all => all.All(static one => one.Replicas.Order().SequenceEqual([1, 2])));
+        Assert.Equal("There is no other broker to decommission.\n", (await shell.RunAsync("cluster --decommission --keep 1,2,3,9")).Out);
+        Assert.Contains("refused", (await shell.RunAsync("cluster --decommission --keep 9", exitCode: 1)).Error);
+        await shell.RunAsync("cluster --decommission --keep 1 --id 2", exitCode: 2);
+        await shell.RunAsync("cluster --keep 1", exitCode: 2);
+    }
+
+    [Fact]
     public async Task A_decommission_does_not_wait_for_the_moves_of_other_brokers()
     {
         await using var shell = await BalancingShell.StartAsync(4, "1:4,1:4,1:4,1:4");

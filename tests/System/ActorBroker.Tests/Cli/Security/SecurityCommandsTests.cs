@@ -83,6 +83,16 @@ public sealed class SecurityCommandsTests : IDisposable
     }
 
     [Fact]
+    public async Task Overwrite_adds_a_user_or_sets_its_password()
+    {
+        Assert.Equal("Added user bob for SCRAM-SHA-512.\n", (await Run("hush\n", "users --add --overwrite --user bob")).Out);
+        Assert.Equal(
+            "Changed the password of alice for SCRAM-SHA-256 and SCRAM-SHA-512.\n",
+            (await Run("hush\n", "users --add --overwrite --user alice")).Out);
+        Assert.Equal(2, (await Run("", "users --remove --overwrite --user alice")).ExitCode);
+    }
+
+    [Fact]
     public async Task Another_password_counts_for_all_mechanisms_and_as_many_iterations_as_before()
     {
         var run = await Run("new\n", "users --change-password --user alice");
