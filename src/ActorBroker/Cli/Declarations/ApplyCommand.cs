@@ -1,0 +1,110 @@
+using System.CommandLine;
+using ActorBroker.Cli.Options;
+
+namespace ActorBroker.Cli.Declarations;
+
+/// <summary><c>apply</c>: makes a cluster match a file. See docs/operations/apply.md.</summary>
+internal sealed class ApplyCommand(CommandContext context)
+{
+    private readonly ClusterAccess access = new();
+    private readonly Option<string?> url = DeclarationTarget.UrlOption();
+    private readonly Option<bool> json = CommonOptions.Json();
+    private readonly Option<bool> yes = CommonOptions.Yes();
+    private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Validate the file and show the changes without making them.");
+    private readonly Option<bool> prune = CommonOptions.Flag(
+        "--prune",
+        $"Also delete undeclared objects of the file's kinds. A YAML file must end with \"{DeclarationSource.EndMarker}\".");
+    private readonly Option<string?> file = new("--file", "-f")
+    {
+        Description = "The YAML or JSON file, or - for standard input.", HelpName = "file",
+    };
+
+    public static Command Build(CommandContext context)
+    {
+        var self = new ApplyCommand(context);
+        var command = new Command("apply", "Create and update the topics, users, ACLs, schemas and connectors that a file declares.")
+        {
+            self.file, self.dryRun, self.prune, self.yes, self.url, self.access, self.json,
+        };
+        command.SetAction(self.RunAsync);
+        return command;
+    }
+
+    private static async Task PlanAsync(DeclaredCluster declared, DeclarationTarget target, ApplyPlan plan, CancellationToken cancellation)
+    {
+        var managed = new Lazy<Task<ManagedTopics>>(
+            () => ManagedTopics.ReadAsync(target, forPruning: true, plan.Warnings.Add, cancellation));
+        await PlanKindAsync("topics", declared.Topics, topics => new TopicPlanner(target, plan, cancellation).PlanAsync(topics, managed));
+        await PlanKindAsync("users", declared.Users, new UserPlanner(target, plan, cancellation).PlanAsync);
+        await PlanKindAsync("acls", declared.Acls, new AclPlanner(target, plan, cancellation).PlanAsync);
+        await PlanKindAsync("schemas", declared.Schemas, async subjects =>
+        {
+            if (subjects.Count > 0 || await target.MayHaveStateAsync("registry"))
+            {
+                await new SchemaPlanner(await target.OpenRegistryAsync(), subjects, plan, cancellation).PlanAsync(managed);
+            }
+        });
+        await PlanKindAsync("connectors", declared.Connectors, async connectors =>
+        {
+            if (connectors.Count > 0 || await target.MayHaveStateAsync("connect"))
+            {
+                await new ConnectorPlanner(await target.OpenConnectAsync(), plan, cancellation).PlanAsync(connectors);
+            }
+        });
+
+        Task PlanKindAsync<T>(string kind, List<T>? entries, Func<List<T>, Task> run) =>
+            entries is null || (entries is [] && !plan.Prunes) ? Task.CompletedTask : plan.TryAsync(0, kind, () => run(entries));
+    }
+
+    private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
+    {
+        var (path, isDryRun) = (CommonOptions.Required(arguments, file), arguments.GetValue(dryRun));
+        var source = await DeclarationSource.ReadAsync(context, path, cancellation);
+        var plan = new ApplyPlan(context, arguments.GetValue(prune));
+        var report = new ApplyReport(context, plan, source.Name, isDryRun, arguments.GetValue(json));
+        var declared = new DeclarationParser(source, plan.Errors).Parse();
+        if (declared is not null && plan.Prunes && !source.IsComplete)
+        {
+            plan.Errors.Add(new(0, $"--prune requires the last line to be \"{DeclarationSource.EndMarker}\", so that a truncated file "
+                + "deletes nothing. Add that line if the file is complete."));
+        }
+
+        if (declared is null || plan.Errors.Count > 0)
+        {
+            report.Write();
+            return ExitCode.Usage;
+        }
+
+        await using var target =
+            await DeclarationTarget.OpenAsync(context, access.Settings(arguments), arguments.GetValue(url), cancellation);
+        await PlanAsync(declared, target, plan, cancellation);
+        var succeeded = plan.Errors is [];
+        if (succeeded && !isDryRun)
+        {
+            await ConfirmAsync(plan, path == DeclarationSource.StandardInput, arguments.GetValue(yes), cancellation);
+            succeeded = await plan.RunAsync(cancellation);
+        }
+
+        report.Write();
+        return succeeded ? ExitCode.Ok : ExitCode.Failed;
+    }
+
+    private async Task ConfirmAsync(ApplyPlan plan, bool inputIsFile, bool isSure, CancellationToken cancellation)
+    {
+        var deletions = plan.Changes.FindAll(static change =>
+            change.Action == PlannedAction.Delete || (change.Kind == "topic" && change.Fields.Any(static field => field.To is null)));
+        if (deletions is [] || isSure || !(context.InputIsTerminal || (inputIsFile && context.IsTerminal)))
+        {
+            return;
+        }
+
+        context.EndProgress();
+        ApplyReport.WriteDiff(context.Error, deletions);
+        if (inputIsFile)
+        {
+            throw CommandException.Usage("cannot ask for confirmation, because the file is on standard input. Add --yes to delete these.");
+        }
+
+        await context.ConfirmAsync("Delete these? A deleted topic loses its records.", isSure: false, cancellation);
+    }
+}
