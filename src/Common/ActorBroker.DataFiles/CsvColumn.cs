@@ -14,8 +14,9 @@ internal sealed partial class CsvColumn(string name, bool isText, char? separato
     /// <summary>Ordinary spaces group digits only before a fraction, because 555 123 is more often a telephone number.</summary>
     private const string Spaced = Lead + "( [0-9]{3})+";
 
-    /// <summary>An exponent needs its sign, because 12E5 is more often a code.</summary>
-    private const string Exponent = "([eE][+-][0-9]{1,2})?";
+    /// <summary>Without a fraction, an exponent needs its sign, because 12E5 is more often a code.</summary>
+    private const string SignedExponent = "([eE][+-][0-9]{1,3})?";
+    private const string Fraction = "[0-9]+([eE][+-]?[0-9]{1,3})?";
 
     private static readonly string[] MissingMarks = ["NA", "N/A", "#N/A", "null", "NaN", @"\N"];
 
@@ -25,6 +26,7 @@ internal sealed partial class CsvColumn(string name, bool isText, char? separato
     private string? firstAccounting;
     private long values;
     private long numbers;
+    private long numberLikeCodes;
     private long accountingNumbers;
     private long marks;
 
@@ -51,7 +53,7 @@ internal sealed partial class CsvColumn(string name, bool isText, char? separato
     /// <summary>Gets sentences on readings that the user may not expect.</summary>
     public IEnumerable<string> Notes => new[]
     {
-        possible == Reading.Text && numbers >= values * 0.5 && firstText is var (line, cell)
+        possible == Reading.Text && numbers + numberLikeCodes >= values * 0.5 && firstText is var (line, cell)
             ? $"is text, because line {line} has '{TextInput.Excerpt(cell, 40)}'"
             : null,
         possible != Reading.Text && marks > 0 ? $"has {marks} cell(s) such as NA or null, which are read as null" : null,
@@ -83,6 +85,7 @@ internal sealed partial class CsvColumn(string name, bool isText, char? separato
 
         (possible, values) = (possible & readings, values + 1);
         numbers += readings >= Reading.DecimalPoint ? 1 : 0;
+        numberLikeCodes += readings == Reading.Text && WithAnyExponent().IsMatch(text) ? 1 : 0;
         firstText ??= possible == Reading.Text && (readings < Reading.DecimalPoint || numbers == values) ? (line, cell) : null;
         firstFraction ??= readings >= Reading.DecimalPoint && text.ContainsAny('.', ',') ? (line, text.ToString()) : null;
     }
@@ -160,18 +163,31 @@ internal sealed partial class CsvColumn(string name, bool isText, char? separato
         return digits is not [>= '0' and <= '9' or '.', ..] || (!digits.ContainsAnyExceptInRange('0', '9')
             && !long.TryParse(text, CultureInfo.InvariantCulture, out _))
             ? Reading.Text
-            : (WithPoint().IsMatch(text) ? Reading.DecimalPoint : 0) | (WithComma().IsMatch(text) ? Reading.DecimalComma : 0);
+            : (WithPoint().IsMatch(text) && FitsDouble(text, '.') ? Reading.DecimalPoint : 0)
+                | (WithComma().IsMatch(text) && FitsDouble(text, ',') ? Reading.DecimalComma : 0);
     }
 
-    [GeneratedRegex($@"^-?(({Whole}|{Lead}(,[0-9]{{3}})+)(\.[0-9]+)?|({Spaced})?\.[0-9]+){Exponent}\z")]
+    /// <summary>Readers of JSON turn a number outside a double's range into infinity or zero.</summary>
+    private static bool FitsDouble(ReadOnlySpan<char> number, char point)
+    {
+        var exponent = number.IndexOfAny('e', 'E');
+        return exponent < 0 || !number[..exponent].ContainsAnyInRange('1', '9')
+            || Math.Abs(double.Parse(Normalize(number, point), CultureInfo.InvariantCulture)) is > 0 and <= double.MaxValue;
+    }
+
+    [GeneratedRegex(@"^-?[0-9]+([.,][0-9]+)?[eE][+-]?[0-9]+\z")]
+    private static partial Regex WithAnyExponent();
+
+    [GeneratedRegex($@"^-?(({Whole}|{Lead}(,[0-9]{{3}})+)(\.{Fraction}|{SignedExponent})|({Spaced})?\.{Fraction})\z")]
     private static partial Regex WithPoint();
 
-    [GeneratedRegex($@"^-?(({Whole}|{Lead}(\.[0-9]{{3}})+)(,[0-9]+)?|{Spaced},[0-9]+){Exponent}\z")]
+    [GeneratedRegex($@"^-?(({Whole}|{Lead}(\.[0-9]{{3}})+)(,{Fraction}|{SignedExponent})|{Spaced},{Fraction})\z")]
     private static partial Regex WithComma();
 
-    private string Normalize(string number)
+    private string Normalize(string number) => Normalize(number, possible.HasFlag(Reading.DecimalPoint) ? '.' : ',');
+
+    private static string Normalize(ReadOnlySpan<char> number, char point)
     {
-        var point = possible.HasFlag(Reading.DecimalPoint) ? '.' : ',';
         var text = WithLeadingMinus(number);
         var kept = text.Length <= 64 ? stackalloc char[64] : new char[text.Length];
         var length = 0;

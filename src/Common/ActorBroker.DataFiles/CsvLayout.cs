@@ -19,7 +19,7 @@ internal sealed record CsvLayout(string Delimiter, long HeaderLine, string[] Nam
         var declared = bytes.Start.TrimStart('"') is ['s', 'e', 'p', '=', var character, '\r' or '\n' or '"', ..] ? $"{character}" : null;
         var first = Math.Max(options.HeaderLine ?? 1, declared is null ? 1 : 2);
         var delimiter = options.Delimiter ?? declared ?? Delimiters.MaxBy(candidate => Score(TrySample(candidate)))!;
-        var rows = Sample(delimiter);
+        var rows = Sample(delimiter).ToList();
         if (options.ColumnNames.Count > 0)
         {
             return new(delimiter, options.HeaderLine ?? first - 1, CheckNames([.. options.ColumnNames], "The column names"), []);
@@ -41,18 +41,25 @@ internal sealed record CsvLayout(string Delimiter, long HeaderLine, string[] Nam
         var names = header.Cells[..header.Width].Select(static (cell, i) => cell.Trim() is [_, ..] name ? name : $"column{i + 1}");
         return new(delimiter, header.Line, CheckNames([.. names], $"Line {header.Line}"), [.. rows.Take(index)]);
 
-        List<CsvLine> Sample(string candidate) =>
-            [.. CsvLines.Read(bytes.OpenText(), candidate, options.MaxRowBytes).SkipWhile(row => row.Line < first).Take(SampleRows)];
+        IEnumerable<CsvLine> Sample(string candidate) =>
+            CsvLines.Read(bytes.OpenText(), candidate, options.MaxRowBytes).SkipWhile(row => row.Line < first).Take(SampleRows);
 
         List<CsvLine> TrySample(string candidate)
         {
+            var sample = new List<CsvLine>();
             try
             {
-                return Sample(candidate);
+                foreach (var row in Sample(candidate))
+                {
+                    sample.Add(row);
+                }
+
+                return sample;
             }
             catch (DataFileException)
             {
-                return [];
+                // The rows before an open quote still count. Otherwise a wrong delimiter would win, and hide the error.
+                return sample;
             }
         }
     }

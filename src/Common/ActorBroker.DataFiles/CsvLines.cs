@@ -12,6 +12,9 @@ internal readonly record struct CsvLine(long Line, string[] Cells, string? Probl
 
     /// <summary>Gets the number of cells up to the last one that has a value.</summary>
     public int Width => Array.FindLastIndex(Cells, static cell => !string.IsNullOrWhiteSpace(cell)) + 1;
+
+    /// <summary>Gets the line on which the row ends, which is a later one if a quoted cell has line breaks.</summary>
+    public long LastLine { get; init; }
 }
 
 internal static class CsvLines
@@ -19,7 +22,7 @@ internal static class CsvLines
     private const string BadQuotes = "The quotes are unbalanced. Enclose the cell in quotes, and double each quote inside it.";
 
     /// <summary>Reads the rows that have any value.</summary>
-    /// <exception cref="DataFileException">A row is too long.</exception>
+    /// <exception cref="DataFileException">A row is too long, or its quotes leave unclear where it ends.</exception>
     public static IEnumerable<CsvLine> Read(TextReader text, string delimiter, int maxRowChars)
     {
         var (line, hasBadQuotes) = (1L, false);
@@ -36,16 +39,29 @@ internal static class CsvLines
         for (; parser.Read(); (line, hasBadQuotes, limited.Count) = (parser.RawRow + 1L, false, 0))
         {
             var cells = parser.Record!;
+            var lastLine = parser.RawRow > line || hasBadQuotes ? line + CountLineBreaks(parser.RawRecord) : line;
+            if (hasBadQuotes && lastLine > line)
+            {
+                // Skipping this as one bad row would lose all the rows that the open quote has swallowed.
+                throw new DataFileException($"Lines {line} to {lastLine} are read as one row. {BadQuotes}");
+            }
+
             var problem = hasBadQuotes ? BadQuotes
                 : Array.Exists(cells, static cell => cell.Contains(DataBytes.Undecodable)) ? DataBytes.UndecodableProblem
                 : Array.Exists(cells, static cell => cell.Contains('\0')) ? "The row contains a NUL character. Remove it."
                 : null;
 
-            if (new CsvLine(line, cells, problem) is { Width: > 0 } row)
+            if (new CsvLine(line, cells, problem) { LastLine = lastLine } is { Width: > 0 } row)
             {
                 yield return row;
             }
         }
+    }
+
+    private static int CountLineBreaks(string row)
+    {
+        var text = row.AsSpan().TrimEnd();
+        return text.Count('\n') + text.Count('\r') - text.Count("\r\n");
     }
 
     /// <summary>Ends a row that has no end. The parser would keep all of it in memory.</summary>

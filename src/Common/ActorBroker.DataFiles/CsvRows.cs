@@ -6,10 +6,15 @@ namespace ActorBroker.DataFiles;
 /// <summary>Reads delimited text as JSON objects. It reads the whole file once before, so that no later cell can break a type.</summary>
 internal sealed partial class CsvRows : IRowSource
 {
+    public const string TotalProblem = "The last row looks like the total of the others. Remove it, or keep it as an ordinary row.";
+
+    private static readonly char[] LineBreaks = ['\r', '\n'];
+
     private readonly DataBytes bytes;
     private readonly DataFileOptions options;
     private readonly CsvLayout layout;
     private readonly CsvColumn[] columns;
+    private readonly string? mergedRowsNote;
     private long repeatedHeaders;
 
     /// <exception cref="DataFileException">The file is ambiguous.</exception>
@@ -26,6 +31,17 @@ internal sealed partial class CsvRows : IRowSource
         foreach (var row in ReadLines())
         {
             onRow();
+            if (HasMergedRows(row))
+            {
+                var text = $"Lines {row.Line} to {row.LastLine} look like separate rows, but quotes make them one.";
+                if (row.Problem is not null)
+                {
+                    throw new DataFileException($"{text} {row.Problem}");
+                }
+
+                mergedRowsNote ??= $"{text} Check the file for stray quotes.";
+            }
+
             for (var i = 0; row.Problem is null && i < columns.Length; i++)
             {
                 columns[i].Observe(row.Cells[i], row.Line);
@@ -41,6 +57,7 @@ internal sealed partial class CsvRows : IRowSource
         .. layout.Titles.Select(static title =>
             $"Line {title.Line} is above the header, and is skipped: {TextInput.Excerpt(string.Join(' ', title.Cells).Trim(), 60)}"),
         .. repeatedHeaders > 0 ? [$"{repeatedHeaders} row(s) repeat the header, and are skipped."] : Array.Empty<string>(),
+        .. mergedRowsNote is null ? Array.Empty<string>() : [mergedRowsNote],
         .. columns.SelectMany(static column => column.Notes),
     ];
 
@@ -48,6 +65,19 @@ internal sealed partial class CsvRows : IRowSource
 
     [GeneratedRegex(@"^\s*((grand |sub)?totals?|sum|summe|gesamt)\s*:?\s*$", RegexOptions.IgnoreCase)]
     private static partial Regex TotalLabel();
+
+    /// <summary>Returns whether most lines of a row have the delimiters of a whole row, as they do between two stray quotes.</summary>
+    private bool HasMergedRows(CsvLine row)
+    {
+        if (row.LastLine == row.Line || columns.Length < 2)
+        {
+            return false;
+        }
+
+        var lines = string.Join(layout.Delimiter, row.Cells).Split(LineBreaks, StringSplitOptions.RemoveEmptyEntries);
+        var whole = lines.Count(line => line.AsSpan().Count(layout.Delimiter) >= columns.Length - 1);
+        return whole > 1 && whole * 2 > lines.Length;
+    }
 
     private IEnumerable<DataRow> Read()
     {
@@ -97,8 +127,8 @@ internal sealed partial class CsvRows : IRowSource
 
         if (previous is { } last)
         {
-            yield return totals == 1 && TotalLabel().IsMatch(last.Cells[0])
-                ? last with { Problem = "The last row looks like the total of the others. Remove it from the file." }
+            yield return totals == 1 && !options.KeepsTotalRow && TotalLabel().IsMatch(last.Cells[0])
+                ? last with { Problem = TotalProblem }
                 : last;
         }
     }

@@ -55,11 +55,13 @@ internal sealed partial class DataFile : IDisposable
     {
         var (columns, bad) = (new OrderedDictionary<string, DataTypes>(), new List<DataRow>());
         var (rowCount, badCount, areObjects) = (0L, 0L, true);
+        long? oldestMs = null;
         await foreach (var row in ReadAsync(cancellation))
         {
             if ((row.Problem ?? check(row)) is not { } problem)
             {
                 rowCount++;
+                oldestMs = oldestMs < row.TimestampMs ? oldestMs : row.TimestampMs;
                 areObjects &= row.Json[0] == '{';
                 AddTypes(row.Json, columns);
             }
@@ -78,6 +80,7 @@ internal sealed partial class DataFile : IDisposable
         return new([.. columns.Select(static column => new DataColumn(column.Key, column.Value))], rowCount, badCount, bad, notes)
         {
             IsTable = areObjects && columns.Count is > 0 and < MaxColumns,
+            OldestTimestampMs = oldestMs,
         };
     }
 

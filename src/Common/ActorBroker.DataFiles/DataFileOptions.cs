@@ -41,6 +41,9 @@ internal sealed record DataFileOptions
     /// <summary>Gets whether all columns stay text.</summary>
     public bool KeepsText { get; init; }
 
+    /// <summary>Gets whether a last row that starts with a label such as Total is an ordinary row.</summary>
+    public bool KeepsTotalRow { get; init; }
+
     public string? KeyColumn { get; init; }
 
     /// <summary>Gets the column with each row's time: ISO 8601, or Unix seconds or milliseconds.</summary>

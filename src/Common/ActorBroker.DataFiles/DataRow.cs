@@ -13,7 +13,12 @@ internal readonly record struct DataRow(long Line, byte[] Json)
     public string? Problem { get; init; }
 
     /// <summary>Gets the property of <see cref="DataFileOptions"/> that resolves the problem, if there is one.</summary>
-    public string? Option => Problem == DataBytes.UndecodableProblem ? nameof(DataFileOptions.Encoding) : null;
+    public string? Option => Problem switch
+    {
+        DataBytes.UndecodableProblem => nameof(DataFileOptions.Encoding),
+        CsvRows.TotalProblem => nameof(DataFileOptions.KeepsTotalRow),
+        _ => null,
+    };
 
     public static DataRow Bad(long line, string problem) => new(line, []) { Problem = problem };
 }

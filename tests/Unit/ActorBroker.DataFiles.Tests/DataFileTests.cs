@@ -39,6 +39,9 @@ public sealed class DataFileTests
     [InlineData("12345678901234567890|1", "\"12345678901234567890\"|\"1\"")]
     [InlineData("12E5|1", "\"12E5\"|\"1\"")]
     [InlineData("1.5e-07|-.5|0.10000000000000000001", "1.5e-07|-0.5|0.10000000000000000001")]
+    [InlineData("1200.5|1.2345678E7|6.022e23|1e-300|4.9E-324|0e+999", "1200.5|1.2345678E7|6.022e23|1e-300|4.9E-324|0e+999")]
+    [InlineData("1.8E308|1", "\"1.8E308\"|\"1\"")]
+    [InlineData("1e-400|1", "\"1e-400\"|\"1\"")]
     [InlineData("1.234|2", "1.234|2")]
     [InlineData("\u22121.5|(2.5)|3-|4", "-1.5|-2.5|-3|4")]
     [InlineData("(1)|(2)", "\"(1)\"|\"(2)\"")]
@@ -76,6 +79,10 @@ public sealed class DataFileTests
     [InlineData("[\n{\"a\":1},\n{\"a\":2}\n", "The JSON is invalid")]
     [InlineData("// orders\n[\n{\"a\":1}\n]", "starts with a comment")]
     [InlineData("```json\n{\"a\":1}\n{\"a\":2}\n```", "a Markdown fence")]
+    [InlineData("a,b\nx,1\nz,2\ny,\"open\nz,2\n", "Lines 4 to 5 are read as one row. The quotes are unbalanced")]
+    [InlineData("a;b\r\nx;\"open\r\ny;2\r\nz;3", "Lines 2 to 4 are read as one row")]
+    [InlineData("a\tb\rx\t\"open\ry\t2\rz\t\"again\rw\t4\r", "Lines 2 to 4 are read as one row")]
+    [InlineData("a,b,c\nv,1,2\nw,1,2\n\"x,1,2\ny,1,2\nz,5\",2\n", "Lines 4 to 6 look like separate rows")]
     [InlineData("PK\u0003\u0004", "The file is a workbook")]
     public async Task An_unclear_file_is_rejected_with_the_cause(string text, string message) =>
         Assert.Contains(message, (await Assert.ThrowsAsync<DataFileException>(() => ReadAsync(text))).Message);
@@ -83,7 +90,8 @@ public sealed class DataFileTests
     [Theory]
     [InlineData("a,b\n\"x\ny\",1\nz\nw,2\n", "4: The row has 1 cell(s), but the header has 2.")]
     [InlineData("a,b\nx,1\ny,1,2\nz,3\n", "3: The row has 3 cell(s)")]
-    [InlineData("a,b\nx,1\nz,2\ny,\"open\nz,2\n", "4: The quotes are unbalanced")]
+    [InlineData("a,b\nx,1\nz,2\ny,\"open\n", "4: The quotes are unbalanced")]
+    [InlineData("a,b\nx,1\ny,\"Hi\" he said\nz,2\n", "3: The quotes are unbalanced")]
     [InlineData("a,b\nx,1\ny\0,2\nz,3\n", "3: The row contains a NUL")]
     [InlineData("{\"a\":NaN}\n{\"a\":2}\n{\"a\":3}\n", "1: The JSON is invalid")]
     [InlineData("a,b\nx,1\ny,2\nTotal,3\n", "4: The last row looks like the total")]
@@ -99,6 +107,10 @@ public sealed class DataFileTests
     [Theory]
     [InlineData("k,v\nx,(2.5)\ny,1\n", "The column 'v' has (2.5), which is read as -2.5.")]
     [InlineData("k,v\nx,kg\ny,1\n", "The column 'v' is text, because line 2 has 'kg'.")]
+    [InlineData("k,v\nx,1e5\ny,12E5\n", "The column 'v' is text, because line 2 has '1e5'.")]
+    [InlineData(
+        "k\tv\n1\tx\n2\t\"a\n3\tb\n4\tc\n5\tdisk 5\"\n6\ty\n",
+        "Lines 3 to 6 look like separate rows, but quotes make them one. Check the file for stray quotes.")]
     [InlineData("k;v\nx;1.5\ny;2,5\n", "The column 'v' is text, because line 3 has '2,5'.")]
     [InlineData("{\"data\":[{\"a\":1}]}", "The file is one object, and so one record. If 'data' has the rows, extract it first.")]
     public async Task A_surprising_reading_gets_a_note(string text, string note)
@@ -106,6 +118,28 @@ public sealed class DataFileTests
         using var file = new DataFile(new MemoryStream(Encoding.UTF8.GetBytes(text)), new());
 
         Assert.Equal([note], (await file.SurveyAsync(static _ => null, default)).Notes);
+    }
+
+    [Fact]
+    public async Task A_last_row_that_looks_like_a_total_can_be_kept() => Assert.Equal(
+        """{"brand":"Total","litres":7}""",
+        (await ReadAsync("brand,litres\nShell,5\nTotal,7\n"u8.ToArray(), new() { KeepsTotalRow = true }))[^1]);
+
+    [Theory]
+    [InlineData("999", "delete", "CreateTime", true, false)]
+    [InlineData("999", "compact,delete", "CreateTime", true, false)]
+    [InlineData("1000", "delete", "CreateTime", false, false)]
+    [InlineData("-1", "delete", "CreateTime", false, false)]
+    [InlineData("999", "compact", "CreateTime", false, false)]
+    [InlineData("999", "delete", "LogAppendTime", false, true)]
+    [InlineData(null, null, null, false, true)]
+    public void Old_rows_are_lost_only_if_the_topic_deletes_by_their_time(
+        string? retentionMs, string? policy, string? type, bool isLost, bool warns)
+    {
+        Assert.Equal(isLost, RetentionCheck.FindLoss(0, SettingOf, DateTimeOffset.UnixEpoch.AddSeconds(1)) is not null);
+        Assert.Equal(warns, RetentionCheck.FindWarning(0, SettingOf) is not null);
+
+        string? SettingOf(string name) => name switch { "retention.ms" => retentionMs, "cleanup.policy" => policy, _ => type };
     }
 
     [Fact]
@@ -129,6 +163,7 @@ public sealed class DataFileTests
 
     [Theory]
     [InlineData("a,b\nx,\"")]
+    [InlineData("a;b\nx;\"")]
     [InlineData("[{\"a\":\"")]
     public async Task A_row_without_an_end_is_rejected_at_the_limit(string start)
     {

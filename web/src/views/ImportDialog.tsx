@@ -16,7 +16,7 @@ const phases: Record<string, string> = {
     uploading: "Uploading", analyzing: "Finding the columns' types", checking: "Checking the rows", producing: "Producing",
 };
 
-const noReading = { format: "", encoding: "", delimiter: "", decimalSeparator: "", headerLine: "" };
+const noReading = { format: "", encoding: "", delimiter: "", decimalSeparator: "", headerLine: "", keepTotalRow: "" };
 const noChoices = { keyColumn: "", timestampColumn: "", registerSchema: false, skipBadRows: false };
 const noKeep: Keep = { keepPartitions: false, keepTimestamps: false };
 
@@ -82,7 +82,8 @@ export function ImportDialog({ topic, onClose }: { topic: string; onClose: () =>
         if (file) {
             const result = await upload(topic, file, { ...reading, ...choices, ...keep }, closed.signal, setProgress);
             const skipped = result.badRows ? `, and skipped ${plural(result.badRows, "bad row")}` : "";
-            say(`Imported ${plural(result.records, "record")}${skipped}`);
+            const newNotes = result.notes.filter((note) => !preview?.notes.includes(note));
+            say(`Imported ${plural(result.records, "record")}${skipped}${newNotes.length > 0 ? `. ${newNotes.join(" ")}` : ""}`);
             onClose();
         }
     };
@@ -146,6 +147,7 @@ function ReadingOptions({ reading, onChange }: { reading: Reading; onChange: (re
             {select("delimiter", "Delimiter", { ",": "Comma", ";": "Semicolon", "tab": "Tab", "|": "Vertical bar" })}
             {select("decimalSeparator", "Decimal separator", { point: "Point", comma: "Comma" })}
             {input("headerLine", "Header line", "Detect")}
+            {select("keepTotalRow", "Total row", { true: "Keep as a row" })}
         </div>
     );
 }
@@ -176,7 +178,7 @@ function RowChoices({ preview, choices, onChange }: {
                 {column("keyColumn", "Key column", "No key")}
                 {column("timestampColumn", "Timestamp column", "The current time", retention)}
             </div>
-            {preview.columns.length > 0 && flag("registerSchema", "Register a JSON Schema with these columns")}
+            {preview.columns.length > 0 && flag("registerSchema", "Register a JSON Schema, or use the topic's schema if the rows fit it")}
             {(preview.badRows > 0 || choices.keyColumn || choices.timestampColumn) && flag("skipBadRows", "Skip bad rows")}
         </>
     );

@@ -93,6 +93,21 @@ internal sealed class FileImport(CommandContext context, FileInputOptions option
         first.ForEach(context.Line);
     }
 
+    /// <summary>Returns whether the encoder accepts every good row.</summary>
+    public async Task<bool> FitsAsync(SchemaLineEncoder encoder, CancellationToken cancellation)
+    {
+        var fits = await file!.ReadAsync(cancellation).AllAsync(
+            row =>
+            {
+                ShowProgress("comparing the rows with the latest schema");
+                return row.Problem is not null || Convert(row, "", null, encoder).Problem is null
+                    || Convert(row, "", null, null).Problem is not null;
+            },
+            cancellation);
+        context.EndProgress();
+        return fits;
+    }
+
     /// <summary>Reads the good rows again.</summary>
     public async IAsyncEnumerable<ProducerRecord> ReadAsync(
         string topic, int? partition, SchemaLineEncoder? encoder, [EnumeratorCancellation] CancellationToken cancellation)

@@ -18,6 +18,8 @@ internal sealed class FileInputOptions
     private readonly Option<long?> headerLine = CommonOptions.LongNumber("--header-line", "n", "CSV: the line with the column names.");
     private readonly Option<string?> names = CommonOptions.Text("--columns", "a,b", "CSV: the column names of a file without a header.");
     private readonly Option<string[]> textColumns = CommonOptions.Texts("--text-column", "name", "CSV: a column that stays text.");
+    private readonly Option<bool> keepsTotal = CommonOptions.Flag(
+        "--keep-total-row", "CSV: produce a last row that starts with a label such as Total. By default, it is a bad row.");
     private readonly Option<string?> key = CommonOptions.Text("--key-column", "name", "The column that is each record's key.");
     private readonly Option<string?> timestamp = CommonOptions.Text(
         "--timestamp-column", "name", "The column that is each record's timestamp: ISO 8601, or Unix seconds or milliseconds.");
@@ -34,9 +36,9 @@ internal sealed class FileInputOptions
         "--skip-bad-rows", "Report bad rows and produce the others. By default, a bad row keeps the whole file from being produced.");
 
     public Option<bool> RegistersSchema { get; } = CommonOptions.Flag(
-        "--register-schema", "Register a JSON Schema with the file's columns, and encode the values with it.");
+        "--register-schema", "Encode the values with the subject's latest JSON Schema if all rows fit it, and otherwise register one.");
 
-    private Option[] CsvOptions => [delimiter, separator, headerLine, names, textColumns];
+    private Option[] CsvOptions => [delimiter, separator, headerLine, names, textColumns, keepsTotal];
 
     private Option[] RowOptions => [encoding, .. CsvOptions, key, timestamp, Preview, SkipsBadRows, RegistersSchema];
 
@@ -46,6 +48,7 @@ internal sealed class FileInputOptions
         nameof(DataFileOptions.Encoding) => $"{message} See --encoding.",
         nameof(DataFileOptions.DecimalSeparator) => $"{message} See --decimal-separator and --text-column.",
         nameof(DataFileOptions.HeaderLine) => $"{message} See --header-line and --columns.",
+        nameof(DataFileOptions.KeepsTotalRow) => $"{message} See --keep-total-row.",
         nameof(DataFileOptions.Format) => $"{message} Check --input-format.",
         nameof(DataFileOptions.Delimiter) => $"{message} Check --delimiter.",
         _ => message,
@@ -86,6 +89,7 @@ internal sealed class FileInputOptions
                 : arguments.GetValue(headerLine),
             ColumnNames = arguments.GetValue(names)?.Split(',', StringSplitOptions.TrimEntries) ?? [],
             TextColumns = arguments.GetRequiredValue(textColumns),
+            KeepsTotalRow = arguments.GetValue(keepsTotal),
             KeyColumn = arguments.GetValue(key),
             TimestampColumn = arguments.GetValue(timestamp),
             MaxRowGroupBytes = long.MaxValue,

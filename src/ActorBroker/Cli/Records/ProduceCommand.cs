@@ -129,7 +129,20 @@ internal sealed class ProduceCommand(CommandContext context)
             return ExitCode.Ok;
         }
 
-        encoder ??= infers ? await CreateEncoderAsync(arguments, reading.WithDefault("value.schema", import.Schema), cancellation) : null;
+        if (import.Survey.OldestTimestampMs is { } oldestMs)
+        {
+            await ImportRetention.CheckAsync(context, access.Settings(arguments), name, oldestMs, cancellation);
+        }
+
+        if (infers)
+        {
+            // One file's types can be narrower than the subject's, and the registry would reject them as incompatible.
+            var latest = await SchemaLineEncoder.FindLatestAsync(context, access.Settings(arguments), reading, name, cancellation);
+            encoder = latest is not null && await import.FitsAsync(latest, cancellation)
+                ? latest
+                : await CreateEncoderAsync(arguments, reading.WithDefault("value.schema", import.Schema), cancellation);
+        }
+
         var code = await SendAsync(arguments, import.ReadAsync(name, arguments.GetValue(partition), encoder, cancellation), cancellation);
         if (code == ExitCode.Ok)
         {

@@ -32,6 +32,22 @@ internal sealed class SchemaLineEncoder(Func<JsonElement, byte[]>? keys, Func<Js
         });
     }
 
+    /// <summary>Returns an encoder for the latest schema of the values, or null if the user cannot write with it as JSON Schema.</summary>
+    public static async Task<SchemaLineEncoder?> FindLatestAsync(
+        CommandContext context, ClientSettings settings, ConsoleProperties properties, string topic, CancellationToken cancellation)
+    {
+        using var codecs = await SchemaOptions.ConnectAsync(context, settings, properties, cancellation);
+        try
+        {
+            return new(null, await LoadAsync(codecs.Create(), properties, new(topic, false), ChoiceOf(properties, "value"), cancellation));
+        }
+        catch (Exception error) when (error is CommandException or SchemaRegistryException or FormatException)
+        {
+            // The caller registers a schema instead, which reports a cause that matters.
+            return null;
+        }
+    }
+
     public ProducerRecord Encode(ProducerRecord record, int line) => record with
     {
         Key = Encode(keys, record.Key, "key", line),

@@ -34,7 +34,8 @@ internal sealed class CheckedFile(string name, FileStamp stamp, IFileFormat form
             var survey = await data.SurveyAsync(static _ => null, cancellation);
             if (survey.FirstBadRows is [var bad, ..] && (!skipsBadRows || survey.RowCount == 0))
             {
-                Problem = $"It has {survey.BadRowCount} bad row(s). The first is {PlaceOf(bad)}: {bad.Problem}";
+                Problem = $"It has {survey.BadRowCount} bad row(s). The first is {PlaceOf(bad)}: {bad.Problem}"
+                    + (bad.Option == nameof(DataFileOptions.KeepsTotalRow) ? " See csv.keep.total.row." : "");
                 return;
             }
 

@@ -39,12 +39,18 @@ internal sealed class DirectorySourceOptions() : DirectoryOptions(CleanupPolicy.
 
     [Setting("csv.text.columns", "The columns that stay text, whatever their cells look like.", Group = Csv)]
     public IReadOnlyList<string> TextColumns { get; init; } = [];
+
+    [Setting("csv.keep.total.row", "Whether a last row that starts with a label such as Total is sent. Otherwise it is bad.", Group = Csv)]
+    public bool KeepsTotalRow { get; init; }
 }
 
 /// <summary>Produces a record for each row of the CSV, JSON and Parquet files in a directory.</summary>
 [Plugin("ActorBroker.Connectors.Files.DirectorySourceConnector")]
 internal sealed class DirectorySource : DirectorySourceBase<DirectorySourceOptions>
 {
+    /// <summary>Kafka's default retention time. A connector cannot read the settings of its topic.</summary>
+    private static readonly TimeSpan UsualRetention = TimeSpan.FromDays(7);
+
     public override DataFileOptions FileOptions => new()
     {
         Format = DataFileOptions.ParseFormat(Options.Format),
@@ -54,6 +60,7 @@ internal sealed class DirectorySource : DirectorySourceBase<DirectorySourceOptio
         HeaderLine = Options.HeaderLine,
         ColumnNames = Options.ColumnNames,
         TextColumns = Options.TextColumns,
+        KeepsTotalRow = Options.KeepsTotalRow,
         KeyColumn = Options.KeyColumn is [_, ..] key ? key : null,
         TimestampColumn = Options.TimestampColumn is [_, ..] time ? time : null,
     };
@@ -65,6 +72,11 @@ internal sealed class DirectorySource : DirectorySourceBase<DirectorySourceOptio
         if (options.Output == "struct" && schema is null && survey.RowCount > 0)
         {
             FileTrace.Note(Context.Logger, name, "The values have no schema, because the columns are nested or have mixed types.");
+        }
+
+        if (survey.OldestTimestampMs is { } oldestMs && oldestMs < (Context.Time.GetUtcNow() - UsualRetention).ToUnixTimeMilliseconds())
+        {
+            FileTrace.Note(Context.Logger, name, RetentionCheck.DescribeRisk(oldestMs));
         }
 
         return (row, _) => new()

@@ -103,6 +103,7 @@ internal sealed class SpoolDirCsvSource : DirectorySourceBase<SpoolDirCsvOptions
         Delimiter = Parse("csv.separator.char", () => DataFileOptions.ParseDelimiter($"{(char)Options.Delimiter}", null)),
         HeaderLine = Options.SkippedLines + 1L,
         KeepsText = true,
+        KeepsTotalRow = true,
     };
 
     public override Func<DataRow, long, ConnectRecord> CreateConverter(string name, FileStamp stamp, DataSurvey survey)

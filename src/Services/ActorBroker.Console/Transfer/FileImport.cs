@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using ActorBroker.Client;
 using ActorBroker.Client.Serdes;
 using ActorBroker.DataFiles;
 using ActorBroker.Model.Text;
@@ -66,24 +67,33 @@ internal sealed class FileImport(
         using var file = new DataFile(upload.Content, options.File, () => Advance("analyzing"));
         options.Forbid(file.Format == DataFormat.Csv ? [] : ImportOptions.ForCsv, "applies only to CSV");
         var first = new List<string>();
+
+        // One file's types can be narrower than the subject's, and the registry would reject them as incompatible.
+        var latest = await FindLatestSchemaAsync().ConfigureAwait(false);
+        var fitting = options.RegistersSchema && latest is { HasWriteRules: false } ? latest : null;
         var survey = await file.SurveyAsync(
             row =>
             {
                 Advance("checking");
                 first.AddRange(first.Count < PreviewRows ? [TextInput.Excerpt(Encoding.UTF8.GetString(row.Json), PreviewChars)] : []);
+                fitting = fitting is not null && Fits(row, fitting) ? fitting : null;
                 return null;
             },
             cancellation).ConfigureAwait(false);
         Check(survey, file.Format);
         var definition = options.RegistersSchema ? DefineSchema(survey) : null;
-        var schema = definition is null || options.ValidatesOnly ? null : await RegisterAsync(definition).ConfigureAwait(false);
+        var retentionNote = survey.OldestTimestampMs is { } oldestMs ? await CheckRetentionAsync(oldestMs).ConfigureAwait(false) : null;
+        var schemaNote = latest is null || options.RegistersSchema ? null
+            : $"The subject '{latest.Subject}' has a schema. Unless you choose to use a schema (registerSchema), the values are "
+                + "plain JSON, which consumers that expect the schema cannot read.";
+        var schema = definition is null || options.ValidatesOnly ? null : fitting ?? await RegisterAsync(definition).ConfigureAwait(false);
         var records = file.ReadAsync(cancellation).Where(static row => row.Problem is null).Select(row => ToRecord(row, schema));
         var count = options.ValidatesOnly ? survey.RowCount : await WriteAsync(records).ConfigureAwait(false);
         return new(count, file.Format == DataFormat.JsonLines ? "jsonl" : $"{file.Format}".ToLowerInvariant())
         {
             Columns = [.. survey.Columns.Select(static column => new ImportColumn(column.Name, column.TypeNames))],
             FirstValues = first,
-            Notes = survey.Notes,
+            Notes = [.. survey.Notes.Append(retentionNote).Append(schemaNote).OfType<string>()],
             BadRows = survey.BadRowCount,
             FirstBadRows = [.. survey.FirstBadRows.Select(row => Describe(row, file.Format))],
             SchemaId = schema?.Id,
@@ -109,6 +119,32 @@ internal sealed class FileImport(
         if (survey.RowCount == 0)
         {
             throw ProblemException.BadInput("The file contains no records.");
+        }
+    }
+
+    private async Task<string?> CheckRetentionAsync(long oldestMs)
+    {
+        var found = await request.User.Admin.DescribeConfigsAsync(
+            [ConfigResource.Topic(request.Route("topic"))], RetentionCheck.SettingNames, cancellation: cancellation).ConfigureAwait(false);
+        return RetentionCheck.FindLoss(oldestMs, SettingOf, request.Services.Time.GetUtcNow()) is { } loss
+            ? $"{loss} To keep them, set retention.ms to -1."
+            : RetentionCheck.FindWarning(oldestMs, SettingOf);
+
+        string? SettingOf(string name) => found[0].Entries.FirstOrDefault(entry => entry.Name == name)?.Value;
+    }
+
+    /// <summary>Returns null if the subject has no schema, or if it cannot be read. Plain JSON must not depend on the registry.</summary>
+    private async Task<RegistrySchema?> FindLatestSchemaAsync()
+    {
+        try
+        {
+            return registry is null
+                ? null
+                : await registry.ChooseAsync(new(request.Route("topic"), IsKey: false), new(), cancellation).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is SchemaRegistryException or FormatException)
+        {
+            return null;
         }
     }
 
@@ -139,9 +175,24 @@ internal sealed class FileImport(
         }
     }
 
-    private static PortableRecord ToRecord(DataRow row, RegistrySchema? schema) => new(
-        PortableRecord.Decode(row.Key, null, "key"),
-        schema?.Parsed.Serialize(schema.Id, JsonElement.Parse(row.Json), isPreview: true) ?? row.Json, [], null, row.TimestampMs);
+    private static bool Fits(DataRow row, RegistrySchema schema)
+    {
+        try
+        {
+            _ = Encode(row, schema);
+            return true;
+        }
+        catch (FormatException)
+        {
+            return false;
+        }
+    }
+
+    private static byte[] Encode(DataRow row, RegistrySchema? schema) =>
+        schema?.Parsed.Serialize(schema.Id, JsonElement.Parse(row.Json), isPreview: schema.Format == SchemaFormat.Json) ?? row.Json;
+
+    private static PortableRecord ToRecord(DataRow row, RegistrySchema? schema) =>
+        new(PortableRecord.Decode(row.Key, null, "key"), Encode(row, schema), [], null, row.TimestampMs);
 
     private Task<long> WriteAsync(IAsyncEnumerable<PortableRecord> records) => destination.WriteAsync(records.Select(record =>
     {

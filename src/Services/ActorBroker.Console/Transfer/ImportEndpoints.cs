@@ -39,6 +39,12 @@ internal sealed class ImportEndpoints(RecordRegistries registries, ReadingTurns 
 
     private async Task ImportAsync(ConsoleRequest request)
     {
+        // An upload takes disk space and CPU time, even for a preview. A standalone console cannot check permissions.
+        if (request.User.Connect is not null)
+        {
+            request.Hosted.Caller.Demand(AclOperation.Write, AclResourceType.Topic, request.Route("topic"));
+        }
+
         var destination = await TransferDestination.FindAsync(
             request, request.Route("topic"), request.QueryFlag("keepPartitions"),
             request.QueryFlag("keepTimestamps") || request.Query("timestampColumn") is not null).ConfigureAwait(false);

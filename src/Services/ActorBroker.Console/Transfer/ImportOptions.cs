@@ -7,10 +7,10 @@ namespace ActorBroker.WebConsole.Transfer;
 internal sealed class ImportOptions
 {
     public static readonly string[] ForExports = ["keepPartitions", "keepTimestamps"];
-    public static readonly string[] ForCsv = ["delimiter", "decimalSeparator", "headerLine", "column", "textColumn"];
+    public static readonly string[] ForCsv = ["delimiter", "decimalSeparator", "headerLine", "column", "textColumn", "keepTotalRow"];
     public static readonly string[] ForRows = ["keyColumn", "timestampColumn", "registerSchema", "encoding", .. ForCsv];
 
-    private static readonly string[] Flags = [.. ForExports, "registerSchema"];
+    private static readonly string[] Flags = [.. ForExports, "registerSchema", "keepTotalRow"];
     private static readonly string[] Formats = ["auto", "records", "csv", "tsv", "json", "jsonl", "parquet"];
 
     private readonly ConsoleRequest request;
@@ -43,6 +43,7 @@ internal sealed class ImportOptions
             HeaderLine = request.QueryNumber("headerLine", 0, 1, int.MaxValue) is > 0 and var line ? line : null,
             ColumnNames = request.QueryAll("column"),
             TextColumns = request.QueryAll("textColumn"),
+            KeepsTotalRow = request.QueryFlag("keepTotalRow"),
             KeyColumn = request.Query("keyColumn"),
             TimestampColumn = request.Query("timestampColumn"),
         };
@@ -67,6 +68,7 @@ internal sealed class ImportOptions
             null => "",
             nameof(DataFileOptions.HeaderLine) => " Set the header line (headerLine), or the column names (column).",
             nameof(DataFileOptions.DecimalSeparator) => " Set the decimal separator (decimalSeparator), or the text columns (textColumn).",
+            nameof(DataFileOptions.KeepsTotalRow) => " Keep the row (keepTotalRow), or skip it (skipBadRows).",
             "skipBadRows" => " Correct the bad rows, or skip them (skipBadRows).",
             _ => $" Check the option '{option.ToLowerInvariant()}'.",
         });

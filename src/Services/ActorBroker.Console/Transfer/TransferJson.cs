@@ -35,7 +35,7 @@ internal sealed record RecordImportResult(long Records, string Format)
 
     public IReadOnlyList<string> FirstBadRows { get; init; } = [];
 
-    /// <summary>Gets the id of the registered schema.</summary>
+    /// <summary>Gets the id of the schema that the values are written with.</summary>
     public int? SchemaId { get; init; }
 }
 

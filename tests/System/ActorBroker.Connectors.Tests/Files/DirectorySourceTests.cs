@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Json;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Testing;
 using ActorBroker.Connectors.Files;
 using ActorBroker.Connectors.Tests.Conformance;
+using ActorBroker.Connectors.Tests.Postgres;
 using ActorBroker.Testing;
 
 namespace ActorBroker.Connectors.Tests.Files;
@@ -110,6 +112,49 @@ public sealed class DirectorySourceTests : IAsyncLifetime
 
         Assert.Contains("a.csv: It has 1 bad row(s). The first is line 6: ", error.Message);
         Assert.Equal("1 2 3 4 5", await ReadIdsAsync(5));
+    }
+
+    [Fact]
+    public async Task A_file_with_an_unclosed_quote_is_kept_even_if_bad_rows_are_skipped()
+    {
+        (settings["cleanup.policy"], settings["halt.on.error"]) = ("delete", "false");
+        var tolerant = new Dictionary<string, string?> { ["errors.tolerance"] = "all" };
+        await using var lenient = new SourceHarness(
+            () => PluginHarness.Create<DirectorySource>(settings, new() { ConnectorSettings = tolerant }));
+        Drop("a.csv", "id,name\n1,a\n2,\"b\n3,c\n");
+        Drop("b.csv", "id\n9\n");
+
+        Assert.Equal(9, IdOf((await lenient.ReadAsync(1))[0]));
+        await lenient.CommitAsync();
+        while (File.Exists(PathOf("in/b.csv")))
+        {
+            await lenient.ReadBatchAsync();
+        }
+
+        Assert.True(File.Exists(PathOf("in/a.csv")));
+    }
+
+    [Fact]
+    public async Task Old_timestamps_get_a_warning()
+    {
+        var log = new ConcurrentQueue<string>();
+        settings["timestamp.column"] = "at";
+        await using var logged = new SourceHarness(
+            () => PluginHarness.Create<DirectorySource>(settings, new() { Logger = new CdcTestBase.QueueLogger(log) }));
+        Drop("a.csv", "id,at\n1,2100-01-01\n2,2020-01-01\n");
+
+        await logged.ReadAsync(2);
+
+        Assert.Contains(log, static line => line.Contains("2020-01-01T00:00:00Z. Check the topic's retention.ms"));
+    }
+
+    [Fact]
+    public async Task A_total_row_can_be_kept()
+    {
+        settings["csv.keep.total.row"] = "true";
+        Drop("a.csv", "brand,id\nShell,5\nTotal,7\n");
+
+        Assert.Equal("5 7", await ReadIdsAsync(2));
     }
 
     [Fact]

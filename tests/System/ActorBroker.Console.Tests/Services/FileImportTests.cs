@@ -77,7 +77,64 @@ public sealed class FileImportTests(FileImportTests.ImportNode node) : IClassFix
     }
 
     [Theory]
+    [InlineData("validateOnly", "a,b\nx,1\n")]
+    [InlineData("", "PK\u0003\u0004")]
+    public async Task A_file_is_not_read_without_the_permission_to_write(string query, string text) =>
+        Assert.Equal(403, (await ImportAsync("readable", query, new StringContent(text), "bob:b")).Status);
+
+    [Fact]
+    public async Task Later_files_use_the_latest_schema_if_they_fit_it()
+    {
+        var (topic, ids) = (await CreateTopicAsync(), new List<int>());
+
+        foreach (var text in new[] { "id,discount\n1,2.5", "id,discount\n2,3", "id,discount\n3,", "id,discount,city\n4,1e-300,Graz" })
+        {
+            var (status, result) = await ImportAsync(topic, "registerSchema", new StringContent(text));
+            Assert.True(status == 200, $"{result}");
+            ids.Add((int)result["schemaId"]!);
+        }
+
+        var (_, plain) = await ImportAsync(topic, "", new StringContent("id,discount\n5,1"));
+
+        Assert.Equal([true, true, true, false], ids.Select(id => id == ids[0]));
+        Assert.StartsWith($"The subject '{topic}-value' has a schema.", $"{plain["notes"]![0]}");
+    }
+
+    [Fact]
+    public async Task An_Avro_schema_is_used_only_if_it_has_all_columns()
+    {
+        const string Schema = """{"type":"record","name":"Sale","fields":[{"name":"id","type":"long"}]}""";
+        var topic = await CreateTopicAsync();
+        using var client = new ScriptClient(node.Kafka.Nodes[0].HttpAddress, "admin:a");
+        await client.CallAsync("POST", $"/registry/subjects/{topic}-value/versions", $"{new JsonObject { ["schema"] = Schema }}");
+
+        var fitting = await ImportAsync(topic, "registerSchema", new StringContent("id\n3\n"));
+        var wider = await ImportAsync(topic, "registerSchema", new StringContent("id,city\n4,Graz\n"));
+
+        Assert.Equal((200, 409), (fitting.Status, wider.Status));
+        Assert.Equal([6], Assert.Single(await node.Kafka.RecordsAsync(topic)).Value!.Value[5..].ToArray());
+    }
+
+    [Fact]
+    public async Task Rows_beyond_the_retention_time_get_a_note()
+    {
+        var topic = await CreateTopicAsync();
+
+        var (_, old) = await ImportAsync(topic, "timestampColumn=at", new StringContent("at\n2020-01-01\n"));
+        var (_, recent) = await ImportAsync(topic, "timestampColumn=at", new StringContent($"at\n{DateTime.UtcNow:O}\n"));
+
+        Assert.Contains("beyond the topic's retention.ms", $"{old["notes"]![0]}");
+        Assert.Empty(recent["notes"]!.AsArray());
+    }
+
+    [Fact]
+    public async Task A_total_row_can_be_kept() => Assert.Equal(
+        2, (int)(await ImportAsync(await CreateTopicAsync(), "keepTotalRow", new StringContent("a,b\nx,1\nTotal,7\n"))).Body["records"]!);
+
+    [Theory]
     [InlineData("", "a,b\nx,1\ny\n", "Line 3: The row has 1 cell(s)")]
+    [InlineData("skipBadRows", "a,b\nx,1\ny,\"2\nz,3\n", "Lines 3 to 4")]
+    [InlineData("", "a,b\nx,1\nTotal,7\n", "keepTotalRow")]
     [InlineData("", "a;b\nx;1,234\n", "decimalSeparator")]
     [InlineData("", "{\"value\":1,\"kye\":1}", "unknown field 'kye'")]
     [InlineData("", "Backup\nkey,value\na,b\n", "the fields of an export")]

@@ -42,6 +42,61 @@ public sealed class ProduceFileTests(RunningNode node) : IClassFixture<RunningNo
         Assert.Equal("{\"a\":\"x\",\"b\":1}\n{\"a\":\"w\",\"b\":3}\n", await ConsumeAsync("lenient", 2));
     }
 
+    [Fact]
+    public async Task An_unclosed_quote_cannot_be_skipped()
+    {
+        var run = await node.Run("", "produce", "stray", "--file", Save("id,name\n1,a\n2,\"b\n3,c\n4,d\n"), "--skip-bad-rows");
+
+        Assert.Equal(ExitCode.Failed, run.ExitCode);
+        Assert.Contains("Lines 3 to 5", run.Error);
+        Assert.DoesNotContain("stray", (await node.Run("", "topics", "list")).Out);
+    }
+
+    [Theory]
+    [InlineData("old-new", false)]
+    [InlineData("old-existing", true)]
+    public async Task Rows_beyond_the_retention_time_need_the_printed_command(string topic, bool exists)
+    {
+        string[] produce = ["produce", topic, "--file", Save($"at\n{DateTime.UtcNow:O}\n2020-01-01\n"), "--timestamp-column", "at"];
+        if (exists)
+        {
+            await node.Run("", "topics", "--create", "--topic", topic);
+        }
+
+        var rejected = await node.Run("", produce);
+
+        Assert.Equal(ExitCode.Failed, rejected.ExitCode);
+        Assert.Contains("The oldest timestamp is 2020-01-01T00:00:00Z", rejected.Error);
+        var remedy = await node.Run("", rejected.Error.Split("\n  actorbroker ")[1].Split('\n')[0].Split(' '));
+        Assert.Equal(ExitCode.Ok, remedy.ExitCode);
+        Assert.Contains("\"offset\":0", (await node.Run("", [.. produce, "--json", "--partition", "0"])).Out);
+    }
+
+    [Fact]
+    public async Task A_total_row_can_be_kept()
+    {
+        string[] produce = ["produce", "fuel", "--file", Save("brand,litres\nShell,5\nTotal,7\n")];
+
+        Assert.Contains("See --keep-total-row.", (await node.Run("", produce)).Error);
+        Assert.EndsWith("Produced 2 record(s) to fuel.\n", (await node.Run("", [.. produce, "--keep-total-row"])).Error);
+    }
+
+    [Fact]
+    public async Task Later_files_use_the_latest_schema_if_they_fit_it()
+    {
+        await using var kafka = await TestKafka.StartAsync(static options => options.Http = true);
+        string[] access = ["-b", kafka.BootstrapServers, "--schema-registry", $"{kafka.Nodes[0].HttpAddress}registry"];
+
+        foreach (var text in new[] { "id,discount\n1,2.5", "id,discount\n2,3", "id,discount\n3,", "id,discount,city\n4,0.5,Graz" })
+        {
+            var run = await CommandRun.Of(["produce", "sales", "--file", Save(text), "--register-schema", .. access]);
+            Assert.EndsWith("Produced 1 record(s) to sales.\n", run.Error);
+        }
+
+        Assert.Equal([1, 1, 1, 2], (await kafka.RecordsAsync("sales")).OrderBy(static record => record.TimestampMs)
+            .Select(static record => (int)record.Value!.Value.Span[4]));
+    }
+
     [Theory]
     [InlineData("[\n  {\"a\": 1}\n]\n", "json")]
     [InlineData("a\n", null)]
