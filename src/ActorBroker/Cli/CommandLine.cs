@@ -4,6 +4,8 @@ using ActorBroker.Cli.Backups;
 using ActorBroker.Cli.Certificates;
 using ActorBroker.Cli.Cluster;
 using ActorBroker.Cli.Completion;
+using ActorBroker.Cli.Declarations;
+using ActorBroker.Cli.Demo;
 using ActorBroker.Cli.Dump;
 using ActorBroker.Cli.Groups;
 using ActorBroker.Cli.Performance;
@@ -29,12 +31,15 @@ internal static class CommandLine
     /// <summary>In the order of the help text.</summary>
     private static readonly string[] Names =
     [
-        StartArguments.Verb, "cluster", "quorum", "status", "doctor", "bundle", "topics", "produce", "consume", "share-consume", "groups", "share-groups",
+        StartArguments.Verb, "demo",
+        "cluster", "quorum", "status", "doctor", "bundle", "topics", "produce", "consume", "share-consume", "groups", "share-groups",
         "streams-groups", "transactions", "get-offsets", "delete-records", "configs", "client-metrics", "features", "api-versions", "users", "acls", "quotas", "tokens",
         "certificates", "reassign", "elect", "log-dirs", "dump-log", "storage", "perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer",
         "verify-share-consumer",
-        "schemas", "connectors", "connect", "sql", "backup", "restore", "links", "contexts", "completion",
+        "schemas", "connectors", "connect", "sql", "backup", "restore", "links", "apply", "export", "contexts", "completion",
     ];
+
+    public static bool IsCommand(string name) => Names.Contains(name);
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
     {
@@ -104,6 +109,7 @@ internal static class CommandLine
     private static Command? Build(string name, CommandContext context) => name switch
     {
         StartArguments.Verb => Start(),
+        "demo" => DemoCommand.Build(context),
         "cluster" => ClusterCommand.Build(context),
         "quorum" => QuorumCommand.Build(context),
         "status" => StatusCommand.Build(context),
@@ -146,6 +152,8 @@ internal static class CommandLine
         "backup" => BackupCommand.Build(context),
         "restore" => RestoreCommand.Build(context),
         "links" => Links.LinksCommand.Build(context),
+        "apply" => ApplyCommand.Build(context),
+        "export" => ExportCommand.Build(context),
         "contexts" => Contexts.ContextsCommand.Build(context),
         "completion" => CompletionCommand.Build(context, Root),
         _ => null,

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using ActorBroker.Configuration;
+using ActorBroker.Model;
 using ActorBroker.Network;
 
 namespace ActorBroker.Start;
@@ -31,6 +32,11 @@ internal static partial class ImageCommands
     [SupportedOSPlatform("linux")]
     private static int? RunProgram(string[] args)
     {
+        if (!SystemLibrary.IsLinux)
+        {
+            return null;
+        }
+
         // The runtime ignores this signal, and the program would inherit that.
         var handler = SetSignalHandler(SigPipe, 0);
         _ = Execute(args[0], [.. args, null]);

@@ -76,6 +76,7 @@ internal sealed class NodeIncarnation : IDisposable
             monitoring = isMonitored
                 ? NodeMonitoring.Start(options, meters, () => status.Report, () => Parts?.Broker.Cluster, logger)
                 : null;
+            KafkaDirectoryCheck.Run(environment.Files, options.Storage.DataDirs);
             journalRepair = options.Node.Roles.HasFlag(NodeRoles.Controller)
                 ? new JournalRepair(environment.Files, options.Storage.DataDirs, options.Node.Id, options.Cluster.Voters.Count > 1, logger)
                 : null;

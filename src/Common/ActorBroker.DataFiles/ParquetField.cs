@@ -25,11 +25,11 @@ internal sealed class ParquetField
         var count = Math.Min(element.NumChildren ?? 0, elements.Count);
         children = [.. Enumerable.Range(0, count).Select(_ => new ParquetField(elements, leaves, this, depth + 1))];
         Columns = children is [] && parent is not null
-            ? [ParquetColumn.Create(leaves.Dequeue(), element)]
+            ? [ParquetValues.Create(leaves.Dequeue(), element)]
             : [.. children.SelectMany(static child => child.Columns)];
     }
 
-    public ParquetColumn[] Columns { get; }
+    public ParquetValues[] Columns { get; }
 
     private bool IsRepeated => element.RepetitionType == FieldRepetitionType.REPEATED;
 

@@ -166,16 +166,18 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
     private static Finding? Settings(TopicDescription topic, int least)
     {
         var count = topic.Partitions.Min(static partition => partition.Replicas.Count);
-        var blocked = topic.Partitions.Count(partition => partition.Isr.Count < least);
-        var found = least > count
-            ? Finding.Problem(
-                $"writes to {topic.Name} with acks=all are rejected: it has {count} replica(s), but {Least} is {least}",
-                "Lower the setting, or add replicas with actorbroker topics --alter --replication-factor")
-            : blocked > 0
+
+        // As in Kafka, a leader never needs more replicas than the partition has.
+        var blocked = topic.Partitions.Count(partition => partition.Isr.Count < Math.Min(least, partition.Replicas.Count));
+        var found = blocked > 0
             ? Finding.Problem(
                 $"{blocked} partition(s) of {topic.Name} cannot be written to with acks=all: fewer than {least} replicas are in sync "
                 + $"({Least})",
                 "Restart the missing brokers, or temporarily lower the setting")
+            : least > count
+            ? Finding.Warning(
+                $"writes to {topic.Name} with acks=all get only {count} replica(s), although {Least} is {least}",
+                "Add replicas with actorbroker topics --alter --replication-factor, or lower the setting")
             : least == count && count > 1
             ? Finding.Warning(
                 $"a single broker failure would block writes to {topic.Name} with acks=all: its replication factor is {count}, and {Least} is "

@@ -9,7 +9,7 @@ namespace ActorBroker.Diagnosis;
 
 /// <summary>The status of a connector or of one of its tasks.</summary>
 /// <param name="Task">Null for the connector itself.</param>
-internal sealed record ConnectorUnit(string Connector, string? Task, string? State, string? Trace);
+internal sealed record ConnectorReport(string Connector, string? Task, string? State, string? Trace);
 
 /// <summary>Reports connectors that are not working.</summary>
 internal static class ConnectorHealth
@@ -22,7 +22,7 @@ internal static class ConnectorHealth
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(ReadTimeout);
-        var latest = new SortedDictionary<string, ConnectorUnit?>(StringComparer.Ordinal);
+        var latest = new SortedDictionary<string, ConnectorReport?>(StringComparer.Ordinal);
         await using var consumer = new KafkaConsumer(options);
         TopicPartition[] partitions = [.. topic.Partitions.Select(one => new TopicPartition(topic.Name, one.Partition))];
         var ends = await consumer.EndOffsetsAsync(partitions, deadline.Token);
@@ -36,7 +36,7 @@ internal static class ConnectorHealth
             }
         }
 
-        return [.. Of(latest.Values.OfType<ConnectorUnit>())];
+        return [.. Of(latest.Values.OfType<ConnectorReport>())];
     }
 
     /// <summary>Returns the first line without control characters, because messages can quote records and servers.</summary>
@@ -48,7 +48,7 @@ internal static class ConnectorHealth
         FirstLine(trace?.Split("Exception: ", 2) is [var type, var message] && !type.Contains(' ') ? message : trace);
 
     /// <summary>Returns one finding for the tasks of a connector that are in the same state for the same reason.</summary>
-    public static IEnumerable<Finding> Of(IEnumerable<ConnectorUnit> units) => units
+    public static IEnumerable<Finding> Of(IEnumerable<ConnectorReport> units) => units
         .GroupBy(static unit => (unit.Connector, unit.State, Cause: unit.State == "UNASSIGNED" ? "" : FirstLine(unit.Trace)))
         .Select(static same => Describe(same.First(), same.Any(static unit => unit.Task is null) ? [] : [.. same.Select(TaskOf).Order()]))
         .OfType<Finding>();
@@ -60,10 +60,10 @@ internal static class ConnectorHealth
         $"actorbroker connectors {action} --connector {(CommandArgument.IsExpressible(name) ? CommandArgument.Quote(name) : "NAME")}";
 
     /// <summary>Returns a task's id with a key that sorts it as a number.</summary>
-    private static (int Length, string Id) TaskOf(ConnectorUnit unit) => (unit.Task!.Length, unit.Task);
+    private static (int Length, string Id) TaskOf(ConnectorReport unit) => (unit.Task!.Length, unit.Task);
 
     /// <param name="tasks">Empty if the connector itself is affected.</param>
-    private static Finding? Describe(ConnectorUnit unit, (int Length, string Id)[] tasks)
+    private static Finding? Describe(ConnectorReport unit, (int Length, string Id)[] tasks)
     {
         var (connector, ids) = (unit.Connector, string.Join(", ", tasks.Select(static task => task.Id)));
         var (noun, has, isOrAre) = tasks.Length > 1 ? ("tasks", "have", "are") : ("task", "has", "is");
@@ -84,7 +84,7 @@ internal static class ConnectorHealth
         return finding is null ? null : finding with { Subject = new(InventoryObject.Connector, connector) };
     }
 
-    private static ConnectorUnit? OfStatus(string key, ReadOnlyMemory<byte> value)
+    private static ConnectorReport? OfStatus(string key, ReadOnlyMemory<byte> value)
     {
         try
         {

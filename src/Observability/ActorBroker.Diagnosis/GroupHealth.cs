@@ -8,6 +8,9 @@ namespace ActorBroker.Diagnosis;
 /// <summary>Finds groups that do not get on: it takes two looks at them with some time between.</summary>
 public sealed class GroupHealth(KafkaAdmin admin)
 {
+    /// <summary>How long a group must stand still to be stuck. Kafka Streams commits only every 30 seconds.</summary>
+    internal static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(40);
+
     private static readonly string[] Rebalancing = ["PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling", "NotReady"];
 
     /// <summary>What one look shows of those that may be stuck.</summary>

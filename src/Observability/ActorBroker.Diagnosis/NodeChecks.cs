@@ -55,8 +55,8 @@ public static class NodeChecks
     {
         if (Default(options, MinInSync) is { } least && least > options.Topics.DefaultReplicationFactor)
         {
-            yield return Finding.Problem(
-                $"new topics have {options.Topics.DefaultReplicationFactor} replica(s), but writing with acks=all needs {least} in sync",
+            yield return Finding.Warning(
+                $"new topics have only {options.Topics.DefaultReplicationFactor} replica(s), although {MinInSync} is {least}",
                 $"Raise default.replication.factor to at least {least}, or lower {MinInSync}");
         }
 

@@ -6,6 +6,7 @@ import { balancing } from "./balancing.mjs";
 import { barriers, launch, open, overflow } from "./browser.mjs";
 import { Cluster, root } from "./cluster.mjs";
 import { Shop } from "./data.mjs";
+import { demo } from "./demo.mjs";
 import { flow } from "./flow.mjs";
 import { links } from "./links.mjs";
 import { logins } from "./logins.mjs";
@@ -187,6 +188,7 @@ const base = cluster.console();
 const browser = await launch();
 
 const flowOnItsOwnNode = () => part("the flow diagram", () => flow({ browser, work, check, eventually }));
+const theDemo = (picturePath) => part("the demo", () => demo({ browser, check, picturePath }));
 
 async function everything() {
     await part("the shop opens", () => shop.open());
@@ -206,6 +208,7 @@ async function everything() {
     await part("a cluster is rebalanced and shrunk", () => balancing(stories));
     await part("a group shows uncommitted partitions", () => uncommitted(stories));
     await flowOnItsOwnNode();
+    await theDemo(short ? null : join(pictures, "demo.png"));
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));
     }
@@ -235,7 +238,12 @@ async function onThreeNodes() {
 }
 
 try {
-    await (process.argv.includes("--flow") ? flowOnItsOwnNode() : onThreeNodes());
+    const only = {
+        "--flow": flowOnItsOwnNode,
+        "--demo": () => theDemo(join(pictures, "demo.png")),
+        "--logins": () => part("logins", () => logins({ browser, work, check, eventually, get, picture: () => {} })),
+    };
+    await (only[process.argv.at(-1)] ?? onThreeNodes)();
 } catch (error) {
     check("the suite comes to its end", false, error.stack);
 } finally {

@@ -9,10 +9,14 @@ const secure = {
     sasl: { mechanism: "SCRAM-SHA-512", user: { name: "app", password: "app-secret" } },
     keystore: { content: readFileSync(`${secrets}/kafka.p12`), passphrase: "store-secret" },
 };
+
+// kcat's librdkafka may be too old for SCRAM, so the image's own client connects from the host's network.
 const login = [
     "security.protocol=SASL_SSL", "sasl.mechanism=SCRAM-SHA-512", "sasl.username=app", "sasl.password=app-secret",
-    `ssl.ca.location=${secrets}/kafka.pem`,
-].flatMap((setting) => ["-X", setting]);
+    "ssl.truststore.location=/secrets/kafka.pem",
+].flatMap((setting) => ["--command-property", setting]);
+const client = (input, ...words) => execFileSync(
+    "docker", ["run", "--rm", "-i", "--network=host", "-v", `${secrets}:/secrets:ro`, image, ...words], { input, timeout: 90_000 });
 
 for (const name of [image, asVersion8]) {
     for (const isSecure of [false, true]) {
@@ -20,8 +24,8 @@ for (const name of [image, asVersion8]) {
         const kafka = await (isSecure ? builder.withSaslSslListener(secure) : builder).start();
         try {
             const options = ["-b", `${kafka.getHost()}:${kafka.getMappedPort(isSecure ? secure.port : 9093)}`, ...isSecure ? login : []];
-            execFileSync("kcat", [...options, "-P", "-t", "orders"], { input: "apples", timeout: 60_000 });
-            console.log(execFileSync("kcat", [...options, "-C", "-t", "orders", "-e", "-q"], { timeout: 60_000 }).toString().trim());
+            client("apples", "produce", "orders", ...options);
+            console.log(client("", "consume", "orders", "--from-beginning", "--max-messages", "1", ...options).toString().trim());
         } finally {
             await kafka.stop();
         }

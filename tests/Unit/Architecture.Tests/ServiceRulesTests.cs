@@ -11,7 +11,7 @@ public sealed partial class ServiceRulesTests
     private static readonly string[] CreateHttpClients =
     [
         "OutboundHttp.cs", "PluginContext.cs", // The factory, and its wrapper for plug-ins.
-        "S3Connection.cs", // It wraps the factory's handler.
+        "S3Connection.cs", "IdentityProvider.cs", // They wrap the factory's handler.
         "RequestForwarder.cs", // It dials the cluster's channels, never an address.
 
         // Outside the services, the operator or the local user chooses the URL.

@@ -12,7 +12,7 @@ public sealed partial class UnusedMemberTests
     [
         "ActorType", "AllocateShard", "DowningActorProps", // Akka.NET calls them
         "ControlLength", "NameLength", // of the kernel's structures
-        "EnforcesMaxTasks", "ReloadAction", // Connect validates and describes these settings by reflection
+        "EnforcesMaxTasks", "GeneratesSchemas", "HasHeader", "ReloadAction", // Connect validates and describes these settings by reflection
         "BindAsync", "CreateContext", "DisposeContext", "GetClientCertificateAsync", "ProcessRequestAsync", "UnbindAsync", // Kestrel does
     ];
 

@@ -219,6 +219,33 @@ export interface components {
         FilterText: {
             filter: null | string;
         };
+        FlowEdge: {
+            from: string;
+            to: string;
+            kind: string;
+            /** Format: double */
+            recordRate?: null | number;
+            /** Format: double */
+            byteRate?: null | number;
+            /** Format: int64 */
+            lag?: null | number;
+        };
+        FlowGraph: {
+            nodes: components["schemas"]["FlowNode"][];
+            edges: components["schemas"]["FlowEdge"][];
+            omissions: string[];
+            pending: boolean;
+        };
+        FlowNode: {
+            id: string;
+            kind: string;
+            name: string;
+            status?: null | string;
+            level?: null | string;
+            problem?: null | string;
+            /** Format: double */
+            recordRate?: null | number;
+        };
         GlobalStoreDescription: {
             source: components["schemas"]["TopologyNode"];
             processor: components["schemas"]["TopologyNode"];
@@ -275,6 +302,15 @@ export interface components {
             metrics: {
                 [key: string]: (null | number)[];
             };
+        };
+        ImportColumn: {
+            name: string;
+            types: string[];
+        };
+        ImportProgress: {
+            phase: null | string;
+            /** Format: int64 */
+            bytes: number;
         };
         Inventory: {
             objects: components["schemas"]["InventoryObject"][];
@@ -754,6 +790,15 @@ export interface components {
         RecordImportResult: {
             /** Format: int64 */
             records: number;
+            format: string;
+            columns?: components["schemas"]["ImportColumn"][];
+            firstValues?: string[];
+            notes?: string[];
+            /** Format: int64 */
+            badRows?: number;
+            firstBadRows?: string[];
+            /** Format: int32 */
+            schemaId?: null | number;
         };
         RecordSelection: {
             from?: null | string;
@@ -811,6 +856,10 @@ export interface components {
             /** Format: int64 */
             by?: null | number;
         };
+        SecurityFeatures: {
+            authorizer: null | boolean;
+            delegationTokens: null | boolean;
+        };
         SessionInfo: {
             principal: null | string;
             mayLogIn: string[];
@@ -826,6 +875,10 @@ export interface components {
             externalSchemaRegistry?: boolean;
             connect?: boolean;
             sql?: boolean;
+            groups?: string[];
+            ssoUrl?: null | string;
+            ssoError?: null | string;
+            logoutUrl?: null | string;
         };
         ShareGroupDetails: {
             sharePartitions: null | components["schemas"]["SharePartitionRow"][];
@@ -949,6 +1002,22 @@ export interface components {
             expiresMs: number;
             /** Format: int64 */
             maxMs: number;
+        };
+        TopicClient: {
+            clientId: string;
+            principal: string;
+            address: string;
+            /** Format: double */
+            byteRate: number;
+            /** Format: double */
+            recordRate: null | number;
+            /** Format: int64 */
+            lastActiveMs: number;
+        };
+        TopicClients: {
+            writers: components["schemas"]["TopicClient"][];
+            readers: components["schemas"]["TopicClient"][];
+            omissions: string[];
         };
         TopicDetails: {
             name: string;

@@ -65,7 +65,9 @@ function useSoon({ data, reload }: Loaded<TopicRow[]>): void {
 }
 
 const retention = (topic: TopicRow): string =>
-    topic.cleanupPolicy === "compact" ? "compacted" : `${topic.retentionMs === null ? "forever" : duration(topic.retentionMs)}${topic.cleanupPolicy.includes("compact") ? ", compacted" : ""}`;
+    // The policy is empty for a user who may not read the topic's settings.
+    topic.cleanupPolicy === "" ? "" : topic.cleanupPolicy === "compact" ? "compacted"
+        : `${topic.retentionMs === null ? "forever" : duration(topic.retentionMs)}${topic.cleanupPolicy.includes("compact") ? ", compacted" : ""}`;
 
 const columns: Column<TopicRow & { mirror: boolean }>[] = [
     { id: "name", head: "Name", value: (topic) => topic.name, title: (topic) => topic.name,

@@ -24,6 +24,7 @@ data:
   {{- with include "actorbroker.declarations" . }}
   apply.yaml: |
     {{- . | nindent 4 }}
+    # end
   {{- end }}
   {{- $external := .Values.external }}
   {{- if $external.enabled }}

@@ -34,14 +34,14 @@ internal sealed class ApplyCommand(CommandContext context)
     {
         var managed = new Lazy<Task<ManagedTopics>>(
             () => ManagedTopics.ReadAsync(target, forPruning: true, plan.Warnings.Add, cancellation));
-        await PlanKindAsync("topics", declared.Topics, topics => new TopicPlanner(target, plan, cancellation).PlanAsync(topics, managed));
+        await PlanKindAsync("topics", declared.Topics, topics => new DeclaredTopicPlanner(target, plan, cancellation).PlanAsync(topics, managed));
         await PlanKindAsync("users", declared.Users, new UserPlanner(target, plan, cancellation).PlanAsync);
         await PlanKindAsync("acls", declared.Acls, new AclPlanner(target, plan, cancellation).PlanAsync);
         await PlanKindAsync("schemas", declared.Schemas, async subjects =>
         {
             if (subjects.Count > 0 || await target.MayHaveStateAsync("registry"))
             {
-                await new SchemaPlanner(await target.OpenRegistryAsync(), subjects, plan, cancellation).PlanAsync(managed);
+                await new DeclaredSchemaPlanner(await target.OpenRegistryAsync(), subjects, plan, cancellation).PlanAsync(managed);
             }
         });
         await PlanKindAsync("connectors", declared.Connectors, async connectors =>

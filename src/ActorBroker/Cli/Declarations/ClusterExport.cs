@@ -71,10 +71,10 @@ internal sealed class ClusterExport(CommandContext context, DeclarationTarget ta
                 continue;
             }
 
-            var config = await TopicPlanner.ReadConfigAsync(target.Admin, topic.Name, cancellation);
+            var config = await DeclaredTopicPlanner.ReadConfigAsync(target.Admin, topic.Name, cancellation);
             entries.Add(Entry(
                 ("name", topic.Name), ("partitions", topic.Partitions.Count),
-                ("replicationFactor", TopicPlanner.ReplicationFactorOf(topic)),
+                ("replicationFactor", DeclaredTopicPlanner.ReplicationFactorOf(topic)),
                 ("config", Map(config.Where(static setting => !ManagedTopics.IsManagedSetting(setting.Key))))));
         }
 

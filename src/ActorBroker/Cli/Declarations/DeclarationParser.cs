@@ -5,8 +5,8 @@ using ActorBroker.Cli.Registry;
 using ActorBroker.Client;
 using ActorBroker.Client.Serdes;
 using ActorBroker.Model;
-using ActorBroker.Model.Configs;
 using ActorBroker.Model.Security;
+using TopicConfigs = ActorBroker.Model.Configs.TopicConfigs;
 
 namespace ActorBroker.Cli.Declarations;
 

@@ -1,7 +1,8 @@
 using ActorBroker.Client;
-using ActorBroker.Model.Configs;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
+using SubjectSource = ActorBroker.Model.Configs.SubjectSource;
+using TopicConfigNames = ActorBroker.Model.Configs.TopicConfigNames;
 
 namespace ActorBroker.Cli.Declarations;
 

@@ -35,7 +35,7 @@ internal sealed class PlannedSchema(string subject, SchemaDto schema)
             {
                 if (seen.Add((reference.Name, target)))
                 {
-                    Visit(target, depth < SchemaPlanner.MaxDepth ? depth + 1 : throw new FormatException("its references are too deep"));
+                    Visit(target, depth < DeclaredSchemaPlanner.MaxDepth ? depth + 1 : throw new FormatException("its references are too deep"));
                     references.Add(new(reference.Name, target.Schema.Schema));
                 }
             }

@@ -32,7 +32,7 @@ internal sealed class DemoApplications(string bootstrapServer)
         await foreach (var order in consumer.ConsumeAllAsync(cancellation))
         {
             firstOrder.TrySetResult();
-            var invoice = new JsonObject { ["to"] = order.KeyText, ["invoice"] = $"{order.Partition.Partition}-{order.Offset}" };
+            var invoice = new JsonObject { ["to"] = order.KeyText, ["invoice"] = order.Offset + 1 };
             await producer.ProduceAsync(new ProducerRecord(DemoShop.Invoices, order.KeyText, invoice.ToJsonString()), cancellation);
             await Task.Delay(BillingTime, cancellation);
         }

@@ -10,8 +10,6 @@ namespace ActorBroker.Cli.Demo;
 /// <summary><c>demo</c>: a temporary node with a small, running shop.</summary>
 internal sealed class DemoCommand(CommandContext context)
 {
-    public const string Name = "demo";
-
     private const int DefaultPort = 9092;
     private const int DefaultConsolePort = 8080;
 
@@ -26,7 +24,7 @@ internal sealed class DemoCommand(CommandContext context)
     public static Command Build(CommandContext context)
     {
         var self = new DemoCommand(context);
-        var command = new Command(Name, "Run a temporary node with a small shop to explore. Ctrl+C stops it and deletes its data.")
+        var command = new Command("demo", "Run a temporary node with a small shop to explore. Ctrl+C stops it and deletes its data.")
         {
             self.port, self.consolePort, self.json,
         };

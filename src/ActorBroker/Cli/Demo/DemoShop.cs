@@ -18,7 +18,7 @@ internal static class DemoShop
 
     private const string Statements = $"""
         CREATE STREAM sales WITH (KAFKA_TOPIC='{Orders}', VALUE_FORMAT='AVRO');
-        CREATE TABLE bestsellers WITH (KAFKA_TOPIC='bestsellers', VALUE_FORMAT='JSON', PARTITIONS=1) AS
+        CREATE TABLE bestsellers WITH (KAFKA_TOPIC='bestsellers', VALUE_FORMAT='JSON') AS
           SELECT product, SUM(quantity) AS sold FROM sales GROUP BY product;
         """;
 
@@ -60,7 +60,7 @@ internal static class DemoShop
         await using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = addresses.BootstrapServer });
         NewTopic[] topics =
         [
-            new(Orders, 3),
+            new(Orders, 1),
             new(Invoices, 1),
             new(DeadLetters, 1) { Configs = new Dictionary<string, string?> { ["errors.deadletterqueue.group.enable"] = "true" } },
         ];

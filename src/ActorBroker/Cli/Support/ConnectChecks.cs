@@ -24,7 +24,7 @@ internal static class ConnectChecks
 
     private static IEnumerable<Finding> Of(ConnectorSummary connector)
     {
-        var units = connector.Tasks.Select(task => new ConnectorUnit(connector.Name, $"{task.Id}", task.State, task.Trace));
+        var units = connector.Tasks.Select(task => new ConnectorReport(connector.Name, $"{task.Id}", task.State, task.Trace));
         if (connector.Trace is not null || connector.Tasks is [])
         {
             units = units.Prepend(new(connector.Name, null, connector.State, connector.Trace));

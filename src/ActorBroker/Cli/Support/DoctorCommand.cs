@@ -17,7 +17,7 @@ internal sealed class DoctorCommand(CommandContext context)
     private readonly NodeDirectories node = new();
     private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<int?> watch = CommonOptions.Number(
-        "--watch-ms", "How long to watch groups that may be stuck, in milliseconds. Skipped if there are none. Default: 10000.");
+        "--watch-ms", "The longest time to watch groups that may be stuck, in milliseconds. Default: 40000, as in the console.");
     private readonly Option<string?> connectUrl = ConnectRestClient.UrlOption(
         "Check connectors through this worker, which also finds skipped records. By default, Connect's status topic is read.");
 
@@ -62,7 +62,7 @@ internal sealed class DoctorCommand(CommandContext context)
         }
 
         context.EndProgress();
-        Show(Verdict.Of(found), arguments.GetValue(json));
+        Show(HealthVerdict.Of(found), arguments.GetValue(json));
         return found.Exists(static one => one.Level == FindingLevel.Problem) ? ExitCode.Failed : ExitCode.Ok;
     }
 
@@ -131,10 +131,20 @@ internal sealed class DoctorCommand(CommandContext context)
         var groups = new GroupHealth(admin);
         if (!checkup.SkipsBrokers && await groups.LookAsync(cancellation) is { Count: > 0 } before)
         {
-            var watched = TimeSpan.FromMilliseconds(arguments.GetValue(watch) ?? 10_000);
-            context.Progress($"watching {before.Count} group(s) for {watched.TotalSeconds:F0} s");
-            await Task.Delay(watched, cancellation);
-            found.AddRange(GroupHealth.Compare(before, await groups.LookAsync(cancellation), watched));
+            var limit = arguments.GetValue(watch) is { } ms ? TimeSpan.FromMilliseconds(ms) : GroupHealth.StuckAfter;
+            context.Progress($"watching {before.Count} group(s) for up to {limit.TotalSeconds:F0} s");
+            List<Finding> stuck;
+            var watched = TimeSpan.Zero;
+            do
+            {
+                var pause = TimeSpan.FromSeconds(Math.Min(5, (limit - watched).TotalSeconds));
+                await Task.Delay(pause, cancellation);
+                watched += pause;
+                stuck = [.. GroupHealth.Compare(before, await groups.LookAsync(cancellation), watched)];
+            }
+            while (stuck.Count > 0 && limit - watched >= TimeSpan.FromMilliseconds(1));
+
+            found.AddRange(stuck);
         }
     }
 

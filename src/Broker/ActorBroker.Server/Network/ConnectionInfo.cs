@@ -1,7 +1,6 @@
 using System.Net;
 using ActorBroker.Model.Options;
 using ActorBroker.Server.Access;
-using ActorBroker.Server.Tracking;
 
 namespace ActorBroker.Server.Network;
 

@@ -2,7 +2,7 @@ using ActorBroker.Connect;
 
 namespace ActorBroker.Connectors.Files;
 
-internal enum CleanupPolicy
+internal enum FileCleanup
 {
     None,
     Delete,
@@ -10,7 +10,7 @@ internal enum CleanupPolicy
 }
 
 /// <summary>The settings that all directory sources share. Their names are those of the Spool Dir connectors.</summary>
-internal abstract class DirectoryOptions(CleanupPolicy cleanup)
+internal abstract class DirectoryOptions(FileCleanup cleanup)
 {
     public const string InputPathName = "input.path";
     public const string PatternName = "input.file.pattern";
@@ -30,7 +30,7 @@ internal abstract class DirectoryOptions(CleanupPolicy cleanup)
     public TimeSpan MinAge { get; init; } = TimeSpan.FromSeconds(5);
 
     [Setting("cleanup.policy", "What happens to a file when all its records are delivered.")]
-    public CleanupPolicy Cleanup { get; init; } = cleanup;
+    public FileCleanup Cleanup { get; init; } = cleanup;
 
     [Setting(FinishedPathName, "The directory to which cleanup.policy=move moves files.")]
     public string? FinishedPath { get; init; }

@@ -67,7 +67,7 @@ internal sealed class DirectoryReader(DirectoryOptions options, IFileFormat form
         if (stored is { IsDone: true } && stored.Stamp == stamp)
         {
             directory.Settle(name);
-            if (options.Cleanup != CleanupPolicy.None)
+            if (options.Cleanup != FileCleanup.None)
             {
                 yield return Finish(name, [], stored);
             }
@@ -145,7 +145,7 @@ internal sealed class DirectoryReader(DirectoryOptions options, IFileFormat form
     private SourceBatch Finish(string name, List<ConnectRecord> records, FileOffset end) =>
         new(records, uncommitted[name] = end.ToPosition(name))
         {
-            OnDelivered = options.Cleanup == CleanupPolicy.None ? null : RemoveLater(name, end.Stamp, isBad: false),
+            OnDelivered = options.Cleanup == FileCleanup.None ? null : RemoveLater(name, end.Stamp, isBad: false),
         };
 
     /// <exception cref="PermanentConnectException">The settings do not let the task skip the file.</exception>

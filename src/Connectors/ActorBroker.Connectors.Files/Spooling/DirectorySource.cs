@@ -5,7 +5,7 @@ using ActorBroker.DataFiles;
 
 namespace ActorBroker.Connectors.Files;
 
-internal sealed class DirectorySourceOptions() : DirectoryOptions(CleanupPolicy.None)
+internal sealed class DirectorySourceOptions() : DirectoryOptions(FileCleanup.None)
 {
     private const string Csv = "CSV";
 

@@ -57,12 +57,12 @@ internal abstract class DirectorySourceBase<TOptions> : SourceConnector<TOptions
             throw new PluginSettingsException("topic", "Set topic to exactly one topic.");
         }
 
-        if (Options.Cleanup == CleanupPolicy.Move && string.IsNullOrEmpty(Options.FinishedPath))
+        if (Options.Cleanup == FileCleanup.Move && string.IsNullOrEmpty(Options.FinishedPath))
         {
             throw new PluginSettingsException(DirectoryOptions.FinishedPathName, "Set finished.path, or another cleanup.policy than move.");
         }
 
-        if (Options.Cleanup != CleanupPolicy.Move && !string.IsNullOrEmpty(Options.FinishedPath))
+        if (Options.Cleanup != FileCleanup.Move && !string.IsNullOrEmpty(Options.FinishedPath))
         {
             Context.WarnAboutSetting(DirectoryOptions.FinishedPathName, "The setting finished.path needs cleanup.policy=move.");
         }

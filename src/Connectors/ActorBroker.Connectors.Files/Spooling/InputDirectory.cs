@@ -81,7 +81,7 @@ internal sealed class InputDirectory(DirectoryOptions options, PluginContext con
             return false;
         }
 
-        if (file.Exists && (isBad || options.Cleanup == CleanupPolicy.Move))
+        if (file.Exists && (isBad || options.Cleanup == FileCleanup.Move))
         {
             file.MoveTo(isBad
                 ? FindFreePath(DirectoryOptions.ErrorPathName, options.ErrorPath!, name)

@@ -11,7 +11,7 @@ namespace ActorBroker.Connectors.Files;
 [FixedSetting("files.notifications.enabled", "false")]
 [IgnoredSettings("One task reads all files, and needs no marker files.", "processing.file.extension", "task.partitioner")]
 [IgnoredSettings(IgnoreReasons.Tuning, "file.buffer.size.bytes")]
-internal abstract class SpoolDirOptions() : DirectoryOptions(CleanupPolicy.Move)
+internal abstract class SpoolDirOptions() : DirectoryOptions(FileCleanup.Move)
 {
     [Setting("timestamp.mode", "Whether a record has the time of its reading or of its file.", OneOf = ["PROCESS_TIME", "FILE_TIME"])]
     public string TimestampMode { get; init; } = "PROCESS_TIME";

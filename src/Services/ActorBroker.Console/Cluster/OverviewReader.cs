@@ -62,7 +62,7 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
 
         var partitions = topics.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Name, State: partition))).ToArray();
         var immediate = new ClusterCheckup(admin, cluster, topics, WithoutStartingClocks(health)).Immediate(lastSlow.Report.Disks);
-        var findings = Verdict.Of([.. immediate, .. lastSlow.Report.Findings, .. stuckGroups.Poll()]);
+        var findings = HealthVerdict.Of([.. immediate, .. lastSlow.Report.Findings, .. stuckGroups.Poll()]);
         findings = findings is [] ? lastSlow.Unchecked : findings;
         var userTopics = topics.Count(topic => !services.IsInternal(topic));
         var offline = partitions.Count(static one => one.State.Leader < 0);
@@ -71,7 +71,9 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
             quorum?.LeaderId is >= 0 and var leader ? leader : null, lastSlow.MetadataVersion, [.. services.Node.Nodes.Select(static one => new OverviewNode(one.Id, one.IsAlive, one.Roles, one.Rack, one.Listeners.Count > 0 ? one.Listeners[0].Address : ""))],
             quorum is null ? null : Of(quorum), userTopics, partitions.Length, groups?.Count ?? 0,
             partitions.Count(static one => one.State.Isr.Count < one.State.Replicas.Count), offline,
-            partitions.Count(one => lastSlow.Report.MinInSync.TryGetValue(one.Name, out var least) && one.State.Isr.Count < least), [.. lastSlow.Report.Disks.Select(Of)]);
+            partitions.Count(one => lastSlow.Report.MinInSync.TryGetValue(one.Name, out var least)
+                && one.State.Isr.Count < Math.Min(least, one.State.Replicas.Count)),
+            [.. lastSlow.Report.Disks.Select(Of)]);
     }
 
     /// <summary>Treats unconfirmed clocks as confirmed until <see cref="BrokerChecks.ConfirmationTimeout"/> has passed.</summary>

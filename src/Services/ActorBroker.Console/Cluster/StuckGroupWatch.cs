@@ -7,9 +7,6 @@ namespace ActorBroker.WebConsole.Cluster;
 /// <summary>Runs the doctor's check for stuck groups in the background, while a page polls it. This class is thread-safe.</summary>
 internal sealed class StuckGroupWatch(KafkaAdmin admin, TimeProvider time)
 {
-    /// <summary>Longer than the 30 seconds between the commits of Kafka Streams, so that a working application is not reported.</summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(40);
-
     /// <summary>An older sample or result says nothing about the present.</summary>
     private static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(3);
 
@@ -23,7 +20,7 @@ internal sealed class StuckGroupWatch(KafkaAdmin admin, TimeProvider time)
     {
         lock (gate)
         {
-            if (checking is null || (checking.IsCompleted && time.GetElapsedTime(startedAt) >= Interval))
+            if (checking is null || (checking.IsCompleted && time.GetElapsedTime(startedAt) >= GroupHealth.StuckAfter))
             {
                 (startedAt, checking) = (time.GetTimestamp(), Task.Run(CheckAsync));
             }

@@ -171,7 +171,7 @@ internal sealed partial class FlowBuilder(Inventory services)
     /// <summary>Marks each object with its most severe finding.</summary>
     public void AddFindings(IEnumerable<Finding> findings)
     {
-        foreach (var finding in Verdict.Of(findings))
+        foreach (var finding in HealthVerdict.Of(findings))
         {
             if (finding.Subject is not var (kind, name))
             {

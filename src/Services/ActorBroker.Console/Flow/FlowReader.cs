@@ -81,7 +81,7 @@ internal sealed class FlowReader(ConsoleRequest request)
 
     private static IEnumerable<Finding> JudgeConnectors(IEnumerable<ObjectStatus> statuses) => ConnectorHealth.Of(
         statuses.Select(static status =>
-            new ConnectorUnit(status.Name, status.Task is { } id ? $"{id}" : null, status.State, status.Error)));
+            new ConnectorReport(status.Name, status.Task is { } id ? $"{id}" : null, status.State, status.Error)));
 
     private static IEnumerable<Finding> JudgeQueries(IEnumerable<ObjectStatus> statuses) =>
         from status in statuses

@@ -14,7 +14,7 @@ namespace ActorBroker.WebConsole.Hosting;
 internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates) : IBrowserService
 {
     public const string Name = "console";
-    public const string Prefix = "/api/v1";
+    public const string Prefix = RouteTable.Prefix;
 
     /// <summary>Keeps unauthenticated clients from using up the memory for request bodies.</summary>
     private const int MaxLoginBytes = 64 * 1024;

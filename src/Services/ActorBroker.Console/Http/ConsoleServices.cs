@@ -1,7 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
-using ActorBroker.WebConsole.Sso;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.WebConsole.Http;
@@ -26,7 +25,7 @@ internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node
     public required TimeProvider Time { get; init; }
 
     /// <summary>Gets single sign-on; null if it is disabled.</summary>
-    public SingleSignOn? Sso { get; init; }
+    public ISingleSignOn? Sso { get; init; }
 
     public bool HasConnect { get; init; }
 

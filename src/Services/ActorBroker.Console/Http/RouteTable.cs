@@ -8,6 +8,9 @@ namespace ActorBroker.WebConsole.Http;
 /// </summary>
 internal sealed class RouteTable
 {
+    /// <summary>The path below which all routes are served.</summary>
+    public const string Prefix = "/api/v1";
+
     private readonly List<Route> routes = [];
 
     public IReadOnlyList<Route> Routes => routes;

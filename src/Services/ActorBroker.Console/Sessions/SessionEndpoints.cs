@@ -26,7 +26,7 @@ internal static class SessionEndpoints
         });
     }
 
-    private static SingleSignOn SsoOf(ConsoleRequest request) =>
+    private static ISingleSignOn SsoOf(ConsoleRequest request) =>
         request.Services.Sso ?? throw ProblemException.NotFound("Single sign-on is disabled. Set console.oidc.issuer to enable it.");
 
     private static async Task AnswerAsync(ConsoleRequest request, RouteTable routes) =>

@@ -1,6 +1,5 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Services;
-using ActorBroker.WebConsole.Hosting;
 using ActorBroker.WebConsole.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -8,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.WebConsole.Sso;
 
 /// <summary>Connects the OpenID Connect flow to the console's sessions. The first login loads the protocol's assemblies.</summary>
-internal sealed class SingleSignOn(IServiceNode node, SessionTable sessions, ILogger logger) : IAsyncDisposable
+internal sealed class SingleSignOn(IServiceNode node, SessionTable sessions, ILogger logger) : ISingleSignOn
 {
     public const string LoginPath = "/sso/login";
     public const string CallbackPath = "/sso/callback";
@@ -25,7 +24,7 @@ internal sealed class SingleSignOn(IServiceNode node, SessionTable sessions, ILo
     private long nextLogMs = long.MinValue;
 
     /// <summary>Gets the URL that starts a login. It is on the public host, because the flow's cookies must return there.</summary>
-    public string LoginUrl => $"{publicUrl?.GetLeftPart(UriPartial.Authority)}{ConsoleService.Prefix}{LoginPath}";
+    public string LoginUrl => $"{publicUrl?.GetLeftPart(UriPartial.Authority)}{RouteTable.Prefix}{LoginPath}";
 
     /// <summary>Carries a failure to the login page. With a query parameter, any link could put its own text on that page.</summary>
     private string FailureCookie => $"actorbroker-{node.Options.Node.Id}-sso-error";

@@ -56,7 +56,7 @@ internal sealed class ImportEndpoints(RecordRegistries registries, ReadingTurns 
         running[key] = upload;
         try
         {
-            var import = new FileImport(request, new(request), upload, destination, registries.For(request), stop.Token);
+            var import = new UploadImport(request, new(request), upload, destination, registries.For(request), stop.Token);
             await upload.ReceiveAsync(request).ConfigureAwait(false);
 
             // Checking a large file takes minutes without an await, which would block a thread of the pool.

@@ -1,4 +1,4 @@
-# In the style of bitnami/kafka: KAFKA_CFG_ variables, SCRAM users, another user id, and a volume at /bitnami.
+# In the style of bitnami/kafka: KAFKA_CFG_ variables, users, another user id, and a volume at /bitnami.
 services:
   kafka:
     image: ${IMAGE}

@@ -20,7 +20,7 @@ public sealed class HttpReferenceTests(RunningConsole console)
 
         - Every request other than GET needs the `X-CSRF-Token` header, with the `csrf` value from `GET /session`,
           unless it has [Basic, Bearer or certificate credentials](../operations/http.md#authentication).
-        - Times are Unix milliseconds, and sizes are bytes. A request body is limited by `http.max-body-size`.
+        - Times are Unix milliseconds, and sizes are bytes. A request body, except an import, is limited by `http.max-body-size`.
         - An error response has the fields `error` (a code), `message` and optionally `hint`.
 
         | status | meaning |

@@ -57,7 +57,7 @@ public sealed class DemoTests : IDisposable
         await PrintsAsync($"actorbroker consume bestsellers --from-beginning --max-messages 1 -b {broker}", "SOLD");
         await PrintsAsync($"cat '{ready.GetProperty("directory")}/files/orders.log'", "id=1001");
         await PrintsAsync(actions[4], "^$");
-        await PrintsAsync($"actorbroker doctor -b {broker}", "connector archive has failed");
+        await PrintsAsync($"actorbroker doctor --watch-ms 1 -b {broker}", "connector archive has failed");
 
         await Start($"kill -TERM {demo.Id}").WaitForExitAsync();
         await demo.WaitForExitAsync().WaitAsync(Deadline);

@@ -123,12 +123,13 @@ public sealed class OperatingCommandsTests(RunningNode node) : IClassFixture<Run
     {
         await node.Run("", "topics", "--create", "--topic", "strict", "--config", "min.insync.replicas=2");
 
+        var write = await node.Run("one\n", "produce", "--topic", "strict", "--command-property", "acks=all");
         var run = await node.Run("", "doctor", "--watch-ms", "1", "--data-dir", node.DataDirectory);
 
-        Assert.Equal(1, run.ExitCode);
+        Assert.Equal(0, write.ExitCode);
         Assert.Contains(
-            "PROBLEM  Writes to strict with acks=all are rejected: it has 1 replica(s), but min.insync.replicas is 2.\n         "
-            + "Lower the setting, or add replicas with actorbroker topics --alter --replication-factor.\n",
+            "WARNING  Writes to strict with acks=all get only 1 replica(s), although min.insync.replicas is 2.\n         "
+            + "Add replicas with actorbroker topics --alter --replication-factor, or lower the setting.\n",
             run.Out);
     }
 

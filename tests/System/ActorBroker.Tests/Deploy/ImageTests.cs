@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.IO.Compression;
 using System.Net;
 using System.Text.RegularExpressions;
 using ActorBroker.Client;
@@ -72,6 +73,31 @@ public sealed class ImageTests : IDisposable
 
         Assert.Equal("127.0.0.1", await AdvertisedHostAsync($"127.0.0.1:{own}"));
         Assert.Equal(HttpStatusCode.MisdirectedRequest, await GetAsync(consolePort, "/api/v1/topics", "neighbour"));
+    }
+
+    [Theory]
+    [InlineData(false, "actorbroker storage import")]
+    [InlineData(true, "with ZooKeeper")]
+    public async Task A_volume_with_kafkas_data_is_left_unchanged(bool usesZooKeeper, string expected)
+    {
+        var archive = Path.Combine(Checkout.Root, "tests/Unit/ActorBroker.Migration.Tests/KafkaDirectories/kraft-4.4.zip");
+        await ZipFile.ExtractToDirectoryAsync(archive, directory.FullName);
+        if (usesZooKeeper)
+        {
+            Directory.Delete(Path.Combine(directory.FullName, "__cluster_metadata-0"), recursive: true);
+            await File.WriteAllTextAsync(Path.Combine(directory.FullName, "meta.properties"), "version=0\nbroker.id=1\n");
+        }
+
+        var before = Files();
+
+        var (exitCode, output) = await RunAsync([], "start").WaitAsync(Eventually.Deadline);
+
+        Assert.Equal(1, exitCode);
+        Assert.Contains(expected, output);
+        Assert.Equal(before, Files());
+
+        List<(string, DateTime)> Files() =>
+            [.. directory.GetFiles("*", SearchOption.AllDirectories).Select(static file => (file.FullName, file.LastWriteTimeUtc)).Order()];
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class NodeChecksTests
 
         Assert.Equal(
             [
-                "new topics have 1 replica(s), but writing with acks=all needs 2 in sync",
+                "new topics have only 1 replica(s), although min.insync.replicas is 2",
                 "__transaction_state has 1 replica(s), but transactions need 2 in sync",
             ],
             NodeChecks.Of(options, null, static _ => null).Select(static finding => finding.What));
