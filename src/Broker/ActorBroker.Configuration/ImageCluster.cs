@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using ActorBroker.Model.Options;
 
 namespace ActorBroker.Configuration;
@@ -25,6 +27,13 @@ internal sealed class ImageCluster(ImageEnvironment image, ImageProperties prope
         }
 
         var isCombined = properties["process.roles"] is null || properties.ListOf("process.roles").Count > 1;
+        if (isCombined && voters.Count == 0 && properties.Find(KafkaClusterSettings.BootstrapServers) is { } servers
+            && HostPort.TryParse(servers.Value) is { } controller && !IsLocal(controller.Host))
+        {
+            document.Problems.Add($"{servers.Label}: {controller.Host} is another node, but this one would form its own cluster. "
+                + "Set KAFKA_CONTROLLER_QUORUM_VOTERS=ID@HOST:PORT,... to the same list on all nodes.");
+        }
+
         var own = isCombined && voters is [var only] && only.Split('@') is [var id, var address] && id == NodeId ? address : null;
         if (own is not null && IsStandalone(own))
         {
@@ -44,6 +53,22 @@ internal sealed class ImageCluster(ImageEnvironment image, ImageProperties prope
             document.AddHocon("the image's default", "groups.offsets-topic.replication-factor", "1");
             document.AddHocon("the image's default", "transactions.state-topic", "{ replication-factor = 1, min-insync-replicas = 1 }");
             document.AddHocon("the image's default", "share-groups.state-topic", "{ replication-factor = 1, min-insync-replicas = 1 }");
+        }
+    }
+
+    private static bool IsLocal(string host)
+    {
+        try
+        {
+            // Only a local address can be bound.
+            var address = Dns.GetHostAddresses(host)[0];
+            using var probe = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            probe.Bind(new IPEndPoint(address, 0));
+            return true;
+        }
+        catch (Exception error) when (error is SocketException or ArgumentException)
+        {
+            return host is "0.0.0.0" or "::";
         }
     }
 

@@ -53,9 +53,8 @@ internal sealed class ImageEnvironment
     /// <summary>Returns the location of an absolute path of the container.</summary>
     public string PathOf(string path) => root is "" ? path : Path.Join(root, path);
 
-    /// <summary>Returns the location of the first of these files that exists and is not empty.</summary>
-    public string? FindFile(params string[] paths) =>
-        paths.Select(PathOf).FirstOrDefault(static path => new FileInfo(path) is { Exists: true, Length: > 0 });
+    /// <summary>Returns the location of the first of these files that exists and is not empty. An unreadable one is an error.</summary>
+    public string? FindFile(params string[] paths) => paths.Select(PathOf).FirstOrDefault(HasContent);
 
     /// <summary>Returns the text of a file that a variable names. A failure is reported, and returns null.</summary>
     public string? Read(string variable, string path)
@@ -77,6 +76,25 @@ internal sealed class ImageEnvironment
 
     /// <summary>Returns the property for a name without its prefix. One underscore is a dot, two are one, and three are a hyphen.</summary>
     public static string PropertyName(string name) => name.ToLowerInvariant().Replace('_', '.').Replace("...", "-").Replace("..", "_");
+
+    /// <summary>File.Exists is false in a directory that the user may not read, which would hide a file with security settings.</summary>
+    private bool HasContent(string path)
+    {
+        try
+        {
+            using var file = File.OpenRead(path);
+            return file.Length > 0;
+        }
+        catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return false;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            Fail(path, $"{error.Message} Mount a file that the container's user (1654 by default) may read, or set user: to its owner.");
+            return false;
+        }
+    }
 
     /// <summary>Returns whether Kubernetes, or a Docker link, added the variable for a service with a name such as <c>kafka</c>.</summary>
     private static bool IsServiceLink(string name, string value) =>

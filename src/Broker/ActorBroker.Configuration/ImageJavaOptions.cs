@@ -21,7 +21,10 @@ internal sealed class ImageJavaOptions
         foreach (var variable in (string[])["JAVA_TOOL_OPTIONS", "KAFKA_OPTS", "EXTRA_ARGS"])
         {
             var words = image.TakeSecret(variable)?.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) ?? [];
-            options.AddRange(words.Select(word => (variable, word.Replace("\"", "").Replace("'", ""))));
+
+            // Any other word is the rest of a quoted value, which can be a password.
+            options.AddRange(words.Select(word => (variable, Option: word.Replace("\"", "").Replace("'", "")))
+                .Where(static one => one.Option.StartsWith('-')));
         }
 
         properties.SetDefault(LogLevel, "log-level", image.Take(LogLevel)?.ToLowerInvariant() switch

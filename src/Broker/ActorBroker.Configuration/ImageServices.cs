@@ -40,8 +40,11 @@ internal sealed class ImageServices(ImageEnvironment image, ImageProperties prop
         {
             // A variable such as CONNECT_TIMEOUT alone is not about the service.
             string[] signs = [service.Bootstrap, "LISTENERS", "HOST_NAME", "REST_PORT", "REST_ADVERTISED_HOST_NAME", "GROUP_ID"];
-            if (!Array.Exists(signs, sign => image.Has(service.Prefix + sign)) && service.Prefix != RestPrefix)
+            if (!Array.Exists(signs, sign => image.Has(service.Prefix + sign)))
             {
+                // REST's variables open no port then, but must not be taken for Kafka's properties.
+                (service.Prefix == RestPrefix ? image.Remaining(RestPrefix) : [])
+                    .ForEach(variable => Translate(service, variable, image.Take(variable)!));
                 continue;
             }
 
@@ -52,11 +55,8 @@ internal sealed class ImageServices(ImageEnvironment image, ImageProperties prop
                     + "this one's name as a network alias (docs/guides/docker.md).");
             }
 
-            if (image.Remaining(service.Prefix).Count > 0)
-            {
-                AddListener(service);
-                image.Remaining(service.Prefix).ForEach(variable => Translate(service, variable, image.Take(variable)!));
-            }
+            AddListener(service);
+            image.Remaining(service.Prefix).ForEach(variable => Translate(service, variable, image.Take(variable)!));
         }
     }
 

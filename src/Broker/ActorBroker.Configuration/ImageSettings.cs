@@ -34,7 +34,10 @@ internal sealed class ImageSettings
     {
         var self = new ImageSettings(image, read);
         var services = new ImageServices(image, self.properties);
-        var isBroker = read.Count > 0 || image.Remaining(Prefix).Count > image.Remaining(ImageServices.RestPrefix).Count;
+
+        // The services' images have variables for the JVM too.
+        var isBroker = read.Count > 0 || image.Remaining(Prefix).Exists(static name =>
+            name.Split('_') is not ([_, "REST" or "JMX" or "LOG4J" or "TOOLS" or "VERSION", ..] or [.., "OPTS"]));
         services.Apply(isBroker || image.Remaining("ACTORBROKER__").Count > 0);
         self.AddVariables();
         new ImageCluster(image, self.properties).Apply(document);
@@ -77,6 +80,18 @@ internal sealed class ImageSettings
             }
         }
 
+        if (properties.Find("authorizer.class.name") is { Value: "kafka.security.authorizer.AclAuthorizer" } authorizer)
+        {
+            // The authorizer for ZooKeeper has the same rules.
+            properties.Replace(authorizer, authorizer with { Value = "standard" });
+        }
+
+        if (properties["broker.id"] is "-1")
+        {
+            // ZooKeeper would generate an id.
+            properties.Remove("broker.id");
+        }
+
         CompleteListeners();
         CorrectListenerPrefixes();
         secrets.Apply();
@@ -93,7 +108,11 @@ internal sealed class ImageSettings
         }
 
         properties.Replace(advertised, advertised with { Value = advertised.Value.Replace("://:", $"://{Dns.GetHostName()}:") });
-        if (properties["listeners"] is null)
+
+        // Bitnami's image keeps its default port, which Compose files then publish under another number.
+        var keepsDefault = advertised.Source.StartsWith(BitnamiPrefix, StringComparison.Ordinal)
+            && properties.ListenerNames().SequenceEqual(["plaintext"]);
+        if (properties["listeners"] is null && !keepsDefault)
         {
             var host = HostPort.TryParse(DefaultListener)?.Host;
             var listeners = properties.ListOf(advertised.Name).Select(one => $"{one.Split(':')[0]}://{host}:{one.Split(':')[^1]}");

@@ -160,6 +160,8 @@ public sealed class ImageSettingsTests : IDisposable
     [InlineData("KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_BROKER_ID=2", "Set KAFKA_CONTROLLER_QUORUM_VOTERS")]
     [InlineData("KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3", "Set KAFKA_CONTROLLER_QUORUM_VOTERS")]
     [InlineData("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=kafka:9092", "runs inside every broker")]
+    [InlineData("CONNECT_BOOTSTRAP_SERVERS=kafka:9092 KAFKA_HEAP_OPTS=-Xmx1g KAFKA_JMX_PORT=1", "runs inside every broker")]
+    [InlineData("KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=192.0.2.1:9093", "would form its own cluster")]
     [InlineData("KAFKA_REST_BOOTSTRAP_SERVERS=kafka:9092", "runs inside every broker")]
     [InlineData("KAFKA_NODE_ID=1 SCHEMA_REGISTRY_HOST_NAME=r SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC", "cannot be applied")]
     [InlineData("KAFKA_NODE_ID=1 CONNECT_LISTENERS=https://0.0.0.0:8083", "For HTTPS")]
@@ -170,6 +172,7 @@ public sealed class ImageSettingsTests : IDisposable
     }
 
     [Theory]
+    [InlineData("KAFKA_OPTS=-Dzookeeper.password=\"two~words\"", "-Dzookeeper.password has no effect")]
     [InlineData("KAFKA_HEAP_OPTS=-Xmx1G", "KAFKA_HEAP_OPTS: the image has no JVM")]
     [InlineData("KAFKA_ZOOKEEPER_CONNECT=zk:2181", "runs standalone")]
     [InlineData("KAFKA_CLIENT_USERS=a KAFKA_CLIENT_PASSWORDS=b", "no listener uses SASL")]
@@ -191,6 +194,25 @@ public sealed class ImageSettingsTests : IDisposable
         var options = Load($"{Kraft} KAFKA_CONTROLLER_QUORUM_VOTERS={voters} KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=APPS:{protocol} {more}").Options;
 
         Assert.Equal((isClustered, offsetReplicas), (options.Cluster.IsClustered, options.Groups.OffsetsTopicReplicationFactor));
+    }
+
+    [Fact]
+    public void A_mounted_file_that_cannot_be_read_stops_the_start()
+    {
+        // Docker mounts a directory in place of a missing file. Like a missing permission, it denies access.
+        Directory.CreateDirectory($"{files.Root}/mnt/shared/config/server.properties");
+
+        Assert.Contains("the container's user", Error(""));
+    }
+
+    [Fact]
+    public void Common_values_of_older_files_apply_and_open_no_port()
+    {
+        var options = Load("KAFKA_BROKER_ID=-1 KAFKA_AUTHORIZER_CLASS_NAME=kafka.security.authorizer.AclAuthorizer KAFKA_REST_ENABLE=false "
+            + "KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://localhost:29092 KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=127.0.0.1:9093").Options;
+
+        Assert.Equal((1, true, 9092), (options.Node.Id.Value, options.Authorizer.Enabled, options.Listeners[0].Port));
+        Assert.Equal((null, false), (options.Rest.Listener, options.Console.AllowRemoteAnonymous));
     }
 
     [Fact]

@@ -32,9 +32,11 @@ internal sealed class ApplyCommand(CommandContext context)
 
     private static async Task PlanAsync(DeclaredCluster declared, DeclarationTarget target, ApplyPlan plan, CancellationToken cancellation)
     {
-        var managed = new Lazy<Task<ManagedTopics>>(
-            () => ManagedTopics.ReadAsync(target, forPruning: true, plan.Warnings.Add, cancellation));
-        await PlanKindAsync("topics", declared.Topics, topics => new DeclaredTopicPlanner(target, plan, cancellation).PlanAsync(topics, managed));
+        var managed = new Lazy<Task<ManagedTopics>>(async () =>
+            await (await ManagedTopics.ReadAsync(target, forPruning: true, plan.Warnings.Add, cancellation))
+                .WithConnectorsAsync(target, declared.Connectors ?? [], cancellation));
+        await PlanKindAsync(
+            "topics", declared.Topics, topics => new DeclaredTopicPlanner(target, plan, cancellation).PlanAsync(topics, managed));
         await PlanKindAsync("users", declared.Users, new UserPlanner(target, plan, cancellation).PlanAsync);
         await PlanKindAsync("acls", declared.Acls, new AclPlanner(target, plan, cancellation).PlanAsync);
         await PlanKindAsync("schemas", declared.Schemas, async subjects =>

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
@@ -10,6 +11,7 @@ namespace ActorBroker.Cli.Declarations;
 internal sealed class ManagedTopics
 {
     private readonly Dictionary<string, string> owners = [];
+    private readonly Dictionary<string, string> prefixes = [];
     private Inventory? services;
     private List<string> groups = [];
 
@@ -55,12 +57,42 @@ internal sealed class ManagedTopics
         return found;
     }
 
+    /// <summary>Adds the topics in connectors' settings. The inventory has only those that a connector has already written.</summary>
+    public async Task<ManagedTopics> WithConnectorsAsync(
+        DeclarationTarget target, IEnumerable<DeclaredConnector> declared, CancellationToken cancellation)
+    {
+        var settings = declared.SelectMany(static one => one.Config.Select(setting => (one.Name, setting.Key, setting.Value))).ToList();
+        if (await target.MayHaveStateAsync("connect"))
+        {
+            var connect = await target.OpenConnectAsync();
+            foreach (var (name, stored) in await connect.GetAsync<JsonObject>("connectors?expand=info", cancellation))
+            {
+                settings.AddRange((stored?["info"]?["config"] as JsonObject ?? []).Select(one => (name, one.Key, $"{one.Value}")));
+            }
+        }
+
+        foreach (var (name, key, value) in settings)
+        {
+            if (key.Split('.') is [.., "topic"] or [.., "topic", "name"])
+            {
+                Add($"connector {name}", [value]);
+            }
+            else if (key is "topic.prefix" && value.Length > 0)
+            {
+                prefixes.TryAdd(value, $"connector {name}");
+            }
+        }
+
+        return this;
+    }
+
     /// <summary>Returns whether a topic belongs to the broker or a service.</summary>
     public bool IsInternal(string topic) => topic.StartsWith("__", StringComparison.Ordinal) || services?.IsInternal(topic) == true;
 
     /// <summary>Returns the owner of a topic that is not internal, such as "link east"; null if it has none.</summary>
     /// <remarks>The broker does not know the topics of an application in a classic group, so their names identify them.</remarks>
     public string? OwnerOf(string topic) => owners.GetValueOrDefault(topic)
+        ?? prefixes.FirstOrDefault(prefix => topic.StartsWith(prefix.Key, StringComparison.Ordinal)).Value
         ?? ((topic.EndsWith("-changelog", StringComparison.Ordinal) || topic.EndsWith("-repartition", StringComparison.Ordinal)
             || (topic.Contains("-subscription-", StringComparison.OrdinalIgnoreCase) && topic.EndsWith("-topic", StringComparison.Ordinal)))
             && groups.Find(group => topic.StartsWith($"{group}-", StringComparison.Ordinal)) is { } id ? $"application {id}" : null);

@@ -73,6 +73,12 @@ internal sealed class StorageFormatCommand(CommandContext context)
             {
                 unformatted.Add(directory);
             }
+            else if (found.ClusterId != id && arguments.GetValue(ignoreFormatted)
+                && context.FindVariable(ImageEnvironment.Marker) is "true")
+            {
+                // Start scripts for Confluent's image format with a new random id at each start.
+                context.Warn($"{directory} keeps its cluster id {found.ClusterId}.");
+            }
             else if (Mismatch(directory, found, id, options.Node.Id) is { } mismatch)
             {
                 throw new CommandException(mismatch);

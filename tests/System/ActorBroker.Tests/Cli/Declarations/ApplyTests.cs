@@ -197,6 +197,18 @@ public sealed class ApplyTests : IDisposable
     }
 
     [Fact]
+    public async Task Pruning_keeps_the_topic_of_a_connector_that_has_not_written_yet()
+    {
+        await using var kafka = await StartAsync();
+        Succeeded(await ApplyAsync(kafka, Shop));
+
+        var plan = Succeeded(await ApplyAsync(kafka, "topics: [{name: orders}]\n# end", "--prune", "--dry-run"));
+
+        Assert.Contains("- topic no\n", plan);
+        Assert.DoesNotContain("- topic 007", plan);
+    }
+
+    [Fact]
     public async Task Pruning_deletes_only_declared_kinds_and_asks_a_person()
     {
         await using var kafka = await StartAsync();
