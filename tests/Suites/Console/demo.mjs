@@ -44,12 +44,12 @@ async function explore({ browser, check, picturePath, ready }) {
     check("the demo's last suggestion writes a bad record", code === 0);
 
     await page.goto("/");
-    const finding = main.getByRole("link", { name: /archive/ }).first();
+    const finding = page.locator(".health li", { hasText: "connector archive has failed" }).getByRole("link");
     await finding.waitFor({ timeout: 60_000 });
     found.push(...await barriers(page));
     await finding.click();
     await page.getByText("Task 0 failed.").waitFor();
-    check("one click leads from the overview to the failed connector", new URL(page.url()).pathname === "/connectors/archive", page.url());
+    check("one click leads from the overview to the failed connector", page.url().endsWith("/connectors/archive"), page.url());
     found.push(...await barriers(page));
     check("the demo's pages are accessible", found.length === 0, found.join("; "));
     check("the demo's pages work without browser errors", complaints.length === 0, complaints.join("; "));
