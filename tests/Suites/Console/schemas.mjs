@@ -77,7 +77,8 @@ export async function schemas({ browser, base, cluster, check, eventually, get }
     await dialog.getByRole("textbox").fill(file);
     await inspect("delete");
     await submit("Delete permanently");
-    await eventually(() => get("/schemas"), (rows) => rows.length === 1);
+    await eventually(() => get("/schemas"), (rows) => rows.every(({ subject }) => subject !== file)
+        && rows.some(({ subject }) => subject === "shipments-value"));
     check("the schema pages work without browser errors", complaints.length === 0, complaints.join("; "));
     await close();
 }

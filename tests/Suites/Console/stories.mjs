@@ -25,12 +25,16 @@ export async function newcomer({ browser, base, check }) {
     await page.getByRole("button", { name: "as kcat" }).click();
     const command = await page.evaluate(() => navigator.clipboard.readText());
     check("a record can be copied as a command", /^kcat -b 127\.0\.0\.1:\d+ -C -t first\.steps -p [01] -o 0 -c 1$/.test(command), command);
+    const early = complaints.splice(0);
     await page.getByRole("button", { name: "Delete", exact: true }).click();
     await dialog.getByLabel(/Type its name/).fill("first.steps");
     await dialog.getByRole("button", { name: "Delete" }).click();
     await page.getByRole("heading", { name: "Topics" }).waitFor();
     await page.getByRole("link", { name: "first.steps" }).waitFor({ state: "detached" });
-    check("a newcomer creates, fills, reads and deletes a topic", complaints.length === 0, complaints.join("; "));
+
+    // A poll can race with the deletion.
+    const errors = [...early, ...complaints.filter((text) => !/404.*\/topics\/first\.steps/.test(text))];
+    check("a newcomer creates, fills, reads and deletes a topic", errors.length === 0, errors.join("; "));
     await close();
 }
 
