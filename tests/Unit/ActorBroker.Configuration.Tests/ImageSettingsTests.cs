@@ -20,10 +20,12 @@ public sealed class ImageSettingsTests : IDisposable
     public void Variables_are_properties()
     {
         var options = Load($"{Kraft} KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=APPS:PLAINTEXT,QUORUM:PLAINTEXT CLUSTER_ID=first-cluster "
-            + "KAFKA_ADVERTISED_LISTENERS=APPS://localhost:9000 KAFKA_CONTROLLER_QUORUM_VOTERS=7@localhost:9093 KAFKA_NUM_PARTITIONS=4").Options;
+            + "KAFKA_ADVERTISED_LISTENERS=APPS://localhost:9000 KAFKA_CONTROLLER_QUORUM_VOTERS=7@localhost:9093 KAFKA_NUM_PARTITIONS=4")
+            .Options;
 
         Assert.Equal((7, "first-cluster", 4), (options.Node.Id.Value, options.Node.ClusterId, options.Topics.NumPartitions));
-        Assert.Equal([("APPS", "localhost", 9000)], options.Listeners.Select(static one => (one.Name, one.AdvertisedHost, one.AdvertisedPort)));
+        Assert.Equal([("APPS", "localhost", 9000)], options.Listeners
+            .Select(static one => (one.Name, one.AdvertisedHost, one.AdvertisedPort)));
         Assert.False(options.Cluster.IsClustered);
     }
 
@@ -33,7 +35,8 @@ public sealed class ImageSettingsTests : IDisposable
         Write("/mnt/shared/config/server.properties", "num.partitions=9");
         var loaded = Load("ACTORBROKER_IMAGE= KAFKA_NUM_PARTITIONS=4 KAFKA_LISTENERS=nonsense CLUSTER_ID=x KSQL_BOOTSTRAP_SERVERS=a:1");
 
-        Assert.Equal((1, null, "127.0.0.1"), (loaded.Options.Topics.NumPartitions, loaded.Options.Node.ClusterId, loaded.Options.Listeners[0].Host));
+        Assert.Equal(
+            (1, null, "127.0.0.1"), (loaded.Options.Topics.NumPartitions, loaded.Options.Node.ClusterId, loaded.Options.Listeners[0].Host));
         Assert.Empty(loaded.Warnings);
     }
 
@@ -73,7 +76,8 @@ public sealed class ImageSettingsTests : IDisposable
     [InlineData("/tmp/kraft-combined-logs", "/tmp/kraft-combined-logs")]
     public void Data_goes_to_the_mounted_volume_unless_the_node_has_data(string mounts, string expected)
     {
-        Write("/proc/self/mountinfo", string.Concat($"/ /var/lib/actorbroker {mounts}".Split(' ').Select(static at => $"1 0 8:1 / {at} rw\n")));
+        Write("/proc/self/mountinfo", string.Concat($"/ /var/lib/actorbroker {mounts}".Split(' ')
+            .Select(static at => $"1 0 8:1 / {at} rw\n")));
         Assert.Equal([files.Root + expected], Load("").Options.Storage.DataDirs);
 
         Write("/var/lib/actorbroker/meta.properties", "node.id=1");
@@ -126,7 +130,8 @@ public sealed class ImageSettingsTests : IDisposable
         Write("/etc/kafka/secrets/credentials", "pass word\n");
         Write("/etc/kafka/scram-users", "SCRAM-SHA-256=[name=ann,password=a=1]\nSCRAM-SHA-512=[name=ann,password=\"a=1\"]\n");
 
-        var options = Load("KAFKA_LISTENERS=SSL://:9093 KAFKA_SSL_KEYSTORE_FILENAME=k.p12 KAFKA_SSL_KEYSTORE_CREDENTIALS=credentials").Options;
+        var options = Load("KAFKA_LISTENERS=SSL://:9093 KAFKA_SSL_KEYSTORE_FILENAME=k.p12 KAFKA_SSL_KEYSTORE_CREDENTIALS=credentials")
+            .Options;
 
         Assert.Equal($"{files.Root}/etc/kafka/secrets/k.p12", options.Listeners[0].Tls!.KeyStore.Location);
         Assert.Equal("pass word", options.Listeners[0].Tls!.KeyStore.Password);
@@ -143,7 +148,8 @@ public sealed class ImageSettingsTests : IDisposable
             + "KAFKA_CLIENT_PASSWORDS_FILE=/run/secrets/passwords KAFKA_TLS_SASL_SSL_CLIENT_AUTH=requested").Options;
 
         Assert.Equal(
-            [ClientAuthentication.Required, ClientAuthentication.Requested], options.Listeners.Select(static one => one.Tls!.ClientAuthentication));
+            [ClientAuthentication.Required, ClientAuthentication.Requested], options.Listeners
+                .Select(static one => one.Tls!.ClientAuthentication));
         Assert.EndsWith("certs/kafka.keystore.key", options.Listeners[0].Tls!.KeyStore.Key);
         Assert.Equal(new Secret("b"), options.Listeners[1].Sasl!.PlainUsers["bob"]);
         Assert.Equal(["ann", "bob"], options.FirstUsers.Keys.Order());
@@ -191,7 +197,8 @@ public sealed class ImageSettingsTests : IDisposable
     {
         Write("/etc/actorbroker/cluster.conf", File.ReadAllText(Path.Combine(Checkout.Root, "hocon", "cluster.conf")));
 
-        var options = Load($"{Kraft} KAFKA_CONTROLLER_QUORUM_VOTERS={voters} KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=APPS:{protocol} {more}").Options;
+        var options = Load($"{Kraft} KAFKA_CONTROLLER_QUORUM_VOTERS={voters} KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=APPS:{protocol} {more}")
+            .Options;
 
         Assert.Equal((isClustered, offsetReplicas), (options.Cluster.IsClustered, options.Groups.OffsetsTopicReplicationFactor));
     }
@@ -209,7 +216,8 @@ public sealed class ImageSettingsTests : IDisposable
     public void Common_values_of_older_files_apply_and_open_no_port()
     {
         var options = Load("KAFKA_BROKER_ID=-1 KAFKA_AUTHORIZER_CLASS_NAME=kafka.security.authorizer.AclAuthorizer KAFKA_REST_ENABLE=false "
-            + "KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://localhost:29092 KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=127.0.0.1:9093").Options;
+            + "KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://localhost:29092 KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=127.0.0.1:9093")
+            .Options;
 
         Assert.Equal((1, true, 9092), (options.Node.Id.Value, options.Authorizer.Enabled, options.Listeners[0].Port));
         Assert.Equal((null, false), (options.Rest.Listener, options.Console.AllowRemoteAnonymous));
