@@ -12,7 +12,7 @@ internal sealed record DataSurvey(
     /// <summary>Gets whether every good row is an object, and <see cref="Columns"/> lists all their fields.</summary>
     public bool IsTable { get; init; }
 
-    /// <summary>Gets the earliest time in the timestamp column, or null if there is no such column.</summary>
+    /// <summary>Gets the earliest time in the timestamp column, or null without that column.</summary>
     public long? OldestTimestampMs { get; init; }
 
     /// <summary>Returns a JSON Schema in which every column is optional, so that a later file may leave one empty.</summary>

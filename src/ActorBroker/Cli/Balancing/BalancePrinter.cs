@@ -67,7 +67,7 @@ internal sealed class BalancePrinter(CommandContext context, bool isJson)
             context.Line(request.Operation switch
             {
                 BalanceOperation.Rebalance => outcome.Moves == 0 ? "No move would improve the balance." : $"Rebalanced: {work}.",
-                BalanceOperation.Decommission when request.Brokers.Count == 0 => "There is no other broker to decommission.",
+                BalanceOperation.Decommission when request.Brokers.Count == 0 => "Only the kept brokers remain.",
                 BalanceOperation.Decommission => $"Decommissioned broker(s) {brokers}: {work}.",
                 BalanceOperation.Maintenance => $"Broker(s) {brokers} in maintenance. To end it, run the same command with --cancel.",
                 _ => $"The replication factor of {string.Join(", ", request.Topics)} is {request.ReplicationFactor}: {work}.",

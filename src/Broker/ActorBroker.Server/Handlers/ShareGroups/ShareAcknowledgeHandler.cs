@@ -58,7 +58,11 @@ public sealed class ShareAcknowledgeHandler(Broker broker, SharePartitions share
                 TopicId = topic.Key.Value,
                 Partitions = [.. topic.Select(static partition => partition.Data)],
             })],
-            NodeEndpoints = [.. ShareAnswers.EndpointsOf(broker, partitions.Where(static partition => partition.Data.ErrorCode == ErrorCode.NotLeaderOrFollower).Select(static partition => partition.Data.CurrentLeader.LeaderId), context.Connection)
+            NodeEndpoints = [.. ShareAnswers.EndpointsOf(
+                broker,
+                partitions.Where(static partition => partition.Data.ErrorCode == ErrorCode.NotLeaderOrFollower)
+                    .Select(static partition => partition.Data.CurrentLeader.LeaderId),
+                context.Connection)
                 .Select(static leader => new ShareAcknowledgeResponse.NodeEndpoint { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack })],
         };
     }

@@ -138,7 +138,12 @@ public sealed class ShareFetchHandler(Broker broker, SharePartitions shares, Sha
                 TopicId = topic.Key.Value,
                 Partitions = [.. topic.Select(static entry => entry.Value)],
             })],
-            NodeEndpoints = [.. ShareAnswers.EndpointsOf(broker, found.Values.Where(static data => ErrorCode.NotLeaderOrFollower == data.ErrorCode || ErrorCode.NotLeaderOrFollower == data.AcknowledgeErrorCode).Select(static data => data.CurrentLeader.LeaderId), context.Connection)
+            NodeEndpoints = [.. ShareAnswers.EndpointsOf(
+                broker,
+                found.Values.Where(static data => ErrorCode.NotLeaderOrFollower == data.ErrorCode
+                    || ErrorCode.NotLeaderOrFollower == data.AcknowledgeErrorCode)
+                    .Select(static data => data.CurrentLeader.LeaderId),
+                context.Connection)
                 .Select(static leader => new ShareFetchResponse.NodeEndpoint { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack })],
         };
     }

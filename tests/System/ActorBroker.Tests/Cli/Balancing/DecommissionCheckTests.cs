@@ -72,7 +72,7 @@ public sealed class DecommissionCheckTests
         Assert.Contains("Decommissioned broker(s) 3,4", (await shell.RunAsync("cluster --decommission --keep 1,2")).Out);
 
         await shell.ExpectAsync(static all => all.All(static one => one.Replicas.Order().SequenceEqual([1, 2])));
-        Assert.Equal("There is no other broker to decommission.\n", (await shell.RunAsync("cluster --decommission --keep 1,2,3,9")).Out);
+        Assert.Equal("Only the kept brokers remain.\n", (await shell.RunAsync("cluster --decommission --keep 1,2,3,9")).Out);
         Assert.Contains("refused", (await shell.RunAsync("cluster --decommission --keep 9", exitCode: 1)).Error);
         await shell.RunAsync("cluster --decommission --keep 1 --id 2", exitCode: 2);
         await shell.RunAsync("cluster --keep 1", exitCode: 2);
