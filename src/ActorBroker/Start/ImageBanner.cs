@@ -1,5 +1,4 @@
 using ActorBroker.Model.Options;
-using ActorBroker.Node.Status;
 using ActorBroker.Server.Network;
 using ActorBroker.Services;
 
@@ -27,15 +26,8 @@ internal static class ImageBanner
                 + $"For any other address, add -e KAFKA_ADVERTISED_LISTENERS={listener.Name}://HOST:PORT "
                 + $"-e KAFKA_LISTENERS={listener.Name}://:{listener.AdvertisedPort}"
             : $"{listener.Name}://{new HostPort(listener.AdvertisedHost, listener.AdvertisedPort)}");
-        output.WriteLine($"""
-            ActorBroker {BrokerVersion.Text}
-              node       {options.Node.Id}
-              cluster    {clusterId}
-              listeners  {string.Join(", ", addresses)}
-              data       {string.Join(", ", options.Storage.DataDirs)}
-              console    {(console is null ? "none" : DescribeConsole(options, console))}
-
-            """);
+        output.WriteLine(StartBanner.Summary(options, clusterId, addresses, console is null ? null : DescribeConsole(options, console)));
+        output.WriteLine();
         output.Flush();
     }
 

@@ -25,12 +25,7 @@ internal static class StartBanner
         }
 
         output.WriteLine($"""
-            ActorBroker {BrokerVersion.Text}
-              node       {options.Node.Id}
-              cluster    {clusterId}
-              listeners  {string.Join(", ", addresses)}
-              data       {string.Join(", ", options.Storage.DataDirs)}
-              console    {console ?? "none"}
+            {Summary(options, clusterId, addresses, console)}
 
             Try it from another terminal:
               echo hello | kcat -P -b {bootstrap} -t greetings
@@ -40,6 +35,16 @@ internal static class StartBanner
             """);
         output.Flush();
     }
+
+    /// <summary>Returns the lines with which every banner starts.</summary>
+    public static string Summary(BrokerOptions options, string clusterId, IEnumerable<string> listeners, string? console) => $"""
+        ActorBroker {BrokerVersion.Text}
+          node       {options.Node.Id}
+          cluster    {clusterId}
+          listeners  {string.Join(", ", listeners)}
+          data       {string.Join(", ", options.Storage.DataDirs)}
+          console    {console ?? "none"}
+        """;
 
     private static string Bracketed(string host) => host.Contains(':') ? $"[{host}]" : host;
 }

@@ -89,7 +89,7 @@ internal sealed class DeclarationTarget : IAsyncDisposable
 
     public Task<SchemaRegistryClient> OpenRegistryAsync() => NameOptionAsync(async () =>
     {
-        registry = await RegistryConnection.OpenAsync(context, settings, url is null ? null : $"{url}/registry", [], cancellation);
+        registry ??= await RegistryConnection.OpenAsync(context, settings, url is null ? null : $"{url}/registry", [], cancellation);
         var identity = await registry.Http.GetAsync<JsonObject>("v1/metadata/id", cancellation);
         RequireSameCluster(identity["scope"]?["clusters"]?["kafka-cluster"], "the schema registry");
         return registry;
@@ -97,7 +97,7 @@ internal sealed class DeclarationTarget : IAsyncDisposable
 
     public Task<ConnectRestClient> OpenConnectAsync() => NameOptionAsync(async () =>
     {
-        connect = await ConnectRestClient.OpenAsync(url is null ? null : $"{url}/connect", Options, cancellation);
+        connect ??= await ConnectRestClient.OpenAsync(url is null ? null : $"{url}/connect", Options, cancellation);
         RequireSameCluster((await connect.GetAsync<JsonObject>("", cancellation))["kafka_cluster_id"], "Connect");
         return connect;
     });
