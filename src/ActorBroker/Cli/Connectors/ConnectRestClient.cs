@@ -13,6 +13,8 @@ internal sealed class ConnectRestClient : IDisposable
 {
     private readonly ServiceHttpClient http;
 
+    public ConnectRestClient(Uri address, ServiceAccess access) => http = new(address, access);
+
     private ConnectRestClient(Uri address, ClientOptions cluster) => http = new(address, cluster);
 
     public static Option<string?> UrlOption(string description) => new("--connect-url") { Description = description, HelpName = "url" };

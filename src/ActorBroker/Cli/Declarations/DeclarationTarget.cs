@@ -97,7 +97,9 @@ internal sealed class DeclarationTarget : IAsyncDisposable
 
     public Task<ConnectRestClient> OpenConnectAsync() => NameOptionAsync(async () =>
     {
-        connect ??= await ConnectRestClient.OpenAsync(url is null ? null : $"{url}/connect", Options, cancellation);
+        connect ??= url is null
+            ? await ConnectRestClient.OpenAsync(null, Options, cancellation)
+            : new ConnectRestClient(new Uri($"{url}/connect"), RegistryConnection.AccessTo(url, settings));
         RequireSameCluster((await connect.GetAsync<JsonObject>("", cancellation))["kafka_cluster_id"], "Connect");
         return connect;
     });
@@ -108,7 +110,9 @@ internal sealed class DeclarationTarget : IAsyncDisposable
         var reason = "";
         foreach (var candidate in url is null ? RegistryConnection.HostsOf(Options).Select(static host => $"http://{host}:8080") : [url])
         {
-            using var http = new ServiceHttpClient(new Uri($"{candidate}/api/v1"), Options);
+            var address = new Uri($"{candidate}/api/v1");
+            using var http = new ServiceHttpClient(
+                address, url is null ? ServiceAccess.Inherit(address, Options) : RegistryConnection.AccessTo(url, settings));
             try
             {
                 RequireSameCluster(JsonNode.Parse(await GetAsync("session"))?["clusterId"], "the console");

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Clients;
 using ActorBroker.Cli.Options;
+using ActorBroker.Cli.Services;
 using ActorBroker.Client;
 using ActorBroker.Client.Serdes;
 
@@ -76,6 +77,10 @@ internal static class RegistryConnection
         return Create(context, url, Normalize(file.RegistrySettings()), null);
     }
 
+    /// <summary>Returns the access that the registry settings give to a URL, for the other services on the registry's port.</summary>
+    public static ServiceAccess AccessTo(string url, ClientSettings client) =>
+        TakeAccess(url, Normalize(client.RegistrySettings()), client.Admin());
+
     private static Dictionary<string, string> Normalize(IEnumerable<KeyValuePair<string, string>> settings) => settings
         .GroupBy(static setting => setting.Key.StartsWith(Prefix, StringComparison.Ordinal) ? setting.Key[Prefix.Length..] : setting.Key)
         .ToDictionary(static group => group.Key, static group => group.Last().Value.Trim());
@@ -86,6 +91,27 @@ internal static class RegistryConnection
 
     private static SchemaRegistryClient Create(
         CommandContext context, string url, Dictionary<string, string> settings, ClientOptions? cluster)
+    {
+        var access = TakeAccess(url, settings, cluster);
+        foreach (var unknown in settings.Keys.Where(static name => name != "url" && !IsTlsSetting(name)))
+        {
+            context.Warn($"{unknown} is not a known schema registry setting, and is ignored.");
+        }
+
+        return new SchemaRegistryClient(new SchemaRegistryClientOptions
+        {
+            Url = url,
+            UserName = access.UserName,
+            Password = access.Password,
+            Token = access.Token,
+            Tls = access.Tls,
+        });
+    }
+
+    private static bool IsTlsSetting(string name) => name.StartsWith("ssl.", StringComparison.Ordinal);
+
+    /// <summary>Removes the credentials from the settings, and returns the access that they and the TLS settings give.</summary>
+    private static ServiceAccess TakeAccess(string url, Dictionary<string, string> settings, ClientOptions? cluster)
     {
         var urls = RegistryHttpClient.ParseUrls(url);
         var isOnBroker = cluster is not null && urls.All(one => HostsOf(cluster).Contains(one.Host));
@@ -105,20 +131,14 @@ internal static class RegistryConnection
                 + "Use USER_INFO, URL, SASL_INHERIT, STATIC_TOKEN or SASL_OAUTHBEARER_INHERIT."),
         };
         var sasl = inherits && login is null && token is null ? cluster?.Security?.Sasl : null;
-        var tls = settings.Where(static setting => setting.Key.StartsWith("ssl.", StringComparison.Ordinal)).ToDictionary();
-        foreach (var unknown in settings.Keys.Except([.. tls.Keys, "url"]))
+        var tls = settings.Where(static setting => IsTlsSetting(setting.Key)).ToDictionary();
+        return new ServiceAccess
         {
-            context.Warn($"{unknown} is not a known schema registry setting, and is ignored.");
-        }
-
-        return new SchemaRegistryClient(new SchemaRegistryClientOptions
-        {
-            Url = url,
             UserName = login?[0] ?? sasl?.UserName,
             Password = login?[1] ?? sasl?.Password,
             Token = token is null ? sasl?.Token : _ => ValueTask.FromResult(token),
             Tls = tls.Count > 0 ? BindTls(tls) : isOnBroker ? cluster!.Security?.Tls : null,
-        });
+        };
 
         string? Take(string name) => settings.Remove(name, out var value) && value.Length > 0 ? value : null;
     }

@@ -2,7 +2,6 @@ using System.Net.Http.Headers;
 using System.Security.Authentication;
 using System.Text;
 using System.Text.Json.Nodes;
-using ActorBroker.Cli.Registry;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Services;
@@ -16,19 +15,20 @@ internal sealed class ServiceHttpClient : IDisposable
     private readonly Func<CancellationToken, ValueTask<string>>? token;
 
     public ServiceHttpClient(Uri address, ClientOptions cluster, int connectTimeoutSeconds = 30)
+        : this(address, ServiceAccess.Inherit(address, cluster), connectTimeoutSeconds)
+    {
+    }
+
+    public ServiceHttpClient(Uri address, ServiceAccess access, int connectTimeoutSeconds = 30)
     {
         Url = address.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
-
-        // The Kafka credentials go to no other host, and never cross a network unencrypted.
-        var security = RegistryConnection.HostsOf(cluster).Contains(address.Host) ? cluster.Security : null;
-        var sasl = address is { UserInfo: "" } and ({ IsLoopback: true } or { Scheme: "https" }) ? security?.Sasl : null;
         var handler = new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
             UseProxy = !address.IsLoopback,
             ConnectTimeout = TimeSpan.FromSeconds(connectTimeoutSeconds),
         };
-        if (security?.Tls is { } tls)
+        if (access.Tls is { } tls)
         {
             var check = new CertificateCheck(address.IdnHost, tls);
             handler.SslOptions = tls.ToOptions(address.IdnHost, check);
@@ -36,8 +36,8 @@ internal sealed class ServiceHttpClient : IDisposable
                 check.Accepts(sender, certificate, chain, errors) ? true : throw new AuthenticationException(check.Refusal);
         }
 
-        var login = sasl?.UserName is { } user ? $"{user}:{sasl.Password}" : Uri.UnescapeDataString(address.UserInfo);
-        token = sasl?.Token;
+        var login = access.UserName is { } user ? $"{user}:{access.Password}" : Uri.UnescapeDataString(address.UserInfo);
+        token = access.Token;
         http = new HttpClient(handler) { MaxResponseContentBufferSize = MaxResponseBytes };
         http.DefaultRequestHeaders.Authorization = login is "" ? null : new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
     }
