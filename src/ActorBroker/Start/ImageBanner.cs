@@ -34,6 +34,11 @@ internal static class ImageBanner
     private static string DescribeConsole(BrokerOptions options, string url)
     {
         var console = new Uri(url);
+        if (Environment.GetEnvironmentVariable("KUBERNETES_SERVICE_HOST") is not null)
+        {
+            return $"{console.Scheme}://localhost:{console.Port}, with kubectl port-forward {Environment.MachineName} {console.Port}";
+        }
+
         return ConsoleListener.AddressOf(options).Host is not ("127.0.0.1" or "localhost" or "::1")
             ? $"{console.Scheme}://localhost:{console.Port} from the host, with -p {console.Port}:{console.Port}"
             : ConsoleListener.HasLogin(options)
