@@ -180,6 +180,8 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 10
             failureThreshold: 3
+            # Before Kubernetes 1.34, an update of Parallel pods ignores minReadySeconds, so the probe waits instead.
+            successThreshold: 3
           # Succeeds during log recovery and while the node waits for the controllers, when a restart would not help.
           livenessProbe:
             httpGet: { path: /health/live, port: metrics }

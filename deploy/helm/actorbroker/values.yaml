@@ -118,7 +118,8 @@ scaling:
   # and is omitted before Kubernetes 1.30.
   guard: true
 
-# How long a replaced pod must be in sync before an upgrade continues. It gives clients time to resolve the new address.
+# How long a replaced pod must be in sync before an upgrade continues. It gives clients time to resolve the new address,
+# so raise it if they or the cluster's DNS cache addresses for longer.
 minReadySeconds: 10
 # Permits an upgrade while a broker or controller is not ready. It may then stop a second pod, and block writes.
 allowDegradedUpgrade: false
@@ -134,15 +135,11 @@ monitoring:
   labels: {}
   interval: 15s
 
-# Topics, users, ACLs, schemas and connectors, in the format of `actorbroker apply`. A Job applies them after each
-# installation and upgrade.
+# The lists topics, users, acls, schemas and connectors, in the format of `actorbroker apply`. A Job applies them after
+# each installation and upgrade. For example:
+#   topics: [{ name: orders, partitions: 6 }]
 apply:
-  topics: []
-  users: []
-  acls: []
-  schemas: []
-  connectors: []
-  # Deletes what is not declared.
+  # Deletes undeclared objects of the kinds that have a list here. An empty list deletes all objects of its kind.
   prune: false
   # Environment variables of the Job, for ${env:NAME} in the declarations.
   env: []

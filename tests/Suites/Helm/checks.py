@@ -44,6 +44,10 @@ REJECTED = [
     ({"sasl": {"users": SECURED["sasl"]["users"]}}, "requires sasl.enabled"),
     ({"racks": {"enabled": True}}, "racks.kubectlImage"),
     ({"apply": {"schemas": [{"subject": "a"}]}, "http": {"enabled": False}}, "require http.enabled"),
+    ({"apply": {"schemas": [{"subject": "a", "file": "a.avsc"}]}}, "cannot read the files"),
+    ({"apply": {"schemas": [{"subject": "a", "versions": [{"file": "a.avsc"}]}]}}, "cannot read the files"),
+    ({"apply": {"prune": True}}, "no effect without a list"),
+    (SECURED | {"apply": {"users": [], "prune": True}}, "would delete the users"),
 ]
 
 
@@ -128,6 +132,13 @@ def adding_a_broker_restarts_no_pod():
     assert before["spec"]["template"] == after["spec"]["template"]
 
 
+def an_upgrade_waits_between_pods_on_every_version():
+    assert node_of(render({"minReadySeconds": 12}, version="1.33.0"))["readinessProbe"]["successThreshold"] == 4
+    objects = render({"minReadySeconds": 12})
+    assert objects["StatefulSet", "kafka-actorbroker"]["spec"]["minReadySeconds"] == 12
+    assert "successThreshold" not in node_of(objects)["readinessProbe"]
+
+
 def separate_roles_get_their_own_ids_and_addresses():
     objects = render(VALUES["separate"])
     settings = settings_of(objects, "kafka-actorbroker-worker")
@@ -152,6 +163,9 @@ def declarations_get_a_job():
     declared = yaml.safe_load(objects["ConfigMap", "kafka-actorbroker"]["data"]["apply.yaml"])
     assert declared == {"topics": [{"name": "orders"}], "users": [{"name": "a", "password": "${env:A}"}]}
     assert "--prune" in objects["Job", "kafka-actorbroker-apply"]["spec"]["template"]["spec"]["containers"][0]["args"]
+    objects = render(SECURED | {"apply": {"acls": [], "prune": True}})
+    assert yaml.safe_load(objects["ConfigMap", "kafka-actorbroker"]["data"]["apply.yaml"]) == {"acls": []}
+    assert ("Job", "kafka-actorbroker-apply") in objects
 
 
 def monitoring_covers_every_node_and_alert():
@@ -260,7 +274,7 @@ def main():
         kubernetes_accepts_all_objects_at_the_restricted_level, replication_fits_the_brokers, adding_a_broker_restarts_no_pod,
         separate_roles_get_their_own_ids_and_addresses, anonymous_access_is_announced_and_ends_with_sasl, declarations_get_a_job,
         monitoring_covers_every_node_and_alert, each_installation_gets_its_own_secret_and_keeps_it, only_a_drained_cluster_scales_down,
-        upgrades_that_would_break_the_cluster_are_rejected]
+        upgrades_that_would_break_the_cluster_are_rejected, an_upgrade_waits_between_pods_on_every_version]
     failed = 0
     with api_server():
         for check in checks:

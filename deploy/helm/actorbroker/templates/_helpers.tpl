@@ -56,13 +56,9 @@ app.kubernetes.io/component: {{ last . }}
 http{{ if .Values.tls.secretName }}s{{ end }}://{{ include "actorbroker.name" . }}-http.{{ .Release.Namespace }}.svc
 {{- end -}}
 
-{{/* The declarations for `actorbroker apply` as YAML; empty if there are none. */}}
+{{/* The declarations for `actorbroker apply` as YAML; empty if there are none. An empty list matters for pruning. */}}
 {{- define "actorbroker.declarations" -}}
-{{- $declared := dict -}}
-{{- range $kind, $items := omit .Values.apply "prune" "env" -}}
-{{- if $items }}{{ $_ := set $declared $kind $items }}{{ end -}}
-{{- end -}}
-{{- if $declared }}{{ toYaml $declared }}{{ end -}}
+{{- with omit .Values.apply "prune" "env" }}{{ toYaml . }}{{ end -}}
 {{- end -}}
 
 {{- define "actorbroker.containerSecurity" -}}

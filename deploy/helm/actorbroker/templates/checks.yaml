@@ -26,11 +26,21 @@
 {{- if and .Values.racks.enabled (not .Values.racks.kubectlImage) (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) }}
   {{- fail "Before Kubernetes 1.35, pods do not carry their zone. Set racks.kubectlImage to an image with sh and kubectl." }}
 {{- end }}
-{{- if and (or .Values.apply.schemas .Values.apply.connectors) (not .Values.http.enabled) }}
+{{- if and (pick .Values.apply "schemas" "connectors") (not .Values.http.enabled) }}
   {{- fail "apply.schemas and apply.connectors require http.enabled." }}
 {{- end }}
-{{- if and .Values.apply.prune .Values.sasl.users }}
-  {{- fail "apply.prune could delete the users in sasl.users. Declare them in apply.users instead." }}
+{{- range .Values.apply.schemas }}
+  {{- range prepend (.versions | default list) . }}
+    {{- if hasKey . "file" }}
+      {{- fail "The Job cannot read the files in apply.schemas. Put the text in schema instead, such as with --set-file." }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if and .Values.apply.prune (not (include "actorbroker.declarations" .)) }}
+  {{- fail "apply.prune has no effect without a list, such as apply.topics. An empty list deletes all objects of its kind." }}
+{{- end }}
+{{- if and .Values.apply.prune (hasKey .Values.apply "users") .Values.sasl.users }}
+  {{- fail "apply.prune would delete the users in sasl.users. Declare them in apply.users instead." }}
 {{- end }}
 
 {{- $running := dig "metadata" "annotations" dict (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}

@@ -13,6 +13,8 @@ data:
     {{- if .Values.tls.secretName }}
     ssl.truststore.type=PEM
     ssl.truststore.location=/etc/actorbroker-tls/ca.crt
+    schema.registry.ssl.truststore.type=PEM
+    schema.registry.ssl.truststore.location=/etc/actorbroker-tls/ca.crt
     {{- end }}
     {{- if .Values.sasl.enabled }}
     config.providers=env
@@ -20,6 +22,8 @@ data:
     sasl.mechanism=SCRAM-SHA-512
     sasl.username=admin
     sasl.password=${env:ADMIN_PASSWORD}
+    # The HTTP Service has another name than the bootstrap server, so it gets the login only on request.
+    basic.auth.credentials.source=SASL_INHERIT
     {{- end }}
   {{- with include "actorbroker.declarations" . }}
   apply.yaml: |

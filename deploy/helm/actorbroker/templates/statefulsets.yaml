@@ -171,6 +171,10 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 10
             failureThreshold: 3
+            {{- if semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version }}
+            # Before Kubernetes 1.34, an update of Parallel pods ignores minReadySeconds, so the probe waits instead.
+            successThreshold: {{ add1 (div (add .Values.minReadySeconds 4) 5) }}
+            {{- end }}
           # Succeeds during log recovery and while the node waits for the controllers, when a restart would not help.
           livenessProbe:
             httpGet: { path: /health/live, port: metrics }
