@@ -19,6 +19,7 @@ internal static class OptionsBinder
         ServiceBinder.Check(read, options.Sql);
         AuthorizerBinder.Check(read, options.Audit);
         GroupBinder.Check(read, options);
+        ServiceBinder.Check(read, options.Queues);
         BackupBinder.Check(read, options.Backup, options.Tiering);
         options = options with
         {
@@ -30,6 +31,10 @@ internal static class OptionsBinder
             Metrics = options.Metrics with { Listener = read.OptionalAddress("metrics.listener", "host:port or null") },
             Otlp = MonitoringBinder.Bind(read, options.Otlp),
             Console = ConsoleBinder.Bind(read, options.Console),
+            Amqp = options.Amqp with
+            {
+                Tls = options.Amqp.TlsListener is null ? null : TlsBinder.Bind(read, "for AMQP", SecurityProtocol.Ssl),
+            },
             Connect = ServiceBinder.Bind(read, options.Connect),
             Tiering = TieringBinder.Bind(read, options.Tiering),
             ClientMetrics = MonitoringBinder.Bind(read, options.ClientMetrics),

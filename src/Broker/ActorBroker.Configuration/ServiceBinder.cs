@@ -10,6 +10,10 @@ internal static class ServiceBinder
     public static void Check(SettingsReader read, RegistryOptions options) =>
         Require(read, "registry.topic", IsTopic(options.Topic), "a topic name that does not start with two underscores");
 
+    public static void Check(SettingsReader read, QueueServiceOptions options) => Require(
+        read, "queues.topic", IsTopic(options.Topic) && options.Topic.Length <= 200,
+        "a topic name of at most 200 characters that does not start with two underscores");
+
     public static void Check(SettingsReader read, HttpOptions options)
     {
         RequireAll("origins", options.CorsOrigins, "* or an origin such as https://app.example.com:8443, without a path", IsOrigin);

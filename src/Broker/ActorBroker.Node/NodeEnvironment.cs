@@ -29,8 +29,14 @@ public sealed record NodeEnvironment
     /// <summary>Gets the handler that takes ownership of channels from other nodes' services. It must not block.</summary>
     internal Action<Stream>? AcceptServiceChannel { get; init; }
 
+    /// <summary>Gets the handler that takes ownership of a tunnel with the named service's own protocol. It must not block.</summary>
+    internal Action<string, Stream>? AcceptPeerChannel { get; init; }
+
     /// <summary>Gets the validator for topics with schema validation; null if the process hosts no schema registry.</summary>
     internal ISchemaValidator? SchemaValidator { get; init; }
+
+    /// <summary>Gets the function through which share groups reach durable queues; null if the process hosts no services.</summary>
+    internal SharedQueueFinder? FindQueue { get; init; }
 
     /// <summary>Gets the services that cluster links must respect; null if the process hosts none.</summary>
     internal Model.Inventories.HostedServices? Services { get; init; }

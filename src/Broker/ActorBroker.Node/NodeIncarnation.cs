@@ -280,6 +280,7 @@ internal sealed class NodeIncarnation : IDisposable
     {
         var node = await NodeParts.StartAsync(start, metadata).ConfigureAwait(false);
         Parts = node;
+        node.Shares.Groups.Queues!.Finder = environment.FindQueue;
         if (options.Cluster.IsClustered)
         {
             ConfirmLeadersOf(node, start, metadata.Cluster);
@@ -339,7 +340,11 @@ internal sealed class NodeIncarnation : IDisposable
 
         host.Start();
         var peers = new PeerTunnels(start.Links?.Network, metadata.Cluster, workers.TunnelAddressOf).WatchBrokers();
-        var target = GatewayTarget = new GatewayTarget(node.Broker, host, peers, environment.AcceptServiceChannel);
+        var target = GatewayTarget = new GatewayTarget(node.Broker, host, peers, environment.AcceptServiceChannel)
+        {
+            Shares = node.Shares,
+            AcceptPeer = environment.AcceptPeerChannel,
+        };
         start.Links?.AcceptTunnels(target);
         mirroring.FollowLinks();
         tiering.Start();

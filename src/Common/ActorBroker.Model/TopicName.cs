@@ -30,5 +30,7 @@ public static class TopicName
     };
 
     /// <summary>Whether two names differ only in '.' and '_', which metric names cannot tell apart.</summary>
-    public static bool Collides(string left, string right) => left.Replace('.', '_') == right.Replace('.', '_');
+    public static bool Collides(string left, string right) =>
+        left.Length == right.Length && left.AsSpan().CommonPrefixLength(right) is var same
+        && (same == left.Length || (left[same] is '.' or '_' && left.Replace('.', '_') == right.Replace('.', '_')));
 }

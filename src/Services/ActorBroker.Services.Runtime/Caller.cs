@@ -25,6 +25,8 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
     public IPAddress Address => identity.Address;
 
+    public CallerIdentity Identity => identity;
+
     /// <summary>Gets the value for <see cref="ClientOptions.BootstrapServers"/>.</summary>
     public string BootstrapServers => gateway.BootstrapServers;
 

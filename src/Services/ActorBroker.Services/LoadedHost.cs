@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Http.Hosting;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Services;
+using ActorBroker.Queues;
 using ActorBroker.Services.Runtime.Hosting;
 using ActorBroker.Services.Runtime.Listeners;
 using ActorBroker.WebConsole.Hosting;
@@ -88,12 +89,39 @@ internal sealed class LoadedHost : IAsyncDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     public Task ServeAsync(Stream channel) => Http.ServeAsync(channel);
 
+    /// <summary>Closes the channel if the service is unavailable. The other node then retries.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public async Task ServePeerAsync(string service, Stream channel)
+    {
+        try
+        {
+            if (await services.GetAsync<INodeService>(service, CancellationToken.None).ConfigureAwait(false) is IPeerService peer)
+            {
+                peer.AcceptPeer(channel);
+                return;
+            }
+        }
+        catch (ServiceException)
+        {
+            // The service is starting, restarting or dormant.
+        }
+
+        await channel.DisposeAsync().ConfigureAwait(false);
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     public Task ActivateAsync(string service)
     {
         services.Activate(service);
         return Task.CompletedTask;
     }
+
+    /// <inheritdoc cref="SharedQueueFinder"/>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public Task<ISharedQueue?> FindQueueAsync(string topic) => LoadedQueues.FindAsync(services, topic);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public Task<string?> FindBusyQueueAsync() => LoadedQueues.FindBusyAsync(services);
 
     /// <inheritdoc cref="HostedServices.ListAsync"/>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -123,6 +151,32 @@ internal sealed class LoadedHost : IAsyncDisposable
         {
             protocol.Dispose();
         }
+    }
+
+    /// <summary>The only type that names the queue service, which loads its assembly.</summary>
+    private static class LoadedQueues
+    {
+        /// <summary>A share fetch must not wait for a service that is taking over.</summary>
+        private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(2);
+
+        public static async Task<ISharedQueue?> FindAsync(ServiceHost services, string topic)
+        {
+            try
+            {
+                var starting = services.GetAsync<QueueService>(QueueService.Name, CancellationToken.None).AsTask();
+                var queues = await starting.WaitAsync(StartTimeout).ConfigureAwait(false);
+                return queues is null ? null : await queues.ShareGroups.FindAsync(topic).ConfigureAwait(false);
+            }
+            catch (Exception error) when (error is ServiceException or TimeoutException or ObjectDisposedException)
+            {
+                throw new IOException(error.Message, error);
+            }
+        }
+
+        public static Task<string?> FindBusyAsync(ServiceHost services) =>
+            services[QueueService.Name].Current is { Started.Task.IsCompleted: true, Stopping.IsCancellationRequested: false } running
+                ? QueueSettling.FindBusyAsync((QueueService)running.Service)
+                : Task.FromResult<string?>(null);
     }
 
     /// <summary>The only type that names the HTTP host, which loads ASP.NET Core.</summary>

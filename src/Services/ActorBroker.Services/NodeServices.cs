@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using ActorBroker.Network.Tls;
 using ActorBroker.Node;
 using Microsoft.Extensions.Logging;
@@ -74,7 +75,9 @@ internal sealed class NodeServices : IAsyncDisposable
         WorkTopics = services.Where(static service => service.ActivationTopic is not null)
             .ToDictionary(static service => service.Name, static service => service.ActivationTopic!),
         AcceptServiceChannel = channel => _ = UseHostAsync(loaded => loaded.ServeAsync(channel), channel),
+        AcceptPeerChannel = (service, channel) => _ = UseHostAsync(loaded => loaded.ServePeerAsync(service, channel), channel),
         SchemaValidator = Options.Registry.Enabled ? new LazySchemaValidator(use => UseHostAsync(use, null)) : null,
+        FindQueue = FindQueueAsync,
         Services = new(Array.ConvertAll(services, static service => service.Name), ListInventoryAsync),
         ServiceProblems = () => host is { IsCompletedSuccessfully: true } loaded
             ? loaded.Result.GetProblems()
@@ -96,6 +99,12 @@ internal sealed class NodeServices : IAsyncDisposable
 
     /// <summary>Returns the node once it has opened its logs.</summary>
     public BrokerNode? FindNode() => node;
+
+    /// <summary>Describes a queue that is still acting on the current time; null if none is. It starts nothing.</summary>
+    public Task<string?> FindBusyQueueAsync() =>
+        host is { IsCompletedSuccessfully: true } loaded && stopping is null && node?.Image?.FindTopic(Options.Queues.Topic) is not null
+            ? loaded.Result.FindBusyQueueAsync()
+            : Task.FromResult<string?>(null);
 
     /// <summary>Stops the services. Call it before stopping the node, so that they can flush and commit.</summary>
     public ValueTask DisposeAsync()
@@ -216,6 +225,13 @@ internal sealed class NodeServices : IAsyncDisposable
         await UseHostAsync(async loaded => objects = await loaded.ListInventoryAsync(service, cancellation).ConfigureAwait(false), null)
             .ConfigureAwait(false);
         return objects;
+    }
+
+    private async Task<ISharedQueue?> FindQueueAsync(string topic)
+    {
+        Task<ISharedQueue?>? finding = null;
+        await UseHostAsync(loaded => Task.FromResult(finding = loaded.FindQueueAsync(topic)), null).ConfigureAwait(false);
+        return await (finding ?? throw new IOException("The node's services are stopping or failed to start.")).ConfigureAwait(false);
     }
 
     private async Task StopAsync()

@@ -1,7 +1,9 @@
+using ActorBroker.Amqp;
 using ActorBroker.Backup.Remote.Scheduling;
 using ActorBroker.Connect.Hosting;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
+using ActorBroker.Queues;
 using ActorBroker.Rest;
 using ActorBroker.SchemaRegistry;
 using ActorBroker.Sql.Hosting;
@@ -29,6 +31,15 @@ internal static class ServiceCatalog
             Listener = options.Sql.Listener,
             ActivationTopic = options.Sql.CommandTopic,
         },
+        new("queues", null, options.Node.Roles.HasFlag(NodeRoles.Broker), static _ => new QueueService())
+        {
+            ActivationTopic = options.Queues.Topic,
+        },
+        new("amqp", null, (options.Amqp.Listener ?? options.Amqp.TlsListener) is not null && options.Node.Roles.HasFlag(NodeRoles.Broker),
+            static _ => new AmqpService())
+        {
+            Protocol = new([.. PortsOf(options.Amqp)], options.Amqp.MaxConnections),
+        },
         new("backup", null, options.Backup.Store is not null && options.Node.Roles.HasFlag(NodeRoles.Broker),
             static node => new BackupService(() => node()?.Image?.Credentials
                 .Select(static one => new ExportedCredential(one.Key.User, one.Key.Mechanism, one.Value)).ToList()))
@@ -36,4 +47,17 @@ internal static class ServiceCatalog
             StartsWithNode = true,
         },
     ];
+
+    private static IEnumerable<(HostPort, TlsOptions?)> PortsOf(AmqpOptions amqp)
+    {
+        if (amqp.Listener is { } plain)
+        {
+            yield return (plain, null);
+        }
+
+        if (amqp.TlsListener is { } encrypted)
+        {
+            yield return (encrypted, amqp.Tls);
+        }
+    }
 }

@@ -1,3 +1,4 @@
+using ActorBroker.Coordinators.Sharing;
 using ActorBroker.Links;
 using ActorBroker.Model;
 using ActorBroker.Model.Services;
@@ -12,6 +13,11 @@ namespace ActorBroker.Node.Gateway;
 /// <summary>The parts of a serving node that local services and other nodes' tunnels connect to.</summary>
 internal sealed record GatewayTarget(Broker Broker, ListenerHost Host, PeerTunnels Peers, Action<Stream>? AcceptChannel)
 {
+    public NodeShares? Shares { get; init; }
+
+    /// <summary>Gets the handler that takes ownership of a tunnel to the named service.</summary>
+    public Action<string, Stream>? AcceptPeer { get; init; }
+
     /// <exception cref="IOException">The node is stopping, or a connection limit is reached.</exception>
     public Stream Connect(CallerIdentity caller)
     {
@@ -32,6 +38,12 @@ internal sealed record GatewayTarget(Broker Broker, ListenerHost Host, PeerTunne
         if (TunnelHeader.ServiceChannel.SequenceEqual(tunnel.Header))
         {
             ServeChannel(tunnel.Transport.ToStream());
+            return;
+        }
+
+        if (TunnelHeader.DecodePeer(tunnel.Header) is { } service)
+        {
+            (AcceptPeer ?? throw new IOException($"node {Broker.NodeId} hosts no services"))(service, tunnel.Transport.ToStream());
             return;
         }
 

@@ -10,7 +10,7 @@ namespace ActorBroker.Node.Gateway;
 
 /// <summary>Connects services to this node in process, and to other nodes through tunnels.</summary>
 /// <param name="current">Returns the current incarnation's parts, or null while the node does not serve clients.</param>
-internal sealed class NodeGateway(BrokerOptions options, Func<GatewayTarget?> current) : INodeGateway
+internal sealed partial class NodeGateway(BrokerOptions options, Func<GatewayTarget?> current) : INodeGateway
 {
     /// <summary>A name that never resolves (RFC 6761).</summary>
     private const string LocalHost = "this-node.invalid";

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
 
@@ -9,8 +10,14 @@ internal static class TunnelHeader
 {
     private const byte CallerKind = (byte)'K';
     private const byte NodeKind = (byte)'N';
+    private const byte PeerKind = (byte)'P';
 
     public static ReadOnlySpan<byte> ServiceChannel => "S"u8;
+
+    public static byte[] EncodePeer(string service) => [PeerKind, .. Encoding.UTF8.GetBytes(service)];
+
+    /// <summary>Returns the service whose own protocol a tunnel carries, or null if the header is of another kind.</summary>
+    public static string? DecodePeer(byte[] header) => header is [PeerKind, .. var name] ? Encoding.UTF8.GetString(name) : null;
 
     public static byte[] Encode(CallerIdentity caller)
     {

@@ -293,6 +293,12 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
 
     internal ListenerAccess AccessOf(string listener) => new(OptionsOf(listener), logins.GetValueOrDefault(listener), services);
 
+    /// <summary>Counts bytes that another protocol has moved for a principal, and returns its throttle time in milliseconds.</summary>
+    internal int RecordQuota(string principal, string clientId, bool isProduce, long bytes) =>
+        quotas.Clients?.Find(principal[(principal.IndexOf(':', StringComparison.Ordinal) + 1)..], clientId) is { } found
+            ? (isProduce ? found.Produce : found.Fetch)?.Add(bytes, MonotonicTime.Of(quotaTime), out _) ?? 0
+            : 0;
+
     private ListenerOptions OptionsOf(string listener) =>
         options.FirstOrDefault(one => one.Name == listener) ?? throw new IOException($"this node has no listener named {listener}");
 

@@ -9,6 +9,7 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
 {
     public const string Registry = "registry";
     public const string Iceberg = "iceberg";
+    public const string Queues = "queues";
 
     /// <summary>The length from which a user's topic is unlikely to end in a service's topic name by chance.</summary>
     private const int MinDistinctiveLength = 24;
@@ -45,6 +46,12 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
                 State("sql.service-id", QueryPrefixOf(sql)) with { Match = InventoryMatch.Prefix },
                 new(Owns, Group, QueryPrefixOf(sql), InventoryMatch.Prefix),
                 new(Owns, TransactionalId, QueryPrefixOf(sql), InventoryMatch.Prefix)),
+            Service(
+                Queues,
+                State("queues.topic", options.Queues.Topic) with { IsPrivileged = true },
+                State("queues.topic", options.Queues.DelayTopicPrefix) with { Match = InventoryMatch.Prefix },
+                new(Owns, Group, options.Queues.DelayTopicPrefix, InventoryMatch.Prefix),
+                new(Owns, Group, options.Queues.FeedGroupPrefix, InventoryMatch.Prefix)),
         ]);
 
         static InventoryObject Service(string name, params InventoryResource[] resources) => new(InventoryObject.Service, name, resources);

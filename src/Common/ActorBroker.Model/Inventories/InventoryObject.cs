@@ -12,6 +12,8 @@ internal sealed record InventoryObject(string Kind, string Name, IReadOnlyList<I
     public const string Query = "query";
     public const string Link = "link";
     public const string Application = "application";
+    public const string Queue = "queue";
+    public const string Exchange = "exchange";
 
     /// <summary>Returns the state topics that the object owns by their whole name. The first defines a service's objects.</summary>
     public IEnumerable<string> StateTopics() => Resources

@@ -100,6 +100,12 @@ public sealed record BrokerOptions
     [NodeSection("sql")]
     internal SqlOptions Sql { get; init; } = new();
 
+    [NodeSection("queues")]
+    internal QueueServiceOptions Queues { get; init; } = new();
+
+    [NodeSection("amqp")]
+    internal AmqpOptions Amqp { get; init; } = new();
+
     [NodeSection("http")]
     internal HttpOptions Http { get; init; } = new();
 

@@ -67,7 +67,7 @@ internal abstract class QueueSourceConnector<TOptions> : SourceConnector<TOption
     /// <param name="waited">The sum of the delays in this outage.</param>
     protected abstract TimeSpan? ReconnectDelay(TimeSpan waited);
 
-    private async Task<List<QueueDelivery>> ReceiveAsync(CancellationToken cancellationToken)
+    private async Task<List<SourceDelivery>> ReceiveAsync(CancellationToken cancellationToken)
     {
         var waited = TimeSpan.Zero;
         while (true)
@@ -98,7 +98,7 @@ internal abstract class QueueSourceConnector<TOptions> : SourceConnector<TOption
         }
     }
 
-    private async ValueTask AcknowledgeAsync(QueueSubscription origin, List<QueueDelivery> deliveries, CancellationToken cancellationToken)
+    private async ValueTask AcknowledgeAsync(QueueSubscription origin, List<SourceDelivery> deliveries, CancellationToken cancellationToken)
     {
         try
         {

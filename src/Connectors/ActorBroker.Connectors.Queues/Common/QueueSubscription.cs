@@ -4,13 +4,13 @@ using ActorBroker.Connect;
 namespace ActorBroker.Connectors.Queues.Common;
 
 /// <param name="Tag">Identifies the message to the subscription that received it, and to no other.</param>
-internal readonly record struct QueueDelivery(ConnectRecord Record, object Tag, long Bytes);
+internal readonly record struct SourceDelivery(ConnectRecord Record, object Tag, long Bytes);
 
 /// <summary>One connection to a message broker. Closing it returns the unacknowledged messages to their queue.</summary>
 internal abstract class QueueSubscription : IAsyncDisposable
 {
     // Each protocol's flow control bounds this channel.
-    private readonly Channel<QueueDelivery> inbox = Channel.CreateUnbounded<QueueDelivery>();
+    private readonly Channel<SourceDelivery> inbox = Channel.CreateUnbounded<SourceDelivery>();
     private Exception? failure;
 
     /// <summary>Gets whether the broker sends unacknowledged messages again after a reconnect.</summary>
@@ -24,12 +24,12 @@ internal abstract class QueueSubscription : IAsyncDisposable
     public abstract Task ConsumeAsync(CancellationToken cancellationToken);
 
     /// <summary>Acknowledges a batch. Batches are acknowledged in the order in which they were received.</summary>
-    public abstract ValueTask AcknowledgeAsync(List<QueueDelivery> deliveries, CancellationToken cancellationToken);
+    public abstract ValueTask AcknowledgeAsync(List<SourceDelivery> deliveries, CancellationToken cancellationToken);
 
     public abstract ValueTask DisposeAsync();
 
     /// <summary>Waits for messages. An empty batch asks the caller to subscribe again.</summary>
-    public async Task<List<QueueDelivery>> ReceiveAsync(int maxCount, CancellationToken cancellationToken)
+    public async Task<List<SourceDelivery>> ReceiveAsync(int maxCount, CancellationToken cancellationToken)
     {
         var hasMessages = await inbox.Reader.WaitToReadAsync(cancellationToken);
         if (Volatile.Read(ref failure) is { } error && (Redelivers || !hasMessages))
@@ -37,7 +37,7 @@ internal abstract class QueueSubscription : IAsyncDisposable
             throw error;
         }
 
-        var batch = new List<QueueDelivery>();
+        var batch = new List<SourceDelivery>();
         while (batch.Count < maxCount && inbox.Reader.TryRead(out var delivery))
         {
             batch.Add(delivery);
@@ -46,7 +46,7 @@ internal abstract class QueueSubscription : IAsyncDisposable
         return batch;
     }
 
-    protected void Deliver(QueueDelivery delivery) => inbox.Writer.TryWrite(delivery);
+    protected void Deliver(SourceDelivery delivery) => inbox.Writer.TryWrite(delivery);
 
     /// <summary>Stops all further deliveries.</summary>
     protected void Complete(Exception? error)

@@ -47,7 +47,7 @@ internal sealed class JmsSubscription(JmsSourceOptions options, PluginContext co
         }
     }
 
-    public override ValueTask AcknowledgeAsync(List<QueueDelivery> deliveries, CancellationToken cancellationToken)
+    public override ValueTask AcknowledgeAsync(List<SourceDelivery> deliveries, CancellationToken cancellationToken)
     {
         deliveries.ForEach(delivery => link!.Accept((Message)delivery.Tag));
         lock (gate)

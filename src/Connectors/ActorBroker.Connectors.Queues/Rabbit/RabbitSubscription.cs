@@ -86,7 +86,7 @@ internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginCont
         }
     }
 
-    public override async ValueTask AcknowledgeAsync(List<QueueDelivery> deliveries, CancellationToken cancellationToken)
+    public override async ValueTask AcknowledgeAsync(List<SourceDelivery> deliveries, CancellationToken cancellationToken)
     {
         bool isDrained;
         lock (gate)

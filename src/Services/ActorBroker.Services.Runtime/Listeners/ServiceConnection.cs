@@ -21,6 +21,13 @@ internal sealed class ServiceConnection(
 
     public IPEndPoint RemoteEndPoint => accepted.RemoteEndPoint;
 
+    public IPEndPoint LocalEndPoint { get; } = (IPEndPoint)accepted.Socket.LocalEndPoint!;
+
+    public bool IsEncrypted => accepted.Endpoint.Handshake is not null;
+
+    /// <summary>Gets the service's context, which a handshake needs before the service has started.</summary>
+    public ServiceContext Context => instance.Context;
+
     /// <summary>
     /// Gets a token that is canceled when the service stops, the login times out, or the credential expires or is
     /// revoked. The service then has a moment to notify the client.

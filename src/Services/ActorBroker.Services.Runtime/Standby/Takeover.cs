@@ -42,6 +42,11 @@ internal sealed class Takeover(IReadOnlyDictionary<string, MirroredTopic> mirror
         checkpoints.Where(checkpoint => Covers(checkpoint, topics)).Skip(topics.Any(HasAborted) ? 1 : 0)
             .FirstOrDefault(checkpoint => isUsable?.Invoke(checkpoint) != false);
 
+    /// <summary>Returns a group's offsets at the newest checkpoint up to which its outputs are completely mirrored; null for none.</summary>
+    public Dictionary<TopicPartition, long>? FindCoveredOffsets(string group, IReadOnlyCollection<string> outputs) =>
+        FindCovered(outputs)?.Groups.GetValueOrDefault(group)?.Offsets
+            .ToDictionary(static one => new TopicPartition(one.Topic, one.Partition), static one => one.Offset);
+
     /// <summary>Lists the mirrored offsets that follow a checkpoint, as in "orders-0 from offset 7"; empty if there are none.</summary>
     public string DescribeAdditions(SourceCheckpoint checkpoint, IReadOnlyCollection<string> topics) => string.Join(
         ", ", AdditionsTo(checkpoint, topics).Select(partition => $"{partition} from offset {StartOf(checkpoint, partition)}"));

@@ -1,12 +1,15 @@
 using ActorBroker.Client;
 using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Services.Runtime.State;
 
 /// <summary>Creates and verifies the topics that a service owns, as the node.</summary>
 internal static class ServiceTopics
 {
+    private const int DeleteTimeoutMs = 10_000;
+
     public static readonly IReadOnlyDictionary<string, string?> Compacted =
         new Dictionary<string, string?> { ["cleanup.policy"] = "compact" };
 
@@ -35,6 +38,22 @@ internal static class ServiceTopics
         }
 
         await context.WaitForTopicAsync(topic, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Deletes a topic by its id, so that a late request cannot delete a later topic with the same name.</summary>
+    public static async Task DeleteTopicAsync(this ServiceContext context, string topic, Guid id, CancellationToken cancellation)
+    {
+        using var connections = new ConnectionPool(context.Self.CreateOptions());
+        var local = await connections
+            .GetAsync(new BrokerAddress(context.NodeId, $"node-{context.NodeId}", 0), ConnectionPurpose.General, cancellation)
+            .ConfigureAwait(false);
+        var request = new DeleteTopicsRequest { Topics = [new() { TopicId = id }], TimeoutMs = DeleteTimeoutMs };
+        var result = (await local.SendAsync<DeleteTopicsResponse>(request, cancellation).ConfigureAwait(false)).Responses[0];
+        KafkaException.ThrowIf(result.ErrorCode == ErrorCode.UnknownTopicId ? ErrorCode.None : result.ErrorCode, result.ErrorMessage);
+        while (context.FindTopic(topic)?.TopicId == id)
+        {
+            await Task.Delay(MetadataPoll, context.Time, cancellation).ConfigureAwait(false);
+        }
     }
 
     public static async Task WaitForTopicAsync(this ServiceContext context, string topic, CancellationToken cancellation)

@@ -45,7 +45,7 @@ internal sealed class StateTopic<TState>(
     /// <inheritdoc cref="ServiceTopics.CreateTopicAsync"/>
     public Task CreateAsync(CancellationToken cancellation)
     {
-        var configs = new Dictionary<string, string?>(options.Required)
+        var configs = new Dictionary<string, string?>(options.Required.Concat(options.Initial))
         {
             ["flush.mode"] = "group-commit",
             ["unclean.leader.election.enable"] = "false",

@@ -9,6 +9,9 @@ internal sealed record StateTopicOptions(string Name, string ClientId)
     /// <summary>Gets the settings without which the topic can lose state.</summary>
     public IReadOnlyDictionary<string, string?> Required { get; init; } = ServiceTopics.Compacted;
 
+    /// <summary>Gets further settings for a new topic.</summary>
+    public IReadOnlyDictionary<string, string?> Initial { get; init; } = new Dictionary<string, string?>();
+
     public short Replicas { get; init; } = 3;
 
     /// <summary>Gets the largest batch; null for the broker's default.</summary>

@@ -1,0 +1,31 @@
+using ActorBroker.Model;
+using ActorBroker.Model.Services;
+using ActorBroker.Replicas.Partitions;
+
+namespace ActorBroker.Node.Gateway;
+
+internal sealed partial class NodeGateway : IQueueGateway
+{
+    public bool MayBeFenced => options.Cluster.IsClustered && current()?.Broker.Cluster.MayBeReplaced != false;
+
+    public ILeaderLog? OpenLog(string topic) =>
+        current() is { Shares: { } shares, Broker: var broker } && FindFirstPartition(topic) is { IsServing: true } partition
+            ? new QueueLeaderLog(partition, broker.Cluster, shares.States)
+            : null;
+
+    public (bool IsLeader, bool HasRecords)? Inspect(string topic) =>
+        FindFirstPartition(topic) is { IsServing: true } partition ? (true, partition.LogEndOffset > partition.LogStartOffset)
+        : Image?.FindTopic(topic) is null ? null
+        : (false, false);
+
+    public bool IsTopicNameTaken(string name) => Image?.Topics.Keys.Any(topic => TopicName.Collides(topic, name)) ?? true;
+
+    public Task<Stream> OpenPeerAsync(int nodeId, string service, CancellationToken cancellation) =>
+        OpenTunnelAsync(new NodeId(nodeId), TunnelHeader.EncodePeer(service), cancellation);
+
+    public int RecordQuota(CallerIdentity caller, string clientId, bool isProduce, long bytes) =>
+        caller.IsNode ? 0 : current()?.Host.RecordQuota(caller.Principal, clientId, isProduce, bytes) ?? 0;
+
+    private Partition? FindFirstPartition(string topic) =>
+        Image?.FindTopic(topic) is { } found ? current()?.Broker.Partitions.Find(new TopicIdPartition(found.Id, 0)) : null;
+}

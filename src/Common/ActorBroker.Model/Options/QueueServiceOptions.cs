@@ -1,0 +1,51 @@
+namespace ActorBroker.Model.Options;
+
+/// <summary>Queues, exchanges and bindings, for AMQP clients. The service is loaded at its first use.</summary>
+internal sealed record QueueServiceOptions
+{
+    /// <summary>The topic that stores the definitions of queues, exchanges, bindings and policies.</summary>
+    [NodeSetting("topic")]
+    public string Topic { get; init; } = "_actorbroker-queues";
+
+    /// <summary>The number of replicas of that topic and of each new durable queue. A smaller cluster uses all its brokers.</summary>
+    [NodeSetting("replication-factor", Min = 1)]
+    public short ReplicationFactor { get; init; } = 3;
+
+    /// <summary>The maximum size of a message's body. A durable queue keeps the limit with which it was created.</summary>
+    [NodeSetting("max-message-size", Min = 1024, Max = 48 << 20)]
+    public int MaxMessageBytes { get; init; } = 16 << 20;
+
+    /// <summary>The maximum number of queues in the cluster.</summary>
+    [NodeSetting("max-queues", Min = 1)]
+    public int MaxQueues { get; init; } = 50_000;
+
+    /// <summary>The maximum number of exchanges in the cluster. It also limits the virtual hosts and the policies.</summary>
+    [NodeSetting("max-exchanges", Min = 1)]
+    public int MaxExchanges { get; init; } = 50_000;
+
+    /// <summary>The maximum number of bindings in the cluster.</summary>
+    [NodeSetting("max-bindings", Min = 1)]
+    public int MaxBindings { get; init; } = 200_000;
+
+    /// <summary>The number of unacknowledged messages at which a queue pauses its deliveries.</summary>
+    [NodeSetting("max-unacknowledged", Min = 1, Max = 1_000_000)]
+    public int MaxUnacknowledged { get; init; } = 100_000;
+
+    /// <summary>The number of a durable queue's oldest ready messages that are ordered by priority. Each uses about 100 bytes.</summary>
+    [NodeSetting("priority-window", Min = 1, Max = 1_000_000)]
+    public int PriorityWindow { get; init; } = 50_000;
+
+    /// <summary>The memory for the messages of a node's transient queues. At the limit, their publishers are blocked.</summary>
+    [NodeSetting("max-transient-memory", Min = 1024)]
+    public long MaxTransientBytes { get; init; } = 256L << 20;
+
+    /// <summary>How long a publish or another operation is retried while its queue has no reachable leader.</summary>
+    [NodeSetting("request-timeout", Min = 1000, Max = 3_600_000)]
+    public int RequestTimeoutMs { get; init; } = 15_000;
+
+    /// <summary>Gets the start of the names of the topics that store delayed messages.</summary>
+    public string DelayTopicPrefix => $"{Topic}-delay-";
+
+    /// <summary>Gets the start of the ids of the groups that store the positions of topic feeds.</summary>
+    public string FeedGroupPrefix => $"{Topic}-feed-";
+}

@@ -1,0 +1,126 @@
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues.Clients;
+
+/// <summary>The places to which a node sends routed messages.</summary>
+internal sealed record MessageOutlets(QueueClients Queues, TopicWriters Topics, DirectReplies Replies);
+
+/// <summary>Collects one producer's messages into a batch for each queue, which keeps their order. This class is not thread-safe.</summary>
+/// <param name="user">The user who writes to a topic without a binding; null for the service's own messages.</param>
+internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? user)
+{
+    private const int MaxBatchBytes = 512 * 1024;
+
+    private readonly Dictionary<QueueClient, PublishBatch> batches = [];
+    private PublishBatch? last;
+
+    /// <summary>Adds a message to the batches of its destinations. Call <see cref="Flush"/> before waiting for anything.</summary>
+    public void Publish(MessageRoute route, QueueMessage message, Publication publication)
+    {
+        publication.Expect(route.Count);
+        if (route.Count == 0)
+        {
+            publication.Complete(PublishOutcome.Stored);
+        }
+
+        foreach (var queue in route.Queues)
+        {
+            Add(last?.Client.Queue.Id == queue.Id ? last.Client : outlets.Queues.Of(queue), message, publication);
+        }
+
+        foreach (var (topic, owner) in route.Topics)
+        {
+            outlets.Topics.Write(topic, owner ?? user, message, publication);
+        }
+
+        foreach (var address in route.Replies)
+        {
+            outlets.Replies.Send(address, message, publication);
+        }
+
+        foreach (var exchange in route.Delays)
+        {
+            var (nowMs, delayMs) = (outlets.Queues.Time.GetUtcNow().ToUnixTimeMilliseconds(), MessageRouter.DelayOf(message));
+            if (delayMs > DelayLevels.MaxDelayMs)
+            {
+                publication.Complete(PublishOutcome.Failed, $"the x-delay of {delayMs} ms exceeds the limit of {DelayLevels.MaxDelayMs} ms");
+                continue;
+            }
+
+            var schedule = new MessageSchedule(exchange.VirtualHost, exchange.Name, nowMs + delayMs, delayMs);
+            Add(outlets.Queues.OfDelayLevel(DelayLevels.Next(schedule, nowMs)!.Value), message with { Schedule = schedule }, publication);
+        }
+    }
+
+    /// <summary>Moves a delayed message to its next level.</summary>
+    public void Delay(int level, QueueMessage message, Publication publication)
+    {
+        publication.Expect(1);
+        Add(outlets.Queues.OfDelayLevel(level), message, publication);
+    }
+
+    public void Flush()
+    {
+        foreach (var batch in batches.Values)
+        {
+            batch.Send();
+        }
+
+        batches.Clear();
+        last = null;
+    }
+
+    private void Add(QueueClient client, QueueMessage message, Publication publication)
+    {
+        var batch = last = last?.Client == client ? last : batches.GetValueOrDefault(client) ?? (batches[client] = new(client));
+        if (batch.Add(message, publication) >= MaxBatchBytes)
+        {
+            batches.Remove(client);
+            last = null;
+            batch.Send();
+        }
+    }
+
+    private sealed class PublishBatch(QueueClient client)
+    {
+        private readonly List<QueueMessage> messages = [];
+        private readonly List<Publication> publications = [];
+        private int bytes;
+
+        public QueueClient Client => client;
+
+        public int Add(QueueMessage message, Publication publication)
+        {
+            messages.Add(message);
+            publications.Add(publication);
+            return bytes += message.Footprint;
+        }
+
+        public void Send() => client.Call(new PublishMessages { Messages = messages }, Complete);
+
+        private void Complete(PeerReply reply, object? channel)
+        {
+            var outcome = reply.Error switch
+            {
+                null => PublishOutcome.Stored,
+                QueueError.Unavailable => PublishOutcome.Unknown,
+                _ => PublishOutcome.Failed,
+            };
+            for (var (index, next) = (0, 0); index < publications.Count; index++)
+            {
+                if (next < reply.Overflowed?.Length && reply.Overflowed[next] == index)
+                {
+                    next++;
+                    publications[index].Complete(PublishOutcome.Overflowed, $"the {client.Queue.Name.AsQueue} is full");
+                }
+                else
+                {
+                    publications[index].Complete(outcome, reply.Reason);
+                }
+            }
+        }
+    }
+}

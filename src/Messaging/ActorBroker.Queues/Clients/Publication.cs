@@ -1,0 +1,45 @@
+namespace ActorBroker.Queues.Clients;
+
+/// <summary>The results of a publish, from best to worst.</summary>
+internal enum PublishOutcome
+{
+    Stored,
+
+    /// <summary>A full queue has rejected the message.</summary>
+    Overflowed,
+
+    /// <summary>A destination cannot store the message, and a retry would fail too.</summary>
+    Failed,
+
+    /// <summary>A destination was unavailable, and may have the message.</summary>
+    Unknown,
+}
+
+/// <summary>Follows one message to all its destinations. An instance is used once.</summary>
+internal abstract class Publication
+{
+    private int pending;
+    private PublishOutcome worst;
+    private string? failure;
+
+    public void Expect(int destinations) => pending = destinations;
+
+    public void Complete(PublishOutcome outcome, string? reason = null)
+    {
+        if (outcome != PublishOutcome.Stored)
+        {
+            lock (this)
+            {
+                (worst, failure) = outcome > worst ? (outcome, reason) : (worst, failure);
+            }
+        }
+
+        if (Interlocked.Decrement(ref pending) <= 0)
+        {
+            OnCompleted(worst, failure);
+        }
+    }
+
+    /// <summary>Called once with the worst result, on any thread and possibly during the publish. It must not block or throw.</summary>
+    protected abstract void OnCompleted(PublishOutcome outcome, string? reason);
+}

@@ -1,0 +1,300 @@
+using ActorBroker.Model;
+using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues.Clients;
+
+/// <summary>Receives what a queue sends for one holder. The calls must not block.</summary>
+internal interface IHolderEndpoint
+{
+    /// <summary>Returns the request that restores a consumer on a new channel; null if there is nothing to restore.</summary>
+    /// <remarks>This and <see cref="Charge"/> are called under the client's lock.</remarks>
+    SubscribeConsumer? CreateSubscription();
+
+    void Charge(DeliveryNote[] notes);
+
+    void Deliver(object channel, DeliverMessages deliveries);
+
+    void End(string reason);
+}
+
+/// <summary>This node's channel to one queue, wherever that runs. It hides changes of the leader. This class is thread-safe.</summary>
+/// <remarks>When a channel ends, the next one restores the consumers and repeats the unanswered requests in their order.</remarks>
+internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
+{
+    private static readonly Backoff Retries = new(2, 100);
+
+    private readonly SortedDictionary<long, PendingCall> calls = [];
+    private readonly Dictionary<Guid, IHolderEndpoint> consumers = [];
+    private QueueChannel? channel;
+    private ChannelEnded lastEnd = new("it has not responded");
+    private long lastId;
+    private int failures;
+    private bool isConnecting;
+    private bool isDeleted;
+    private bool hasStopped;
+
+    public QueueDefinition Queue => queue;
+
+    public Lock Gate { get; } = new();
+
+    /// <summary>Gets the open channel, which identifies the deliveries that can still be settled. Read it under the lock.</summary>
+    public object? OpenChannel => channel is { IsOpen: true } ? channel : null;
+
+    /// <summary>Sends a request, and repeats it until it is answered, the queue is deleted, or the request timeout has passed.</summary>
+    /// <param name="complete">Gets the reply and the channel that it came on, on any thread. It must not block.</param>
+    public void Call(PeerMessage request, Action<PeerReply, object?> complete)
+    {
+        lock (Gate)
+        {
+            if (!isDeleted)
+            {
+                Send(new(request with { Id = ++lastId }, complete, isRepeatable: true));
+                Connect();
+                return;
+            }
+        }
+
+        complete(Deleted(request), null);
+    }
+
+    /// <exception cref="QueueException">The request has failed.</exception>
+    public async Task<PeerReply> CallAsync(PeerMessage request)
+    {
+        var reply = new TaskCompletionSource<PeerReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Call(request, (result, _) => reply.SetResult(result));
+        return (await reply.Task.ConfigureAwait(false)).ThrowIfFailed();
+    }
+
+    /// <summary>Sends a request that has a meaning only on the open channel. The caller holds the lock.</summary>
+    /// <returns>The reply, which has an error if the channel is closed or ends first.</returns>
+    public Task<PeerReply> CallOnChannelAsync(PeerMessage request)
+    {
+        if (OpenChannel is null)
+        {
+            return Task.FromResult(Unavailable());
+        }
+
+        var reply = new TaskCompletionSource<PeerReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Send(new(request with { Id = ++lastId }, (result, _) => reply.SetResult(result), isRepeatable: false));
+        return reply.Task;
+    }
+
+    /// <summary>Sends a message if the channel is open. The caller holds the lock.</summary>
+    public void Notify(PeerMessage message) => (channel is { IsOpen: true } ? channel.Port : null)?.Send(message);
+
+    /// <summary>Adds a consumer, or removes it with null. The caller holds the lock.</summary>
+    public void SetConsumer(Guid id, IHolderEndpoint? consumer)
+    {
+        if (consumer is null)
+        {
+            consumers.Remove(id);
+        }
+        else
+        {
+            consumers[id] = consumer;
+        }
+    }
+
+    /// <summary>Leaves a node that has lost the queue, and fails the requests that have waited too long for a channel.</summary>
+    public void Check(int elapsedMs, int timeoutMs)
+    {
+        List<PendingCall> expired;
+        QueueChannel? current;
+        lock (Gate)
+        {
+            if (calls.Count == 0 && consumers.Count == 0)
+            {
+                return;
+            }
+
+            current = channel;
+            expired = OpenChannel is null ? Take(call => (call.WaitedMs += elapsedMs) > timeoutMs) : [];
+        }
+
+        expired.ForEach(call => call.Complete(Unavailable(), null));
+        if (current is not null && clients.Locate(queue) != current.Node)
+        {
+            OnEnded(current, new("its leader has changed", IsLost: true), notifies: true);
+        }
+    }
+
+    /// <summary>Ends the consumers and the requests of a queue that has been deleted, or of a service that stops.</summary>
+    public void Close(bool isStopping)
+    {
+        List<PendingCall> pending;
+        List<IHolderEndpoint> ended;
+        lock (Gate)
+        {
+            channel?.Port?.Send(new ChannelEnded("the client has closed"));
+            lastEnd = isStopping ? new("the node is stopping", IsLost: true) : lastEnd;
+            (isDeleted, channel, pending, ended) = (true, null, Take(static _ => true), [.. consumers.Values]);
+            hasStopped = isStopping;
+            consumers.Clear();
+        }
+
+        pending.ForEach(call => call.Complete(Deleted(call.Request), null));
+        ended.ForEach(consumer => consumer.End(isStopping ? lastEnd.Reason : $"the {queue.Name.AsQueue} was deleted"));
+    }
+
+    /// <summary>A message for a queue that a client has deleted needs no storage, but one for a failed transient queue is lost.</summary>
+    private PeerReply Deleted(PeerMessage request) =>
+        hasStopped || (request is PublishMessages && queue.Topic is null && lastEnd.IsLost) ? Unavailable()
+        : request is PublishMessages ? new()
+        : PeerReply.Failed(QueueError.NotFound, QueueException.NoQueue(queue.Name).Message);
+
+    private PeerReply Unavailable() => PeerReply.Failed(QueueError.Unavailable, $"{queue.Name.AsQueue} is unavailable: {lastEnd.Reason}");
+
+    private List<PendingCall> Take(Func<PendingCall, bool> predicate)
+    {
+        var taken = calls.Values.Where(predicate).ToList();
+        taken.ForEach(call => calls.Remove(call.Request.Id));
+        return taken;
+    }
+
+    private void Send(PendingCall call)
+    {
+        calls[call.Request.Id] = call;
+        if (channel is { IsOpen: true, Port: { } port })
+        {
+            port.Send(call.WasSent && call.Request is PublishMessages publish
+                ? publish with { Messages = [.. publish.Messages.Select(static message => message with { IsResent = true })] }
+                : call.Request);
+            call.WasSent = true;
+        }
+    }
+
+    private void Connect()
+    {
+        if (channel is null && !isConnecting && !isDeleted && calls.Count + consumers.Count > 0)
+        {
+            isConnecting = true;
+            _ = ConnectAsync(failures == 0 ? default : Retries.Delay(failures));
+        }
+    }
+
+    private async Task ConnectAsync(TimeSpan delay)
+    {
+        await Task.Delay(delay, clients.Time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        if (!await clients.ExistsAsync(queue).ConfigureAwait(false))
+        {
+            clients.Remove(this);
+            return;
+        }
+
+        var opening = new QueueChannel(this, clients.Locate(queue));
+        lock (Gate)
+        {
+            isConnecting = false;
+            if (!isDeleted)
+            {
+                channel = opening;
+                opening.Port = opening.Node < 0 ? null : clients.Peers.Open(opening.Node, new OpenQueue(queue.Name, queue.Id), opening);
+            }
+        }
+
+        if (opening.Node < 0)
+        {
+            OnEnded(opening, new("it has no leader", IsLost: true), notifies: false);
+        }
+    }
+
+    private void Receive(QueueChannel from, PeerMessage message)
+    {
+        if (message is ChannelEnded ended)
+        {
+            OnEnded(from, ended, notifies: false);
+            return;
+        }
+
+        var (call, consumer) = (default(PendingCall), default(IHolderEndpoint));
+        lock (Gate)
+        {
+            switch (from == channel ? message : null)
+            {
+                case QueueOpened:
+                    OnOpened(from);
+                    break;
+                case PeerReply:
+                    calls.Remove(message.Id, out call);
+                    break;
+                case DeliverMessages deliveries when consumers.TryGetValue(deliveries.Holder, out consumer):
+                    consumer.Charge(deliveries.Notes);
+                    break;
+            }
+        }
+
+        call?.Complete((PeerReply)message, from);
+        consumer?.Deliver(from, (DeliverMessages)message);
+    }
+
+    private void OnOpened(QueueChannel opened)
+    {
+        (opened.IsOpen, failures, lastEnd) = (true, 0, new("it has not responded"));
+        var waiting = calls.Values.ToList();
+        foreach (var consumer in consumers.Values)
+        {
+            if (consumer.CreateSubscription() is { } subscription)
+            {
+                Send(new(subscription with { Id = ++lastId }, (reply, _) => OnRestored(subscription.Holder, reply), isRepeatable: false));
+            }
+        }
+
+        waiting.ForEach(Send);
+    }
+
+    private void OnRestored(Guid holder, PeerReply reply)
+    {
+        IHolderEndpoint? rejected = null;
+        lock (Gate)
+        {
+            _ = reply.Error == QueueError.AccessRefused && consumers.Remove(holder, out rejected);
+        }
+
+        rejected?.End(reply.Reason!);
+    }
+
+    private void OnEnded(QueueChannel ended, ChannelEnded reason, bool notifies)
+    {
+        List<PendingCall> lost;
+        lock (Gate)
+        {
+            if (channel != ended)
+            {
+                return;
+            }
+
+            (notifies ? ended.Port : null)?.Send(reason);
+            (channel, lastEnd, lost) = (null, reason, Take(static call => !call.IsRepeatable));
+            failures++;
+            Connect();
+        }
+
+        lost.ForEach(call => call.Complete(Unavailable(), null));
+    }
+
+    private sealed class PendingCall(PeerMessage request, Action<PeerReply, object?> complete, bool isRepeatable)
+    {
+        public PeerMessage Request => request;
+
+        public Action<PeerReply, object?> Complete => complete;
+
+        public bool IsRepeatable => isRepeatable;
+
+        public bool WasSent { get; set; }
+
+        /// <summary>Gets or sets the time without an open channel.</summary>
+        public int WaitedMs { get; set; }
+    }
+
+    private sealed class QueueChannel(QueueClient client, int node) : IPeerPort
+    {
+        public int Node => node;
+
+        public IPeerPort? Port { get; set; }
+
+        public bool IsOpen { get; set; }
+
+        public void Send(PeerMessage message) => client.Receive(this, message);
+    }
+}

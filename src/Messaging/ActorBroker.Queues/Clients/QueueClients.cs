@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using ActorBroker.Queues.Coordination;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.State;
+
+namespace ActorBroker.Queues.Clients;
+
+/// <summary>The channels of this node to the queues that it uses. This class is thread-safe.</summary>
+internal sealed class QueueClients(ServiceContext context, TopologyStore topology, PeerNetwork peers)
+{
+    private readonly ConcurrentDictionary<Guid, QueueClient> clients = [];
+
+    public PeerNetwork Peers => peers;
+
+    public TimeProvider Time => context.Time;
+
+    public QueueClient Of(QueueDefinition queue) => clients.GetOrAdd(queue.Id, static (_, args) => new(args.queue, args.Item2), (queue, this));
+
+    public QueueClient OfDelayLevel(int level) => Of(DelayLevels.QueueOf(level, context.Options.Queues));
+
+    /// <summary>Returns the node that runs a queue, or -1.</summary>
+    public int Locate(QueueDefinition queue) => queue.Home?.Node ?? context.FindTopic(queue.Topic!)?.Leader ?? -1;
+
+    /// <summary>Returns false if a queue has been deleted. A delay queue is declared at its first use.</summary>
+    public async ValueTask<bool> ExistsAsync(QueueDefinition queue)
+    {
+        if (!topology.State.Contains(queue) && DelayLevels.LevelOf(queue) is not null)
+        {
+            await ((Task)topology.ChangeAsync(new(queue))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return !context.Stopping.IsCancellationRequested && !IsDeleted(queue);
+    }
+
+    /// <summary>Stops a queue, and deletes its definition and messages.</summary>
+    /// <returns>The number of ready messages.</returns>
+    /// <exception cref="QueueException">A condition does not hold, or the definitions are unavailable.</exception>
+    public async Task<long> DeleteAsync(QueueDefinition queue, bool ifUnused, bool ifEmpty)
+    {
+        var count = 0L;
+        try
+        {
+            count = (await Of(queue).CallAsync(new RetireQueue(ifUnused, ifEmpty)).ConfigureAwait(false)).Count;
+        }
+        catch (QueueException error) when (error.Kind == QueueError.NotFound || (error.Kind == QueueError.Unavailable && !ifUnused && !ifEmpty))
+        {
+            // A queue without a leader can be deleted too.
+        }
+
+        await ForgetAsync(queue).ConfigureAwait(false);
+        return count;
+    }
+
+    /// <summary>Deletes the definition of a queue that has stopped.</summary>
+    public async Task ForgetAsync(QueueDefinition queue)
+    {
+        await topology.ChangeAsync(new(queue, IsDeletion: true)).ConfigureAwait(false);
+        if (clients.TryGetValue(queue.Id, out var client))
+        {
+            Remove(client);
+        }
+    }
+
+    public void Remove(QueueClient client)
+    {
+        clients.TryRemove(KeyValuePair.Create(client.Queue.Id, client));
+        client.Close(context.Stopping.IsCancellationRequested);
+    }
+
+    public void Check(int elapsedMs)
+    {
+        foreach (var (_, client) in clients)
+        {
+            client.Check(elapsedMs, context.Options.Queues.RequestTimeoutMs);
+        }
+    }
+
+    /// <summary>Closes the clients of deleted queues, or all clients if the service is stopping.</summary>
+    public void RemoveDeleted()
+    {
+        foreach (var (_, client) in clients.Where(one => context.Stopping.IsCancellationRequested || IsDeleted(one.Value.Queue)))
+        {
+            Remove(client);
+        }
+    }
+
+    private bool IsDeleted(QueueDefinition queue) => !topology.State.Contains(queue) && DelayLevels.LevelOf(queue) is null;
+}

@@ -1,0 +1,112 @@
+using System.Net;
+using System.Threading.Channels;
+using ActorBroker.Client;
+using ActorBroker.Model;
+using ActorBroker.Model.Access;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.State;
+
+namespace ActorBroker.Queues.Clients;
+
+/// <summary>Writes routed messages to Kafka topics, with a producer for each topic and user. This class is thread-safe.</summary>
+internal sealed class TopicWriters(ServiceContext context)
+{
+    private const int IdleMs = 300_000;
+
+    private readonly Dictionary<(string Topic, BindingOwner User), Channel<(QueueMessage, Publication)>> writers = [];
+
+    public void Write(string topic, BindingOwner? user, QueueMessage message, Publication publication)
+    {
+        if (user is null)
+        {
+            publication.Complete(PublishOutcome.Failed, $"no user is known who may write to topic {topic}");
+            return;
+        }
+
+        lock (writers)
+        {
+            if (!writers.TryGetValue((topic, user), out var writer))
+            {
+                writers[(topic, user)] = writer = Channel.CreateUnbounded<(QueueMessage, Publication)>(new() { SingleReader = true });
+                _ = Task.Run(() => RunAsync(topic, user, writer.Reader));
+            }
+
+            writer.Writer.TryWrite((message, publication));
+        }
+    }
+
+    private static void Complete(Publication publication, string topic, Exception? error) => publication.Complete(
+        error switch
+        {
+            null => PublishOutcome.Stored,
+            KafkaException { IsRetriable: false } => PublishOutcome.Failed,
+            _ => PublishOutcome.Unknown,
+        },
+        error is null ? null : $"failed to write to topic {topic}: {error.Message}");
+
+    private async Task RunAsync(string topic, BindingOwner user, ChannelReader<(QueueMessage, Publication)> messages)
+    {
+        var address = IPAddress.TryParse(user.Address, out var parsed) ? parsed : IPAddress.None;
+        var caller = context.CreateCaller(user.Principal, PrincipalGroups.Parse(user.Groups), address);
+        var (maxBytes, timeoutMs) = (context.Options.Queues.MaxMessageBytes + (2 << 20), context.Options.Queues.RequestTimeoutMs);
+        var producer = new KafkaProducer(new ProducerOptions
+        {
+            BootstrapServers = caller.BootstrapServers,
+            Connect = caller.Connect,
+            ClientId = "actorbroker-queues",
+            AllowAutoCreateTopics = false,
+            LingerMs = 0,
+            BatchSizeBytes = 256 * 1024,
+            MaxRequestBytes = maxBytes,
+            BufferMemoryBytes = 2L * maxBytes,
+            MaxBlockMs = timeoutMs,
+            RequestTimeoutMs = timeoutMs,
+            DeliveryTimeoutMs = 2 * timeoutMs,
+        });
+        await using (caller.ConfigureAwait(false))
+        await using (producer.ConfigureAwait(false))
+        {
+            do
+            {
+                while (messages.TryRead(out var next))
+                {
+                    await WriteAsync(producer, topic, next.Item1, next.Item2).ConfigureAwait(false);
+                }
+
+                using var idle = context.Time.Timeout(IdleMs, context.Stopping);
+                await ((Task)messages.WaitToReadAsync(idle.Token).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            while (!TryRetire(topic, user, messages));
+        }
+    }
+
+    private async ValueTask WriteAsync(KafkaProducer producer, string topic, QueueMessage message, Publication publication)
+    {
+        // The producer would wait for the topic, once for each message.
+        if (context.FindTopic(topic) is null)
+        {
+            publication.Complete(PublishOutcome.Failed, $"failed to write to topic {topic}: it does not exist");
+            return;
+        }
+
+        try
+        {
+            var key = message.RoutingKey is "" ? default(ReadOnlyMemory<byte>?) : RawText.Encode(message.RoutingKey);
+            var record = new ProducerRecord(topic, key, message.Body, Headers: MessageEncoder.HeadersOf(message with { HiddenKeys = [] }));
+            await producer.EnqueueAsync(record, report => Complete(publication, topic, report.Error), context.Stopping).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            Complete(publication, topic, error);
+        }
+    }
+
+    private bool TryRetire(string topic, BindingOwner user, ChannelReader<(QueueMessage, Publication)> messages)
+    {
+        lock (writers)
+        {
+            return !messages.TryPeek(out _) && writers.Remove((topic, user));
+        }
+    }
+}

@@ -1,0 +1,154 @@
+using ActorBroker.Model.Services;
+
+namespace ActorBroker.Queues.Core;
+
+/// <summary>What a durable queue has stored about its messages, and the changes that it has yet to store. It does no I/O.</summary>
+/// <remarks>
+/// Deliveries are not stored one by one. A leader reserves offsets ahead, and delivers only below the stored reservation. The next leader
+/// flags every unfinished message below it as redelivered.
+/// </remarks>
+internal sealed class QueueProgress
+{
+    /// <summary>The delivery count of finished ranges. It wins every merge, and lets adjacent ranges join.</summary>
+    private const short FinishedCount = short.MaxValue;
+
+    private const int ReservedAhead = 8192;
+
+    private readonly long flaggedBelow;
+    private IReadOnlyList<ShareProgressRange> stored;
+    private List<ShareProgressRange> changes = [];
+    private long reservedBelow;
+    private long requestedBelow;
+    private long writingBelow;
+
+    /// <param name="logEnd">The end of the log when this leader took over.</param>
+    public QueueProgress(IReadOnlyList<ShareProgressRange> stored, long logEnd)
+    {
+        this.stored = stored;
+        reservedBelow = requestedBelow = writingBelow = stored.Count == 0 ? 0 : stored[^1].Last + 1;
+        flaggedBelow = Math.Min(reservedBelow, logEnd);
+    }
+
+    public bool HasChanges => changes.Count > 0 || IsUrgent;
+
+    /// <summary>Gets or sets whether the queue waits for the next write.</summary>
+    public bool IsUrgent { get; set; }
+
+    /// <summary>Gets or sets whether a write must succeed before the next delivery, to prove that this node is still the leader.</summary>
+    public bool NeedsConfirmation { get; set; }
+
+    /// <summary>Returns whether a state describes records that the log does not have, because it has lost its tail.</summary>
+    public static bool IsAhead(ShareProgressState state, long logEnd) =>
+        state.StartOffset > logEnd || state.Ranges.Any(range => range.Last >= logEnd && (range.IsFinished || range.DeliveryCount > 0));
+
+    public bool IsFinished(long offset) => Find(offset).IsFinished;
+
+    public bool IsReserved(long offset) => offset < reservedBelow;
+
+    /// <summary>Returns whether an earlier leader may have delivered or dead-lettered a message.</summary>
+    public bool WasReserved(long offset) => offset < flaggedBelow;
+
+    /// <summary>Applies what earlier leaders have stored about an entry.</summary>
+    public void Restore(QueueEntry entry) =>
+        (entry.Returns, entry.IsRedelivered) = (Find(entry.Offset).DeliveryCount, WasReserved(entry.Offset));
+
+    /// <summary>Drops the stored ranges once no offset below <paramref name="loadedEnd"/> is looked up again.</summary>
+    public void Forget(long loadedEnd) => stored = loadedEnd >= flaggedBelow ? [] : stored;
+
+    /// <summary>Renews the reservation before deliveries reach its end.</summary>
+    public void Reserve(long loadedEnd)
+    {
+        if (loadedEnd + (ReservedAhead / 2) > requestedBelow)
+        {
+            changes.Add(new(requestedBelow, loadedEnd + ReservedAhead - 1, IsFinished: false, 0));
+            (requestedBelow, IsUrgent) = (loadedEnd + ReservedAhead, true);
+        }
+    }
+
+    /// <summary>Returns whether a message may leave the queue now. If not, a write is requested that will allow it.</summary>
+    public bool MayHandOut(long offset, long loadedEnd)
+    {
+        Reserve(loadedEnd);
+        IsUrgent |= NeedsConfirmation;
+        return IsReserved(offset) && !NeedsConfirmation;
+    }
+
+    public void Finish(long first, long last)
+    {
+        if (changes is [.., { IsFinished: true } previous] && previous.Last + 1 == first)
+        {
+            changes[^1] = previous with { Last = last };
+        }
+        else if (first <= last)
+        {
+            changes.Add(new(first, last, IsFinished: true, FinishedCount));
+        }
+    }
+
+    public void Return(QueueEntry entry) =>
+        changes.Add(new(entry.Offset, entry.Offset, IsFinished: false, (short)Math.Min(entry.Returns, FinishedCount - 1)));
+
+    /// <summary>Returns the changes to write. Only one write may be in flight, and a failed write ends the queue's term.</summary>
+    public ShareProgressState BeginWrite(long startOffset, int finishedCount)
+    {
+        var ranges = Flatten(changes.Where(range => range.Last >= startOffset).Select(range => range with { First = Math.Max(range.First, startOffset) }));
+        (changes, writingBelow, IsUrgent) = ([], requestedBelow, false);
+        return new(startOffset, finishedCount, ranges);
+    }
+
+    public void EndWrite() => reservedBelow = writingBelow;
+
+    /// <summary>Removes overlaps, which the coordinator would merge one at a time. The higher delivery count wins.</summary>
+    private static List<ShareProgressRange> Flatten(IEnumerable<ShareProgressRange> ranges)
+    {
+        List<ShareProgressRange> flat = [];
+        var upcoming = new Queue<ShareProgressRange>(ranges.OrderBy(static range => range.First));
+        var open = new PriorityQueue<ShareProgressRange, int>();
+        for (var at = long.MinValue; upcoming.Count + open.Count > 0;)
+        {
+            at = open.Count == 0 ? upcoming.Peek().First : at;
+            while (upcoming.TryPeek(out var next) && next.First <= at)
+            {
+                open.Enqueue(upcoming.Dequeue(), -next.DeliveryCount);
+            }
+
+            var top = open.Peek();
+            if (top.Last < at)
+            {
+                open.Dequeue();
+                continue;
+            }
+
+            var last = upcoming.TryPeek(out var following) ? Math.Min(top.Last, following.First - 1) : top.Last;
+            if (flat is [.., var previous] && previous.Last + 1 == at && previous.DeliveryCount == top.DeliveryCount)
+            {
+                flat[^1] = previous with { Last = last };
+            }
+            else
+            {
+                flat.Add(top with { First = at, Last = last });
+            }
+
+            at = last + 1;
+        }
+
+        return flat;
+    }
+
+    private ShareProgressRange Find(long offset)
+    {
+        for (var (low, high) = (0, offset < flaggedBelow ? stored.Count - 1 : -1); low <= high;)
+        {
+            var middle = (low + high) >>> 1;
+            var range = stored[middle];
+            if (offset >= range.First && offset <= range.Last)
+            {
+                return range;
+            }
+
+            (low, high) = offset < range.First ? (low, middle - 1) : (middle + 1, high);
+        }
+
+        return default;
+    }
+}

@@ -1,0 +1,76 @@
+using System.Globalization;
+using ActorBroker.Client;
+using ActorBroker.Model;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Queues.Feeds;
+
+/// <summary>A feed's positions, stored as the offsets of a group without members. This class is not thread-safe.</summary>
+/// <remarks>An offset's metadata is the end of the records that may have been published, which the next reader flags as resent.</remarks>
+internal sealed class FeedPositions(ServiceContext context, string group, string topic, int partitions)
+{
+    /// <summary>The offsets of a group without members expire unless they are committed again.</summary>
+    private const int RenewalsInRetention = 10;
+
+    private readonly long[] sentBefore = new long[partitions];
+    private readonly (long Confirmed, long Sent)?[] stored = new (long, long)?[partitions];
+    private long storedAtMs = context.Time.NowMs();
+
+    /// <summary>Gets the offsets below which all records are confirmed.</summary>
+    public long[] Confirmed { get; } = new long[partitions];
+
+    /// <summary>Gets the offsets below which records may have been published.</summary>
+    public long[] Sent { get; } = new long[partitions];
+
+    /// <summary>Returns an offset for each partition of a topic.</summary>
+    /// <exception cref="KafkaException">A partition is unavailable.</exception>
+    public static async Task<long[]> ListAsync(ServiceContext context, string topic, int partitions, OffsetSpec spec)
+    {
+        var specs = Enumerable.Range(0, partitions).ToDictionary(index => new TopicPartition(topic, index), _ => spec);
+        var offsets = new long[partitions];
+        foreach (var listed in await context.Self.Admin.ListOffsetsAsync(specs, cancellation: context.Stopping).ConfigureAwait(false))
+        {
+            KafkaException.ThrowIf(listed.Error, $"partition {listed.Partition}");
+            offsets[listed.Partition.Partition] = listed.Offset;
+        }
+
+        return offsets;
+    }
+
+    public bool WasSent(ConsumeResult record) => record.Offset < sentBefore[record.Partition.Partition];
+
+    public async Task LoadAsync(CancellationToken cancellation)
+    {
+        foreach (var offset in await context.Self.Admin.ListGroupOffsetsAsync(group, cancellation: cancellation).ConfigureAwait(false))
+        {
+            KafkaException.ThrowIf(offset.Error == ErrorCode.UnknownTopicOrPartition ? ErrorCode.None : offset.Error, $"group {group}");
+            if (offset is { Offset: >= 0, Partition.Partition: var index } && offset.Partition.Topic == topic && index < partitions)
+            {
+                Confirmed[index] = offset.Offset;
+                Sent[index] = sentBefore[index] = long.TryParse(offset.Metadata, CultureInfo.InvariantCulture, out var sent) ? sent : 0;
+            }
+        }
+    }
+
+    /// <summary>Commits the positions that have changed.</summary>
+    public async Task StoreAsync(CancellationToken cancellation)
+    {
+        var isDue = context.Time.NowMs() - storedAtMs >= context.Options.Groups.OffsetsRetentionMs / RenewalsInRetention;
+        var changed = Enumerable.Range(0, partitions).Where(index => isDue || stored[index] != (Confirmed[index], Sent[index])).ToList();
+        if (changed is [])
+        {
+            return;
+        }
+
+        var offsets = changed.ToDictionary(
+            index => new TopicPartition(topic, index),
+            index => new OffsetAndMetadata(Confirmed[index], -1, Sent[index].ToString(CultureInfo.InvariantCulture)));
+        foreach (var result in await context.Self.Admin.AlterGroupOffsetsAsync(group, offsets, cancellation).ConfigureAwait(false))
+        {
+            result.ThrowIfFailed();
+        }
+
+        changed.ForEach(index => stored[index] = (Confirmed[index], Sent[index]));
+        storedAtMs = isDue ? context.Time.NowMs() : storedAtMs;
+    }
+}

@@ -1,0 +1,130 @@
+using ActorBroker.Model;
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Hosting;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues.Feeds;
+
+/// <summary>A record of a feed's topic.</summary>
+/// <param name="Admits">Returns whether a binding belongs to the feed, and is older than the record.</param>
+internal sealed record FeedRecord(TopicPartition Partition, long Offset, QueueMessage Message, Func<BindingDefinition, bool> Admits);
+
+/// <summary>Publishes a feed's records in their order, until every destination has confirmed them.</summary>
+internal sealed class FeedPublisher(HostServices services, EntityName source)
+{
+    private static readonly Backoff Retries = new(50, 2000);
+
+    private readonly MessagePublisher publisher = new(services.Outlets, null);
+
+    /// <summary>Gets why a record is being retried; null if none is.</summary>
+    public string? Blocker { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    public async Task PublishAsync(IEnumerable<FeedRecord> records, CancellationToken cancellation)
+    {
+        var state = await services.Topology.GetCurrentAsync().ConfigureAwait(false);
+        var modes = new Dictionary<Guid, OverflowMode>();
+        List<Attempt> attempts = [];
+        foreach (var record in records)
+        {
+            var mayBeOvertaken = false;
+            foreach (var (destination, route) in Route(state, record))
+            {
+                var mode = route.Queues is not [var queue] ? OverflowMode.DropHead
+                    : modes.TryGetValue(queue.Id, out var known) ? known : modes[queue.Id] = state.SettingsOf(queue).Overflow;
+                attempts.Add(Send(new(record, destination, mode == OverflowMode.RejectAndDeadLetter), route));
+
+                // A full queue can reject one message of a batch and accept the next.
+                mayBeOvertaken |= mode == OverflowMode.RejectPublish;
+            }
+
+            if (mayBeOvertaken)
+            {
+                await ConfirmAsync(attempts, cancellation).ConfigureAwait(false);
+            }
+        }
+
+        await ConfirmAsync(attempts, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns a route for each destination, so that a retry does not repeat the others.</summary>
+    private IEnumerable<(object Destination, MessageRoute Route)> Route(TopologyState state, FeedRecord record)
+    {
+        var all = state.FindExchange(source) is { } exchange ? MessageRouter.Route(state, exchange, record.Message, record.Admits) : new();
+        return
+        [
+            .. all.Queues.Select(static queue => ((object)queue.Id, new MessageRoute { Queues = { queue } })),
+            .. all.Topics.Select(static topic => ((object)topic.Topic, new MessageRoute { Topics = { topic } })),
+            .. all.Delays.Select(static delayed => ((object)delayed, new MessageRoute { Delays = { delayed } })),
+        ];
+    }
+
+    private Attempt Send(Attempt attempt, MessageRoute route)
+    {
+        var (message, maxBytes) = (attempt.Record.Message, services.Options.MaxMessageBytes);
+        if (message.Body.Length > maxBytes)
+        {
+            attempt.Complete(PublishOutcome.Failed, $"its size of {message.Body.Length} bytes exceeds queues.max-message-size");
+        }
+        else
+        {
+            publisher.Publish(route, message, attempt);
+        }
+
+        return attempt;
+    }
+
+    private async Task ConfirmAsync(List<Attempt> attempts, CancellationToken cancellation)
+    {
+        for (var failures = 1; ; failures++)
+        {
+            publisher.Flush();
+            await Task.WhenAll(attempts.Select(static attempt => attempt.Completion)).WaitAsync(cancellation).ConfigureAwait(false);
+            var failed = attempts.FindAll(static attempt => !attempt.IsConfirmed);
+            attempts.Clear();
+            if (failed is not [var first, ..])
+            {
+                Blocker = null;
+                return;
+            }
+
+            Blocker = $"offset {first.Record.Offset} of {first.Record.Partition} cannot be published: {first.Reason}";
+            await Task.Delay(Retries.Delay(failures), services.Context.Time, cancellation).ConfigureAwait(false);
+            var state = await services.Topology.GetCurrentAsync().ConfigureAwait(false);
+            foreach (var attempt in failed)
+            {
+                // The destination may have been unbound.
+                attempts.AddRange(Route(state, attempt.Record).Where(one => one.Destination.Equals(attempt.Destination))
+                    .Select(one => Send(attempt.Repeat(), one.Route)));
+            }
+        }
+    }
+
+    /// <param name="deadLettersOverflow">Whether the destination is a queue that dead-letters what it rejects.</param>
+    private sealed class Attempt(FeedRecord record, object destination, bool deadLettersOverflow) : Publication
+    {
+        private readonly TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private PublishOutcome result;
+
+        public FeedRecord Record => record;
+
+        public object Destination => destination;
+
+        public Task Completion => completion.Task;
+
+        public string? Reason { get; private set; }
+
+        public bool IsConfirmed => result == PublishOutcome.Stored || (result == PublishOutcome.Overflowed && deadLettersOverflow);
+
+        public Attempt Repeat() => new(
+            result == PublishOutcome.Unknown ? record with { Message = record.Message with { IsResent = true } } : record,
+            destination,
+            deadLettersOverflow);
+
+        protected override void OnCompleted(PublishOutcome outcome, string? reason)
+        {
+            (result, Reason) = (outcome, reason);
+            completion.SetResult();
+        }
+    }
+}

@@ -1,0 +1,201 @@
+using ActorBroker.Model.Services;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues.Hosting;
+
+/// <summary>A loaded queue: the shell that connects its core to its log and its channels. It runs in the queue's mailbox.</summary>
+internal sealed partial class ActiveQueue
+{
+    /// <summary>The reads of the log in one turn, after which other work on the thread pool may run.</summary>
+    private const int MaxReadsInTurn = 16;
+
+    /// <summary>How long an auto-delete queue waits for the consumers of a node whose channel has failed.</summary>
+    private const int AutoDeleteGraceMs = 5000;
+
+    private readonly HostServices services;
+    private readonly QueueMailbox mailbox;
+    private readonly QueueDefinition queue;
+    private readonly QueueCore core;
+    private readonly QueueIntake intake;
+    private readonly DurableParts? durable;
+    private readonly DeliveryHandler deliver;
+    private readonly Dictionary<Guid, HostChannel> holders = [];
+    private readonly Dictionary<Guid, DeliveryBatch> outgoing = [];
+    private DeadLetterSender? deadLetters;
+    private object? policies;
+    private long usedMs;
+    private long abandonedMs = long.MaxValue;
+    private long reportedBytes;
+
+    /// <param name="log">Null for a transient queue.</param>
+    public ActiveQueue(HostServices services, QueueMailbox mailbox, QueueDefinition queue, ILeaderLog? log, ShareProgressState? stored)
+    {
+        (this.services, this.mailbox, this.queue, usedMs, deliver) = (services, mailbox, queue, services.NowMs, Deliver);
+        var (options, progress) = (services.Options, log is null ? null : new QueueProgress(stored!.Ranges, log.EndOffset));
+        var start = log is null ? 0 : Math.Max(stored!.StartOffset, log.StartOffset);
+        core = new(FindSettings(), start, progress, options.MaxUnacknowledged, options.PriorityWindow);
+        durable = log is null ? null : new(log, progress!, new(queue, log, core, progress!), new(services, mailbox, log, core, progress!));
+        intake = durable is null
+            ? new MemoryIntake(services, mailbox, core, OnOverflowed)
+            : new LogIntake(mailbox, core, OnOverflowed, durable.Log, durable.Backlog);
+    }
+
+    /// <summary>Gets whether the queue must be deleted, and accepts no more requests.</summary>
+    public bool IsRetired { get; private set; }
+
+    public QueueStats Stats => new(
+        queue.Id, services.Context.NodeId, core.ReadyCount, core.ReadyBytes, core.HeldCount, core.DyingCount, core.ConsumerCount,
+        core.Head?.EnqueuedMs, core.Counters with { },
+        intake.Blocker ?? deadLetters?.Problem ?? (durable?.Log.UnsafeSettings is { } found ? $"in its topic {queue.Topic}, {found}" : null))
+    {
+        IsBlocked = intake.Blocker is not null,
+        LastLoss = deadLetters?.LastLoss,
+    };
+
+    private DeadLetterSender DeadLetters => deadLetters ??= new(services, mailbox, queue, core, durable?.Progress, Read);
+
+    /// <summary>Does everything that the requests and events of a turn have made possible.</summary>
+    /// <exception cref="IOException">The queue must be loaded again.</exception>
+    public void EndTurn()
+    {
+        if (durable?.Log.StartOffset > core.StartOffset)
+        {
+            throw new IOException($"records were deleted from topic {queue.Topic}");
+        }
+
+        var (nowMs, reads) = (services.NowMs, MaxReadsInTurn);
+        core.Settings = ReferenceEquals(policies, services.Topology.State.AllPolicies) ? core.Settings : FindSettings();
+        durable?.Writer.BeginTurn();
+        Pump(nowMs, ref reads);
+        while (intake.Advance(nowMs))
+        {
+            Pump(nowMs, ref reads);
+        }
+
+        ServeWaiting(nowMs, ref reads);
+        foreach (var (holder, batch) in outgoing)
+        {
+            holders[holder].Notify(new DeliverMessages(holder, [.. batch.Notes]) { Messages = batch.Messages });
+        }
+
+        outgoing.Clear();
+        if ((core.DyingCount > 0 && DeadLetters.Send(nowMs)) || reads <= 0)
+        {
+            mailbox.Post();
+        }
+
+        durable?.Writer.EndTurn(nowMs);
+        ReportMemory(durable is null ? core.MemoryBytes : 0);
+        var endMs = core.ConsumerCount > 0 ? long.MaxValue : Math.Min(abandonedMs, usedMs + core.Settings.ExpiresMs ?? long.MaxValue);
+        IsRetired |= endMs <= nowMs;
+
+        // A head that has already expired waits for a write or a load, which brings its own turn.
+        mailbox.WakeAt(Math.Min(endMs, core.NextExpiryMs > nowMs ? core.NextExpiryMs : long.MaxValue), nowMs);
+        WatchLog();
+    }
+
+    /// <summary>Frees finished records, and the caches of a queue that has been idle.</summary>
+    public void Maintain(bool isIdle)
+    {
+        durable?.Writer.Trim(services.NowMs);
+        if (isIdle)
+        {
+            core.TrimExcess();
+            durable?.Backlog.TrimExcess();
+        }
+    }
+
+    /// <summary>Gets whether finished records are still in the log.</summary>
+    public bool HasRecordsToFree => durable?.Log.StartOffset < core.StartOffset;
+
+    /// <summary>Returns the messages of a channel that has ended.</summary>
+    public void Detach(HostChannel channel)
+    {
+        var before = core.ConsumerCount;
+        foreach (var holder in holders.Where(one => one.Value == channel).Select(static one => one.Key).ToList())
+        {
+            core.Release(holder);
+            holders.Remove(holder);
+        }
+
+        if (before > 0 && core.ConsumerCount == 0)
+        {
+            usedMs = services.NowMs;
+            abandonedMs = queue.IsAutoDelete ? usedMs + AutoDeleteGraceMs : long.MaxValue;
+        }
+    }
+
+    public Task CloseAsync()
+    {
+        ReportMemory(0);
+        return IsRetired || durable is null ? Task.CompletedTask : durable.Writer.CloseAsync();
+    }
+
+    private void Pump(long nowMs, ref int reads)
+    {
+        while (reads > 0 && durable?.Backlog.Count(Math.Min(intake.CountLimit, durable.Log.StableOffset)) == true)
+        {
+            reads -= 4;
+        }
+
+        // Counting a long log must not starve the deliveries.
+        var loads = MaxReadsInTurn;
+        for (core.Advance(nowMs, deliver); core.NeedsMessages && loads > 0; core.Advance(nowMs, deliver))
+        {
+            durable!.Backlog.Load();
+            loads--;
+        }
+
+        reads = core.NeedsMessages ? 0 : reads;
+    }
+
+    /// <summary>Kafka's producers append without the queue's knowledge. The queue's own appends bring their own turns.</summary>
+    private void WatchLog()
+    {
+        if (durable is not null && intake.CountLimit == long.MaxValue)
+        {
+            durable.Log.Watch(durable.Wake ??= () => mailbox.Post());
+            if (durable.Backlog.IsBehind)
+            {
+                mailbox.Post();
+            }
+        }
+    }
+
+    private int Deliver(MessageHolder holder, QueueEntry entry) =>
+        (outgoing.GetValueOrDefault(holder.Id) ?? (outgoing[holder.Id] = new())).Add(Read(entry), entry);
+
+    private QueueMessage Read(QueueEntry entry) => entry.Message ?? durable!.Backlog.Read(entry.Offset);
+
+    private void OnOverflowed(QueueMessage message)
+    {
+        if (core.Settings.Overflow == OverflowMode.RejectAndDeadLetter)
+        {
+            DeadLetters.SendOverflowed(message, services.NowMs);
+        }
+    }
+
+    private QueueSettings FindSettings()
+    {
+        var state = services.Topology.State;
+        policies = state.AllPolicies;
+        return DelayLevels.LevelOf(queue) is null ? state.SettingsOf(queue) : DelayLevels.Settings;
+    }
+
+    private void ReportMemory(long bytes)
+    {
+        if (bytes != reportedBytes)
+        {
+            services.AddTransientBytes(bytes - reportedBytes);
+            reportedBytes = bytes;
+        }
+    }
+
+    private sealed record DurableParts(ILeaderLog Log, QueueProgress Progress, QueueBacklog Backlog, ProgressWriter Writer)
+    {
+        public Action? Wake { get; set; }
+    }
+}

@@ -1,0 +1,21 @@
+using ActorBroker.Queues.Peers;
+
+namespace ActorBroker.Queues.Hosting;
+
+/// <summary>A queue's end of a channel from a node. Only <see cref="Send"/> may be called outside the queue's mailbox.</summary>
+internal sealed class HostChannel(IPeerPort client, Action<HostChannel, PeerMessage> receive) : IPeerPort
+{
+    public bool IsEnded { get; set; }
+
+    public void Send(PeerMessage message) => receive(this, message);
+
+    public void Notify(PeerMessage message) => (IsEnded ? null : client)?.Send(message);
+
+    public void Reply(PeerMessage request, PeerReply reply)
+    {
+        if (request.Id != 0)
+        {
+            Notify(reply with { Id = request.Id });
+        }
+    }
+}

@@ -1,0 +1,52 @@
+using ActorBroker.Model.Options;
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Coordination;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Queues.Hosting;
+
+/// <summary>What the queues of a node share. This class is thread-safe.</summary>
+internal sealed class HostServices(ServiceContext context, TopologyStore topology, MessageOutlets outlets, ILogger logger)
+{
+    /// <summary>Each trim writes a checkpoint of all logs in its directory, so a node spaces them out.</summary>
+    private static readonly TimeSpan TrimPause = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock gate = new();
+    private Task trims = Task.CompletedTask;
+    private long transientBytes;
+
+    public ServiceContext Context => context;
+
+    public QueueServiceOptions Options => context.Options.Queues;
+
+    public TopologyStore Topology => topology;
+
+    public MessageOutlets Outlets => outlets;
+
+    public ILogger Logger => logger;
+
+    public long NowMs => context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Gets the footprint of the messages in this node's transient queues.</summary>
+    public long TransientBytes => Volatile.Read(ref transientBytes);
+
+    public QueueTotals Totals { get; } = new();
+
+    public void AddTransientBytes(long bytes) => Interlocked.Add(ref transientBytes, bytes);
+
+    /// <summary>Runs a trim after the earlier ones. The task does not fail.</summary>
+    public Task TrimAsync(Func<Task> trim)
+    {
+        lock (gate)
+        {
+            return trims = RunAfterAsync(trims);
+        }
+
+        async Task RunAfterAsync(Task previous)
+        {
+            await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await trim().WaitAsync(TimeSpan.FromSeconds(5), context.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(TrimPause, context.Time).ConfigureAwait(false);
+        }
+    }
+}

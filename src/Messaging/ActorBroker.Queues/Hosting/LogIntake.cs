@@ -1,0 +1,173 @@
+using ActorBroker.Model.Services;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues.Hosting;
+
+/// <summary>Appends messages to the queue's topic. Publishes that arrive while a batch is being written share the next one.</summary>
+internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<QueueMessage> overflowed, ILeaderLog log, QueueBacklog backlog)
+    : QueueIntake(core, overflowed)
+{
+    private const int MaxBatchBytes = 512 * 1024;
+
+    /// <summary>The appends in flight. Only the last can be unwritten, so that a rejected one is not overtaken.</summary>
+    private readonly Queue<LogWrite> writes = [];
+    private LogWrite? last;
+    private long committedEnd = log.EndOffset;
+    private long unseenCount;
+    private long unseenBytes;
+    private long retryMs;
+
+    public override long CountLimit => writes.Count > 0 ? committedEnd : long.MaxValue;
+
+    public override bool Advance(long nowMs)
+    {
+        if (Collect(nowMs))
+        {
+            return true;
+        }
+
+        if (last is { Status: ConditionalAppendStatus.Rejected } rejected)
+        {
+            (Blocker, retryMs) = ($"its topic rejects writes: {rejected.Reason}", retryMs == 0 ? nowMs + RetryMs : retryMs);
+            if (nowMs >= retryMs)
+            {
+                (rejected.Status, retryMs) = (null, 0);
+                log.Append(rejected.Batch, rejected);
+            }
+            else
+            {
+                mailbox.WakeAt(retryMs, nowMs);
+            }
+        }
+
+        while (PeekPublish() is not null && last?.MayBeFollowed() != false && Gather() is { } write)
+        {
+            writes.Enqueue(last = write);
+            if (write.Messages is [])
+            {
+                write.OnCompleted(ConditionalAppendStatus.Committed, -1, null);
+            }
+            else
+            {
+                log.Append(write.Batch = MessageEncoder.ToBatch(write.Messages, nowMs), write);
+            }
+        }
+
+        return false;
+    }
+
+    private bool Collect(long nowMs)
+    {
+        var hasCommitted = false;
+        while (writes.TryPeek(out var write) && write.Status is { } status and not ConditionalAppendStatus.Rejected)
+        {
+            if (status == ConditionalAppendStatus.Unknown)
+            {
+                throw new IOException(write.Reason);
+            }
+
+            last = writes.Dequeue() == last ? null : last;
+            (unseenCount, unseenBytes, Blocker) = (unseenCount - write.Messages.Count, unseenBytes - write.BodyBytes, null);
+            if (status == ConditionalAppendStatus.Failed)
+            {
+                write.Publishes.ForEach(publish => publish.Failure = write.Reason);
+            }
+            else if (write.Messages.Count > 0)
+            {
+                backlog.Add(write.Messages, write.BaseOffset, nowMs);
+                Core.Counters.Published += write.Messages.Count;
+                (committedEnd, hasCommitted) = (write.BaseOffset + write.Messages.Count, true);
+            }
+
+            write.Publishes.Take(write.Completes).ToList().ForEach(static publish => publish.Reply());
+        }
+
+        return hasCommitted;
+    }
+
+    private LogWrite? Gather()
+    {
+        // A limit can be applied only to an exact count.
+        if (Core.Settings.Overflow != OverflowMode.DropHead && Core.CountedEnd < Math.Min(committedEnd, log.StableOffset))
+        {
+            return null;
+        }
+
+        var write = new LogWrite(mailbox);
+        for (var bytes = 0; PeekPublish() is { } publish;)
+        {
+            var message = publish.Next;
+            var isFull = IsFullFor(message, unseenCount, unseenBytes);
+            if ((isFull && unseenCount > 0 && Core.ConsumerCount > 0) || (write.Messages.Count > 0 && (bytes += message.Footprint) > MaxBatchBytes))
+            {
+                break; // Consumers may take the messages in flight, or the batch is full.
+            }
+
+            if (write.Publishes is not [.., var current] || current != publish)
+            {
+                write.Publishes.Add(publish);
+            }
+
+            if (isFull)
+            {
+                RejectNext(publish);
+            }
+            else
+            {
+                write.Messages.Add(message);
+                (publish.Index, write.BodyBytes) = (publish.Index + 1, write.BodyBytes + message.Body.Length);
+                (unseenCount, unseenBytes) = (unseenCount + 1, unseenBytes + message.Body.Length);
+            }
+
+            write.Completes += publish.IsConsumed ? 1 : 0;
+        }
+
+        return write.Publishes is [] ? null : write;
+    }
+
+    private sealed class LogWrite(QueueMailbox mailbox) : ILogAppendObserver
+    {
+        private volatile bool isWritten;
+        private volatile bool isAwaited;
+
+        public List<QueueMessage> Messages { get; } = [];
+
+        public List<PendingPublish> Publishes { get; } = [];
+
+        /// <summary>Gets or sets how many of the publishes end in this batch.</summary>
+        public int Completes { get; set; }
+
+        public long BodyBytes { get; set; }
+
+        public byte[] Batch { get; set; } = [];
+
+        public ConditionalAppendStatus? Status { get; set; }
+
+        public long BaseOffset { get; private set; }
+
+        public string? Reason { get; private set; }
+
+        /// <summary>Returns whether the next batch may follow. If not, the queue gets a turn when it may.</summary>
+        public bool MayBeFollowed()
+        {
+            isAwaited = true;
+            Interlocked.MemoryBarrier();
+            return isWritten || Status is not (null or ConditionalAppendStatus.Rejected);
+        }
+
+        public void OnWritten()
+        {
+            isWritten = true;
+            Interlocked.MemoryBarrier();
+            if (isAwaited)
+            {
+                mailbox.Post();
+            }
+        }
+
+        public void OnCompleted(ConditionalAppendStatus status, long baseOffset, string? reason) =>
+            mailbox.Post(() => (Status, BaseOffset, Reason) = (status, baseOffset, reason));
+    }
+}

@@ -1,0 +1,134 @@
+using ActorBroker.Client;
+using ActorBroker.Model;
+using ActorBroker.Model.Services;
+using ActorBroker.Protocol;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues.Hosting;
+
+/// <summary>Stores a durable queue's progress as the state of its share group, and frees the log below it.</summary>
+internal sealed class ProgressWriter(HostServices services, QueueMailbox mailbox, ILeaderLog log, QueueCore core, QueueProgress progress)
+{
+    /// <summary>How long acknowledgements are collected if no client waits for them. A failover in that time redelivers them.</summary>
+    private const int LingerMs = 25;
+
+    private const int TrimIntervalMs = 5000;
+
+    private List<Action>? waiters;
+    private Task? writing;
+    private Task trimming = Task.CompletedTask;
+    private long dueMs = long.MaxValue;
+    private long storedStart = core.StartOffset;
+    private long nextTrimMs = services.NowMs + TrimIntervalMs;
+    private bool isJustWritten;
+
+    /// <summary>Reads the state, and creates it for a new queue.</summary>
+    /// <exception cref="IOException">The state is unavailable.</exception>
+    public static async Task<ShareProgressState> LoadAsync(HostServices services, QueueDefinition queue, ILeaderLog log)
+    {
+        var state = await log.ReadProgressAsync().ConfigureAwait(false);
+        if (state is null)
+        {
+            await RegisterAsync(services, queue.Topic!, log).ConfigureAwait(false);
+        }
+        else if (log.EndOffset is var end && QueueProgress.IsAhead(state, end))
+        {
+            // The lost offsets will be reused, and must not look finished.
+            QueueTrace.ProgressReset(services.Logger, queue.Name.AsQueue, end);
+            var start = Math.Min(state.StartOffset, end);
+            await log.ResetProgressAsync(start).ConfigureAwait(false);
+            await log.ReadProgressAsync().ConfigureAwait(false);
+            var kept = state.Ranges.Where(range => range.First < end).Select(range => range with { Last = Math.Min(range.Last, end - 1) });
+            await log.WriteProgressAsync(new(start, 0, [.. kept])).ConfigureAwait(false);
+        }
+        else
+        {
+            return state;
+        }
+
+        return await log.ReadProgressAsync().ConfigureAwait(false) ?? throw new IOException($"share group {queue.Topic} has no state yet");
+    }
+
+    /// <summary>Runs an action in the mailbox once all changes so far are stored.</summary>
+    public void WhenStored(Action action) => (waiters ??= []).Add(action);
+
+    /// <summary>Holds deliveries back while another leader may exist, except directly after a write that this one was allowed.</summary>
+    public void BeginTurn() => (progress.NeedsConfirmation, isJustWritten) = (!isJustWritten && log.MayBeReplaced, false);
+
+    public void EndTurn(long nowMs)
+    {
+        if (writing is not null)
+        {
+            return;
+        }
+
+        if (!progress.HasChanges)
+        {
+            (var done, waiters) = (waiters, null);
+            done?.ForEach(static action => action());
+            return;
+        }
+
+        dueMs = Math.Min(dueMs, nowMs + LingerMs);
+        if (progress.IsUrgent || waiters is not null || nowMs >= dueMs)
+        {
+            writing = WriteAsync(core.BeginWrite(), waiters);
+            (waiters, dueMs) = (null, long.MaxValue);
+        }
+        else
+        {
+            mailbox.WakeAt(dueMs, nowMs);
+        }
+    }
+
+    public void Trim(long nowMs)
+    {
+        if (nowMs >= nextTrimMs && trimming.IsCompleted && storedStart is var start && start > log.StartOffset)
+        {
+            (trimming, nextTrimMs) = (services.TrimAsync(() => log.TrimAsync(start)), nowMs + TrimIntervalMs);
+        }
+    }
+
+    /// <summary>Makes a last attempt to store the changes, which succeeds unless the next leader has already read the state.</summary>
+    public async Task CloseAsync()
+    {
+        var last = progress.HasChanges ? core.BeginWrite() : null;
+        await (writing ?? Task.CompletedTask).ConfigureAwait(false);
+        await (last is null ? Task.CompletedTask : log.WriteProgressAsync(last)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>The group's coordinator creates the state, so that it does not do so again when a Kafka consumer joins.</summary>
+    private static async Task RegisterAsync(HostServices services, string topic, ILeaderLog log)
+    {
+        try
+        {
+            var offsets = new Dictionary<TopicPartition, long> { [new(topic, 0)] = log.StartOffset };
+            var results = await services.Context.Self.Admin.ShareGroups.AlterOffsetsAsync(topic, offsets, services.Context.Stopping)
+                .ConfigureAwait(false);
+            results[0].ThrowIfFailed();
+        }
+        catch (KafkaException error) when (error.Error is ErrorCode.NonEmptyGroup or ErrorCode.GroupIdNotFound or ErrorCode.UnsupportedVersion)
+        {
+            // The group has members, the name belongs to another type of group, or share groups are disabled.
+            await log.ResetProgressAsync(log.StartOffset).ConfigureAwait(false);
+        }
+        catch (KafkaException error)
+        {
+            throw new IOException($"failed to create share group {topic}: {error.Message}", error);
+        }
+    }
+
+    private async Task WriteAsync(ShareProgressState change, List<Action>? done)
+    {
+        var write = log.WriteProgressAsync(change);
+        await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        mailbox.Post(() =>
+        {
+            write.GetAwaiter().GetResult();
+            progress.EndWrite();
+            (writing, storedStart, isJustWritten) = (null, change.StartOffset, true);
+            done?.ForEach(static action => action());
+        });
+    }
+}

@@ -1,0 +1,191 @@
+using System.Diagnostics.CodeAnalysis;
+using ActorBroker.Model.Services;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues.Hosting;
+
+/// <summary>The life cycle of a queue on the node that leads it: loading, channels, and the end. This class is thread-safe.</summary>
+/// <remarks>A failure stops the host and ends its channels. Their clients then open a new host from what is stored.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "The mailbox is disposed when the host stops.")]
+internal sealed class QueueHost
+{
+    private readonly HostServices services;
+    private readonly ILeaderLog? log;
+    private readonly QueueMailbox mailbox;
+    private readonly List<HostChannel> channels = [];
+    private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ActiveQueue? active;
+    private volatile string? stopReason;
+    private volatile bool isRetired;
+    private volatile bool needsMaintenance;
+    private bool hasWorked;
+    private bool isMaintenance;
+
+    /// <param name="log">Null for a transient queue.</param>
+    public QueueHost(HostServices services, QueueDefinition queue, ILeaderLog? log)
+    {
+        (this.services, Queue, this.log) = (services, queue, log);
+        mailbox = new(services.Context.Time, EndTurn, Fail);
+        _ = Task.Run(LoadAsync);
+    }
+
+    public QueueDefinition Queue { get; }
+
+    /// <summary>Gets the statistics after the last turn; null until the queue is loaded.</summary>
+    public QueueStats? Stats { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    public bool IsStopped => stopReason is not null;
+
+    /// <summary>Gets whether the queue has stopped permanently, and waits for its deletion.</summary>
+    public bool IsRetired => isRetired;
+
+    /// <summary>Gets a task that completes when the host has stopped, and has made its last write.</summary>
+    public Task Closed => closed.Task;
+
+    /// <summary>Opens a channel, which gets <see cref="QueueOpened"/> once the queue is loaded.</summary>
+    public IPeerPort Attach(IPeerPort client)
+    {
+        var channel = new HostChannel(client, (from, message) => mailbox.Post(() => Receive(from, message)));
+        mailbox.Post(() =>
+        {
+            if (stopReason is { } reason)
+            {
+                channel.Notify(new ChannelEnded(reason));
+                return;
+            }
+
+            channels.Add(channel);
+            if (active is not null)
+            {
+                channel.Notify(new QueueOpened());
+            }
+        });
+        return channel;
+    }
+
+    /// <summary>Does the periodic work. An idle queue gets a turn only if its policies or its role have changed.</summary>
+    public void Maintain(bool havePoliciesChanged)
+    {
+        if (needsMaintenance || havePoliciesChanged || log?.IsServing == false)
+        {
+            mailbox.Post(() =>
+            {
+                active?.Maintain(isIdle: !hasWorked);
+                (needsMaintenance, hasWorked, isMaintenance) = (hasWorked || active?.HasRecordsToFree == true, false, true);
+            });
+        }
+    }
+
+    public void Stop(string reason) => mailbox.Post(() => StopNow(reason));
+
+    private async Task LoadAsync()
+    {
+        var loading = log is null ? null : ProgressWriter.LoadAsync(services, Queue, log);
+        await (loading ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        mailbox.Post(() =>
+        {
+            if (stopReason is null && log?.IsServing != false)
+            {
+                active = new(services, mailbox, Queue, log, loading?.GetAwaiter().GetResult());
+                channels.ForEach(static channel => channel.Notify(new QueueOpened()));
+            }
+        });
+    }
+
+    private void Receive(HostChannel channel, PeerMessage message)
+    {
+        if (message is ChannelEnded)
+        {
+            channel.IsEnded = true;
+            channels.Remove(channel);
+            active?.Detach(channel);
+        }
+        else if (!channel.IsEnded && active is { IsRetired: false })
+        {
+            active.Handle(channel, message);
+        }
+    }
+
+    private void EndTurn()
+    {
+        if (log?.IsServing == false)
+        {
+            StopNow("its leader has changed");
+        }
+
+        if (active is { IsRetired: false })
+        {
+            active.EndTurn();
+            Report(active.Stats);
+            hasWorked |= !isMaintenance;
+            (needsMaintenance, isMaintenance) = (needsMaintenance || hasWorked, false);
+        }
+
+        if (active is { IsRetired: true })
+        {
+            Report(active.Stats);
+            Retire();
+        }
+    }
+
+    private void Report(QueueStats latest)
+    {
+        if (Queue.Name.VirtualHost != VirtualHostDefinition.Hidden)
+        {
+            services.Totals.Add(Stats?.Counters ?? new(), latest.Counters);
+        }
+
+        Stats = latest;
+    }
+
+    private void Fail(Exception error)
+    {
+        if (stopReason is not null)
+        {
+            return;
+        }
+
+        if (error is IOException or OperationCanceledException)
+        {
+            QueueTrace.QueueStopped(services.Logger, Queue.Name.AsQueue, error.Message);
+        }
+        else
+        {
+            QueueTrace.QueueFailed(services.Logger, Queue.Name.AsQueue, error);
+        }
+
+        // A transient queue must not continue without its messages.
+        isRetired = log is null;
+        StopNow(error.Message);
+    }
+
+    private void Retire()
+    {
+        isRetired = true;
+        StopNow("it is being deleted");
+        _ = services.Outlets.Queues.ForgetAsync(Queue);
+    }
+
+    private void StopNow(string reason)
+    {
+        if (stopReason is not null)
+        {
+            return;
+        }
+
+        stopReason = reason;
+        foreach (var channel in channels)
+        {
+            channel.Notify(new ChannelEnded(reason));
+            channel.IsEnded = true;
+        }
+
+        channels.Clear();
+        (active?.CloseAsync() ?? Task.CompletedTask).ContinueWith(_ => closed.SetResult(), TaskScheduler.Default);
+        active = null;
+        log?.Dispose();
+        mailbox.Dispose();
+    }
+}

@@ -1,0 +1,106 @@
+using System.Collections.Concurrent;
+using ActorBroker.Model.Services;
+using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues.Hosting;
+
+/// <summary>The queues that are active on this node. An empty durable queue has no host until it is used. This class is thread-safe.</summary>
+internal sealed class QueueHosts(HostServices services, QueueHome home)
+{
+    private readonly ConcurrentDictionary<Guid, QueueHost> hosts = [];
+    private readonly Lock gate = new();
+    private object? policies;
+
+    public IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Active =>
+        from entry in hosts
+        let stats = entry.Value.Stats
+        where stats is not null && !entry.Value.IsStopped
+        select (entry.Value.Queue, stats);
+
+    public IEnumerable<QueueHost> All => hosts.Values;
+
+    private IQueueGateway Gateway => (IQueueGateway)services.Context.Node.Gateway!;
+
+    /// <summary>Opens a channel to a queue. If the queue does not run here, the channel is ended on another thread.</summary>
+    public IPeerPort? Accept(IPeerPort client, OpenQueue request)
+    {
+        var queue = services.Topology.State.Queues.GetValueOrDefault(request.Name);
+        if (queue?.Id == request.Queue && Open(queue) is { } host)
+        {
+            return host.Attach(client);
+        }
+
+        var isLost = queue?.Home is { } other && other != home;
+        _ = Task.Run(() => client.Send(new ChannelEnded(isLost ? "its node has restarted" : $"node {home.Node} is not its leader", isLost)));
+        return null;
+    }
+
+    /// <summary>Stops the hosts of deleted queues, and starts those that must expire messages or themselves without a client.</summary>
+    public void Maintain()
+    {
+        var state = services.Topology.State;
+        var havePoliciesChanged = !ReferenceEquals(policies, state.AllPolicies);
+        policies = state.AllPolicies;
+        foreach (var (id, host) in hosts)
+        {
+            var exists = services.Topology.State.Contains(host.Queue);
+            if (!exists || (host is { IsRetired: false, Closed.IsCompleted: true }))
+            {
+                host.Stop("it was deleted");
+                hosts.TryRemove(KeyValuePair.Create(id, host));
+            }
+            else if (host.IsRetired)
+            {
+                _ = services.Outlets.Queues.ForgetAsync(host.Queue);
+            }
+            else
+            {
+                host.Maintain(havePoliciesChanged);
+            }
+        }
+
+        foreach (var queue in state.Queues.Values.Where(queue => !hosts.ContainsKey(queue.Id)))
+        {
+            if (queue.Topic is null || (Gateway.Inspect(queue.Topic) is (true, var hasRecords) && (hasRecords || MayExpire(state, queue))))
+            {
+                Open(queue);
+            }
+        }
+    }
+
+    public Task StopAsync()
+    {
+        lock (gate)
+        {
+            return Task.WhenAll(hosts.Values.Select(static host =>
+            {
+                host.Stop("the node is stopping");
+                return host.Closed;
+            }));
+        }
+    }
+
+    private static bool MayExpire(TopologyState state, QueueDefinition queue) =>
+        queue.Arguments[QueueArguments.Expires] is not null || Policies.Find(state.AllPolicies, queue)?.Settings["expires"] is not null;
+
+    private QueueHost? Open(QueueDefinition queue)
+    {
+        lock (gate)
+        {
+            // A stopped host answers until its last write has ended, so that the next one reads that.
+            if (hosts.TryGetValue(queue.Id, out var host) && (host.IsRetired || !host.Closed.IsCompleted))
+            {
+                return host;
+            }
+
+            if (services.Context.Stopping.IsCancellationRequested || !services.Topology.State.Contains(queue))
+            {
+                return null;
+            }
+
+            var log = queue.Topic is null ? null : Gateway.OpenLog(queue.Topic);
+            return log is null && queue.Home != home ? null : hosts[queue.Id] = new(services, queue, log);
+        }
+    }
+}

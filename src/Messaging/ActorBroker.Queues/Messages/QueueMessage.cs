@@ -1,0 +1,95 @@
+using System.Globalization;
+
+namespace ActorBroker.Queues.Messages;
+
+/// <summary>An immutable message. All queues that it is routed to share the instance, so its body must not be reused.</summary>
+internal sealed record QueueMessage(string Exchange, string RoutingKey, MessageProperties Properties, ReadOnlyMemory<byte> Body)
+{
+    /// <summary>The bytes that a message costs in addition to its body and properties.</summary>
+    public const int OverheadBytes = 200;
+
+    /// <summary>Gets the routing keys of the BCC header, which consumers do not see and dead letters are routed by.</summary>
+    public IReadOnlyList<string> HiddenKeys { get; init; } = [];
+
+    /// <summary>Gets the topics that have fed the message into an exchange. It is not routed to them again.</summary>
+    public IReadOnlyList<string> ViaTopics { get; init; } = [];
+
+    /// <summary>Gets whether an earlier attempt may have stored the message too. It is then flagged as redelivered.</summary>
+    public bool IsResent { get; init; }
+
+    /// <summary>Gets the destination of a message that waits in a delay queue.</summary>
+    public MessageSchedule? Schedule { get; init; }
+
+    /// <summary>Gets an estimate of the memory that the message uses, for flow control.</summary>
+    public int Footprint => OverheadBytes + Body.Length + (2 * RoutingKey.Length) + Properties.Footprint;
+}
+
+/// <summary>The exchange that routes a delayed message when it is due.</summary>
+internal sealed record MessageSchedule(string VirtualHost, string Exchange, long DueMs, long DelayMs);
+
+/// <summary>The properties of AMQP's basic class; null where the publisher has set none.</summary>
+internal sealed record MessageProperties
+{
+    public static MessageProperties None { get; } = new();
+
+    public string? ContentType { get; init; }
+
+    public string? ContentEncoding { get; init; }
+
+    public FieldTable? Headers { get; init; }
+
+    public byte? DeliveryMode { get; init; }
+
+    public byte? Priority { get; init; }
+
+    public string? CorrelationId { get; init; }
+
+    public string? ReplyTo { get; init; }
+
+    /// <summary>Gets the time to live in milliseconds, as decimal text.</summary>
+    public string? Expiration { get; init; }
+
+    public string? MessageId { get; init; }
+
+    /// <summary>Gets the publisher's time in seconds since 1970.</summary>
+    public long? Timestamp { get; init; }
+
+    public string? Type { get; init; }
+
+    public string? UserId { get; init; }
+
+    public string? AppId { get; init; }
+
+    public string? ClusterId { get; init; }
+
+    /// <summary>Gets the time to live in milliseconds; null if <see cref="Expiration"/> is missing or invalid.</summary>
+    public long? TtlMs => ParseTtl(Expiration);
+
+    public int Footprint => SizeOf(Headers) + SizeOf(ContentType) + SizeOf(ContentEncoding) + SizeOf(CorrelationId) + SizeOf(ReplyTo)
+        + SizeOf(MessageId) + SizeOf(Type) + SizeOf(UserId) + SizeOf(AppId) + SizeOf(ClusterId);
+
+    /// <summary>Accepts up to ten years, as RabbitMQ does.</summary>
+    public static long? ParseTtl(string? text) =>
+        long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var ms) && ms is >= 0 and <= 315_360_000_000
+            ? ms
+            : null;
+
+    private static int SizeOf(object? value) => value switch
+    {
+        null => 0,
+        string text => 24 + (2 * text.Length),
+        byte[] bytes => 24 + bytes.Length,
+        FieldTable table => table.Fields.Sum(static field => 16 + SizeOf(field.Key) + SizeOf(field.Value)),
+        object?[] items => items.Sum(static item => 8 + SizeOf(item)),
+        _ => 24,
+    };
+}
+
+/// <summary>What a queue must know about a message to order, count and expire it.</summary>
+/// <param name="Size">The size of the body.</param>
+/// <param name="TtlMs">The message's own time to live.</param>
+internal readonly record struct MessageFacts(long Offset, int Size, byte Priority, long EnqueuedMs, long? TtlMs)
+{
+    public static MessageFacts Of(QueueMessage message, long offset, long enqueuedMs) =>
+        new(offset, message.Body.Length, message.Properties.Priority ?? 0, enqueuedMs, message.Properties.TtlMs);
+}

@@ -1,0 +1,30 @@
+namespace ActorBroker.Queues.Messages;
+
+/// <summary>The record headers that store a message's properties. See docs/formats/queues.md.</summary>
+internal static class RecordHeaderNames
+{
+    public const string Prefix = "amqp.";
+
+    /// <summary>Precedes an application's header whose own name starts with <see cref="Prefix"/>.</summary>
+    public const string Escape = "amqp.header.";
+
+    public const string Exchange = "amqp.exchange";
+    public const string ContentType = "amqp.content-type";
+    public const string ContentEncoding = "amqp.content-encoding";
+    public const string DeliveryMode = "amqp.delivery-mode";
+    public const string Priority = "amqp.priority";
+    public const string CorrelationId = "amqp.correlation-id";
+    public const string ReplyTo = "amqp.reply-to";
+    public const string Expiration = "amqp.expiration";
+    public const string MessageId = "amqp.message-id";
+    public const string Timestamp = "amqp.timestamp";
+    public const string Type = "amqp.type";
+    public const string UserId = "amqp.user-id";
+    public const string AppId = "amqp.app-id";
+    public const string ClusterId = "amqp.cluster-id";
+    public const string HeaderTypes = "amqp.header-types";
+    public const string HiddenKey = "amqp.bcc";
+    public const string ViaTopic = "amqp.via-topic";
+    public const string Resent = "amqp.resent";
+    public const string Schedule = "amqp.schedule";
+}

@@ -1,0 +1,59 @@
+using ActorBroker.Model.Inventories;
+using ActorBroker.Model.Options;
+using ActorBroker.Queues.Feeds;
+using ActorBroker.Queues.Topology;
+using static ActorBroker.Model.Inventories.InventoryUse;
+
+namespace ActorBroker.Queues;
+
+/// <summary>Lists the durable queues, and the exchanges that read or write a topic, which can be a queue's.</summary>
+internal static class QueueInventory
+{
+    public static IEnumerable<InventoryObject> Of(TopologyState state, QueueServiceOptions options) =>
+        state.Queues.Values.Where(static queue => queue is { Topic: not null, Name.VirtualHost: not VirtualHostDefinition.Hidden })
+            .Select(static queue => new InventoryObject(
+                InventoryObject.Queue,
+                queue.Topic!,
+                [new(Reads, InventoryResourceType.Topic, queue.Topic!), new(Owns, InventoryResourceType.Group, queue.Topic!)]))
+            .Concat(ListExchanges(state, options));
+
+    private static IEnumerable<InventoryObject> ListExchanges(TopologyState state, QueueServiceOptions options)
+    {
+        // A topic's exchange stands for the feeds that end at a queue or another topic.
+        var feeds = FeedDefinition.ListAll(state).Select(static bindings => bindings.Key)
+            .ToLookup(static feed => feed.IsToQueue || Exchanges.TopicOf(feed.Destination) is not null ? feed.Source : feed.Target);
+        return from exchange in state.BindingsBySource.Keys.Union(feeds.Select(static same => same.Key))
+               let written = FindWritten(state, exchange, followsExchanges: feeds.Contains(exchange) && Exchanges.TopicOf(exchange.Name) is null)
+               where feeds.Contains(exchange) || (written.Count > 0 && Exchanges.TopicOf(exchange.Name) is null)
+               select new InventoryObject(
+                   InventoryObject.Exchange,
+                   exchange.VirtualHost == VirtualHostDefinition.Default ? exchange.Name : $"{exchange.VirtualHost}/{exchange.Name}",
+                   [
+                       .. InventoryResource.Topics(Reads, feeds[exchange].Select(static feed => feed.Topic)),
+                       .. InventoryResource.Topics(Writes, written.Order(StringComparer.Ordinal)),
+                       .. feeds[exchange].Select(feed => new InventoryResource(Owns, InventoryResourceType.Group, feed.GroupId(options))),
+                   ]);
+    }
+
+    private static List<string> FindWritten(TopologyState state, EntityName exchange, bool followsExchanges)
+    {
+        List<string> topics = [];
+        HashSet<EntityName> seen = [exchange];
+        for (var pending = new Queue<EntityName>(seen); pending.TryDequeue(out var next);)
+        {
+            foreach (var binding in state.BindingsFrom(next))
+            {
+                if ((binding.IsToQueue ? state.Queues.GetValueOrDefault(binding.Target)?.Topic : Exchanges.TopicOf(binding.Destination)) is { } topic)
+                {
+                    topics.Add(topic);
+                }
+                else if (followsExchanges && !binding.IsToQueue && seen.Add(binding.Target))
+                {
+                    pending.Enqueue(binding.Target);
+                }
+            }
+        }
+
+        return topics;
+    }
+}

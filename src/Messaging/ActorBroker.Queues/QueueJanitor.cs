@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using ActorBroker.Model.Services;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues;
+
+/// <summary>Completes what a failure has left undone: queues without their node or connection, and missing or leftover topics.</summary>
+internal sealed class QueueJanitor(QueueService service)
+{
+    /// <summary>The number of consecutive sweeps that must find a problem, because a change in progress looks the same.</summary>
+    private const int MinSightings = 3;
+
+    private readonly ConcurrentDictionary<object, bool> repairing = [];
+    private Dictionary<object, int> sightings = [];
+
+    public void Sweep()
+    {
+        Dictionary<object, int> seen = [];
+        foreach (var (subject, repair) in service.Topology.IsCurrent ? FindProblems() : [])
+        {
+            if ((seen[subject] = sightings.GetValueOrDefault(subject) + 1) >= MinSightings && repairing.TryAdd(subject, true))
+            {
+                repair().ContinueWith(done => repairing.TryRemove(subject, out _), TaskScheduler.Default);
+            }
+        }
+
+        sightings = seen;
+    }
+
+    private IEnumerable<(object Subject, Func<Task> Repair)> FindProblems()
+    {
+        var (state, isLeader, gateway) = (service.Topology.State, service.Leader.IsLeader, (IQueueGateway)service.Context.Node.Gateway!);
+        var live = service.Context.LiveBrokers;
+        foreach (var queue in live.Contains(service.Home.Node) ? state.Queues.Values : [])
+        {
+            if (queue.Home == service.Home)
+            {
+                if (queue.Connection is { } connection && !service.Clients.Contains(connection))
+                {
+                    yield return (queue.Id, Delete(queue));
+                }
+            }
+            else if (queue.Home is { Node: var node } && (node == service.Home.Node || (isLeader && !live.Contains(node))))
+            {
+                yield return (queue.Id, DeleteLost(queue));
+            }
+            else if (isLeader && queue.Topic is { } topic && gateway.Inspect(topic) is null)
+            {
+                yield return (topic, Recreate(queue));
+            }
+        }
+
+        foreach (var topic in isLeader ? state.Removals : [])
+        {
+            yield return (topic, () => service.Leader.ReconcileAsync(topic));
+        }
+    }
+
+    private Func<Task> Delete(QueueDefinition queue) => () => service.Outlets.Queues.ForgetAsync(queue);
+
+    private Func<Task> DeleteLost(QueueDefinition queue) => () =>
+    {
+        QueueTrace.TransientQueueLost(service.Shared.Logger, queue.Name.AsQueue, queue.Home!.Node);
+        return service.Outlets.Queues.ForgetAsync(queue);
+    };
+
+    private Func<Task> Recreate(QueueDefinition queue) => async () =>
+    {
+        await service.Leader.ReconcileAsync(queue.Topic!).ConfigureAwait(false);
+        QueueTrace.TopicRecreated(service.Shared.Logger, queue.Topic!, queue.Name.AsQueue);
+    };
+}

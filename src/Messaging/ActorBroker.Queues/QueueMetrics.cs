@@ -1,0 +1,86 @@
+using System.Diagnostics.Metrics;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues;
+
+/// <summary>Reports the metrics and the health of the queues that this node leads. See docs/operations/queues.md.</summary>
+internal sealed class QueueMetrics(QueueService service)
+{
+    /// <summary>The number of durable queues that have their own series. The totals cover all queues.</summary>
+    public const int MaxLabeledQueues = 500;
+
+    private const int MaxFindings = 20;
+
+    private IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Queues => service.Hosts.Active.Where(static one => !IsDelay(one.Queue));
+
+    /// <summary>Gets the durable queues that most need attention.</summary>
+    private IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Labeled => Queues.Where(static one => one.Queue.Topic is not null)
+        .OrderByDescending(static one => (one.Stats.Counters.Dropped > 0, one.Stats.Ready + one.Stats.Unacknowledged, one.Queue.Id))
+        .Take(MaxLabeledQueues);
+
+    public void Register()
+    {
+        var meter = service.Context.Meters.Create("ActorBroker.Queues");
+        Total("published", static sum => sum.Published, "Messages added to queues");
+        Total("delivered", static sum => sum.Delivered, "Deliveries, including redeliveries");
+        Total("redelivered", static sum => sum.Redelivered, "Deliveries of messages that a consumer may have seen");
+        Total("acknowledged", static sum => sum.Acknowledged, "Messages that consumers have acknowledged");
+        Total("dead.lettered", static sum => sum.DeadLettered, "Messages sent to a dead-letter exchange");
+        Total("dropped", static sum => sum.Dropped, "Messages that expired, overflowed or were rejected, and reached no dead-letter queue");
+        Total("overflowed", static sum => sum.Overflowed, "Publishes that a full queue has rejected");
+        meter.CreateObservableCounter("actorbroker.queues.unroutable", () => service.Unroutable, description: "Publishes that matched no binding");
+
+        Gauge("active", () => Queues.Count(), "Queues that are loaded on this node");
+        Gauge("blocked", () => service.Hosts.Active.Count(static one => one.Stats.IsBlocked), "Queues whose publishers must wait");
+        Gauge("ready", () => Queues.Sum(static one => one.Stats.Ready), "Messages that wait for a consumer");
+        Gauge("unacknowledged", () => Queues.Sum(static one => (long)one.Stats.Unacknowledged), "Messages that consumers hold");
+        Gauge("consumers", () => Queues.Sum(static one => one.Stats.Consumers), "Consumers of this node's queues");
+        Gauge("delayed", () => service.Hosts.Active.Where(static one => IsDelay(one.Queue)).Sum(static one => one.Stats.Ready + one.Stats.PendingDeadLetters),
+            "Messages that wait for their delay to end");
+        Gauge("transient.bytes", () => service.Shared.TransientBytes, "Memory used by the messages of transient queues");
+        Gauge("transient.limit.bytes", () => service.Shared.Options.MaxTransientBytes, "The value of queues.max-transient-memory");
+
+        QueueGauge("ready", static stats => stats.Ready, "Messages that wait for a consumer, by queue");
+        QueueGauge("ready.bytes", static stats => stats.ReadyBytes, "Size of the ready messages' bodies, by queue");
+        QueueGauge("unacknowledged", static stats => stats.Unacknowledged, "Messages that consumers hold, by queue");
+        QueueGauge("consumers", static stats => stats.Consumers, "Consumers, by queue");
+        QueueGauge("head.age.seconds", stats => Math.Max(0, service.Shared.NowMs - stats.HeadEnqueuedMs ?? 0) / 1000,
+            "How long the next message has waited, by queue");
+        QueueCounter("published", static stats => stats.Counters.Published, "Messages added, by queue");
+        QueueCounter("acknowledged", static stats => stats.Counters.Acknowledged, "Messages acknowledged, by queue");
+        QueueCounter("dropped", static stats => stats.Counters.Dropped, "Messages dropped, by queue");
+        service.Context.ReportProblems("queues", FindProblems);
+
+        void Total(string name, Func<QueueCounters, long> read, string description) =>
+            meter.CreateObservableCounter($"actorbroker.queues.{name}", () => read(service.Shared.Totals.Read()), description: description);
+
+        void Gauge(string name, Func<long> read, string description) =>
+            meter.CreateObservableGauge($"actorbroker.queues.{name}", read, description: description);
+
+        void QueueGauge(string name, Func<QueueStats, long> read, string description) =>
+            meter.CreateObservableGauge($"actorbroker.queue.{name}", () => Measure(read), description: description);
+
+        void QueueCounter(string name, Func<QueueStats, long> read, string description) =>
+            meter.CreateObservableCounter($"actorbroker.queue.{name}", () => Measure(read), description: description);
+    }
+
+    private static bool IsDelay(QueueDefinition queue) => queue.Name.VirtualHost == VirtualHostDefinition.Hidden;
+
+    private IEnumerable<Measurement<long>> Measure(Func<QueueStats, long> read) =>
+        Labeled.Select(one => new Measurement<long>(read(one.Stats), new("vhost", one.Queue.Name.VirtualHost), new("queue", one.Queue.Name.Name)));
+
+    private IEnumerable<string> FindProblems()
+    {
+        // ServiceChecks recognizes the start of these texts. A client chooses the names, which must not break a line or a terminal.
+        var nowMs = service.Shared.NowMs;
+        var problems = (from one in service.Hosts.Active
+                        let problem = one.Stats.FindProblem(nowMs)
+                        where problem is not null
+                        select $"{(IsDelay(one.Queue) ? $"the delay queue in topic {one.Queue.Topic}" : one.Queue.Name.AsQueue)}: {problem}")
+            .Order(StringComparer.Ordinal).ToList();
+        return problems.Take(MaxFindings).Select(static text => string.Concat(text.Select(static letter => char.IsControl(letter) ? ' ' : letter)))
+            .Concat(problems.Count > MaxFindings ? [$"{problems.Count - MaxFindings} more queues have problems"] : []);
+    }
+}

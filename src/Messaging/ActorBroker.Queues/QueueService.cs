@@ -1,0 +1,194 @@
+using System.Diagnostics.CodeAnalysis;
+using ActorBroker.Model.Inventories;
+using ActorBroker.Model.Services;
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Coordination;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Feeds;
+using ActorBroker.Queues.Hosting;
+using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.Sharing;
+using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Standby;
+
+namespace ActorBroker.Queues;
+
+/// <summary>Queues and routing on one broker, for any protocol. See docs/internals/queues.md.</summary>
+/// <remarks>Protocols get it from the <see cref="IServiceDirectory"/>, and must close their connections when it stops.</remarks>
+internal sealed class QueueService : IPeerService, IInventorySource, IStandbyService
+{
+    public const string Name = "queues";
+
+    private const int TickMs = 100;
+    private const int TicksInSweep = 10;
+
+    private long unroutable;
+
+    [AllowNull]
+    public ServiceContext Context { get; private set; }
+
+    /// <summary>Gets this run of the service, with which its transient queues end.</summary>
+    [AllowNull]
+    public QueueHome Home { get; private set; }
+
+    [AllowNull]
+    public PeerNetwork Peers { get; private set; }
+
+    [AllowNull]
+    public TopologyStore Topology { get; private set; }
+
+    [AllowNull]
+    public TopologyLeader Leader { get; private set; }
+
+    [AllowNull]
+    public HostServices Shared { get; private set; }
+
+    [AllowNull]
+    public QueueHosts Hosts { get; private set; }
+
+    [AllowNull]
+    public TopicFeeds Feeds { get; private set; }
+
+    [AllowNull]
+    public SharedQueues ShareGroups { get; private set; }
+
+    public MessageOutlets Outlets => Shared.Outlets;
+
+    public MessagingClients Clients { get; } = new();
+
+    /// <summary>Gets the number of messages that clients have published to this node, and that matched no binding.</summary>
+    public long Unroutable => Volatile.Read(ref unroutable);
+
+    public string? Problem => Topology.State.InvalidRecords is > 0 and var count
+        ? $"{count} record(s) of topic {Topology.Topic.Name} are not valid definitions, and were skipped"
+        : null;
+
+    public Task StartAsync(ServiceContext context, CancellationToken stopping)
+    {
+        var logger = context.Loggers.CreateLogger(QueueTrace.Category);
+        (Context, Home, Peers) = (context, new(context.NodeId, Guid.NewGuid()), new(context, logger, Accept));
+        Topology = new(context, Peers);
+        Leader = new(context, Topology, Peers);
+        Shared = new(context, Topology, new(new(context, Topology, Peers), new(context), new(context, Peers)), logger);
+        (Feeds, ShareGroups, Hosts) = (new(Shared), new(Shared), new(Shared, Home));
+        new QueueMetrics(this).Register();
+        context.ReportProblems("feeds", () => Feeds.Problems);
+        context.ReportProblems("share-groups", () => ShareGroups.Problems);
+        return Task.CompletedTask;
+    }
+
+    public Task RunAsync(CancellationToken stopping) =>
+        Task.WhenAny(Topology.Topic.RunAsync(stopping), Leader.RunAsync(stopping), MaintainAsync(stopping)).Unwrap();
+
+    /// <summary>Opens a virtual host for a caller. The session must be disposed.</summary>
+    /// <param name="client">The connection, which can own exclusive queues; null for a single request.</param>
+    /// <exception cref="QueueException">The virtual host does not exist, or the definitions are unavailable.</exception>
+    public async ValueTask<QueueSession> OpenAsync(Caller caller, string virtualHost, IMessagingClient? client = null) =>
+        (await Topology.GetCurrentAsync().ConfigureAwait(false)).HasVirtualHost(virtualHost)
+            ? new(this, caller, virtualHost, client)
+            : throw QueueException.NoVirtualHost(virtualHost);
+
+    /// <summary>Returns the statistics of all queues by id. A queue is missing if its node is unavailable. It checks no permission.</summary>
+    public async Task<Dictionary<Guid, QueueStats>> ListStatsAsync()
+    {
+        var replies = (await Peers.CallAllAsync(new ListQueueStats()).ConfigureAwait(false))
+            .Where(static one => one.Reply.Error is null).ToDictionary(static one => one.Node, static one => one.Reply.Stats!.ToDictionary(static stats => stats.Queue));
+        return (from queue in Topology.State.Queues.Values
+                let node = Outlets.Queues.Locate(queue)
+                where replies.ContainsKey(node)
+                select replies[node].GetValueOrDefault(queue.Id) ?? QueueStats.Empty(queue.Id, node)).ToDictionary(static stats => stats.Queue);
+    }
+
+    /// <summary>Returns whether a transient queue's node has stopped or restarted.</summary>
+    public bool IsLost(QueueDefinition queue) =>
+        queue.Home is { } other && (other.Node == Home.Node ? other != Home : !Context.LiveBrokers.Contains(other.Node));
+
+    public async Task<IEnumerable<InventoryObject>> ListInventoryAsync(CancellationToken cancellation) =>
+        QueueInventory.Of(await Topology.GetCurrentAsync().AsTask().WaitAsync(cancellation).ConfigureAwait(false), Shared.Options);
+
+    /// <summary>Queues and exchanges have no states such as running or paused.</summary>
+    public Task<IEnumerable<ObjectStatus>> ListStatusesAsync(Caller caller, CancellationToken cancellation) =>
+        Task.FromResult<IEnumerable<ObjectStatus>>([]);
+
+    public Task<IReadOnlyList<string>> TakeOverAsync(Takeover takeover, CancellationToken cancellation) =>
+        FeedTakeover.RunAsync(Context, takeover, cancellation);
+
+    public void CountUnroutable() => Interlocked.Increment(ref unroutable);
+
+    public void AcceptPeer(Stream stream) => Peers.Accept(stream);
+
+    public async ValueTask DisposeAsync()
+    {
+        if (Hosts is not null)
+        {
+            Outlets.Queues.RemoveDeleted();
+            await Task.WhenAll(Hosts.StopAsync(), Feeds.Stopped).WaitAsync(TimeSpan.FromSeconds(2), Context.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Topology.Dispose();
+        }
+    }
+
+    private static async Task ReplyAsync(IPeerPort client, Task<PeerReply> work)
+    {
+        try
+        {
+            client.Send(await work.ConfigureAwait(false));
+        }
+        catch (Exception error)
+        {
+            client.Send(PeerReply.Failed((error as QueueException)?.Kind ?? QueueError.Unavailable, error.Message));
+        }
+    }
+
+    private IPeerPort? Accept(IPeerPort client, PeerMessage first)
+    {
+        if (first is OpenQueue open)
+        {
+            return Hosts.Accept(client, open);
+        }
+
+        // Any other message is a late one of a channel that has ended.
+        var work = first switch
+        {
+            ChangeTopology change => Leader.ChangeAsync(change.Change),
+            SyncTopology sync => SyncAsync(sync),
+            DeliverReply reply => Task.FromResult(Outlets.Replies.Receive(reply)),
+            ListQueueStats => Task.FromResult(new PeerReply { Stats = [.. Hosts.Active.Select(static one => one.Stats)] }),
+            ListClients => Clients.ListAsync(),
+            DisconnectClient disconnect => Task.FromResult(Clients.Disconnect(disconnect)),
+            _ => null,
+        };
+        _ = work is null ? null : ReplyAsync(client, work);
+        return null;
+    }
+
+    private async Task<PeerReply> SyncAsync(SyncTopology position)
+    {
+        await Topology.CatchUpAsync(position, Context.Stopping).ConfigureAwait(false);
+        return new();
+    }
+
+    private async Task MaintainAsync(CancellationToken stopping)
+    {
+        var janitor = new QueueJanitor(this);
+        var refreshing = Task.CompletedTask;
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(TickMs), Context.Time);
+        for (var tick = 0L; await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false); tick++)
+        {
+            var live = Context.LiveBrokers;
+            Topology.Check(live.Contains(Home.Node) && !((IQueueGateway)Context.Node.Gateway!).MayBeFenced);
+            refreshing = Topology.IsCurrent || !refreshing.IsCompleted ? refreshing : Topology.GetCurrentAsync().AsTask();
+            Peers.CloseLost(live);
+            Outlets.Queues.Check(TickMs);
+            Feeds.Maintain();
+            ShareGroups.Maintain();
+            if (tick % TicksInSweep == 1)
+            {
+                Outlets.Queues.RemoveDeleted();
+                Hosts.Maintain();
+                Clients.DisconnectFromDeletedHosts(() => Topology.State);
+                janitor.Sweep();
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+using ActorBroker.Client;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.State;
+
+namespace ActorBroker.Queues;
+
+internal sealed partial class QueueSession
+{
+    private static QueueException OnDefaultExchange => new(QueueError.AccessRefused, "operation not permitted on the default exchange");
+
+    /// <summary>Creates an exchange, or checks that the existing one is equivalent.</summary>
+    public async Task DeclareExchangeAsync(string name, string type, bool isDurable, bool isAutoDelete, bool isInternal, FieldTable arguments)
+    {
+        var exchange = new ExchangeDefinition(name is "" ? throw OnDefaultExchange : NameOf(name), type, isDurable, isAutoDelete, isInternal, arguments);
+        Exchanges.Validate(exchange);
+        Permissions.DemandExchange(Exchanges.TopicOf(name) is null ? AclOperation.Create : AclOperation.Describe, exchange.Name);
+        if ((await service.Topology.GetCurrentAsync().ConfigureAwait(false)).FindExchange(exchange.Name) is null)
+        {
+            CheckNewName("exchange", name);
+            DemandAlternateAccess(exchange);
+        }
+
+        await service.Topology.ChangeAsync(new(exchange)).ConfigureAwait(false);
+    }
+
+    /// <summary>An alternate exchange needs the same permissions as a binding to it.</summary>
+    public void DemandAlternateAccess(ExchangeDefinition exchange)
+    {
+        if (exchange.Arguments[Exchanges.AlternateArgument] is string alternate)
+        {
+            Permissions.DemandExchange(AclOperation.Read, exchange.Name);
+            Permissions.DemandExchange(AclOperation.Write, NameOf(alternate));
+        }
+    }
+
+    /// <summary>Returns an exchange, as a passive declaration does.</summary>
+    public async ValueTask<ExchangeDefinition> GetExchangeAsync(string name)
+    {
+        var entity = name is "" ? throw OnDefaultExchange : NameOf(name);
+        Permissions.DemandExchange(AclOperation.Describe, entity);
+        RequireTopic(name);
+        return (await service.Topology.GetCurrentAsync().ConfigureAwait(false)).FindExchange(entity) ?? throw QueueException.NoExchange(entity);
+    }
+
+    /// <summary>Deletes an exchange with its bindings, if it exists.</summary>
+    public Task DeleteExchangeAsync(string name, bool ifUnused = false)
+    {
+        var entity = name is "" ? throw OnDefaultExchange : NameOf(name);
+        if (name.StartsWith(ReservedPrefix, StringComparison.Ordinal))
+        {
+            throw new QueueException(QueueError.AccessRefused, $"deletion of system {entity.AsExchange} not allowed");
+        }
+
+        Permissions.DemandExchange(AclOperation.Delete, entity);
+        return service.Topology.ChangeAsync(new(new ExchangeDefinition(entity, "", false, false, false, FieldTable.Empty), true, ifUnused));
+    }
+
+    /// <summary>Adds a binding to a queue or an exchange. A topic at either end is then read or written as this user.</summary>
+    public async Task BindAsync(string source, string destination, bool isToQueue, string routingKey, FieldTable arguments)
+    {
+        var binding = await PrepareBindingAsync(source, destination, isToQueue, routingKey, arguments).ConfigureAwait(false);
+        var isBridge = RequireTopic(source) | (!isToQueue && RequireTopic(destination));
+        binding = Exchanges.TopicOf(source) is null ? binding : await service.Feeds.AddStartAsync(binding).ConfigureAwait(false);
+        await service.Topology.ChangeAsync(new(isBridge ? binding with { Owner = User } : binding)).ConfigureAwait(false);
+    }
+
+    /// <summary>Removes a binding, if it exists.</summary>
+    public async Task UnbindAsync(string source, string destination, bool isToQueue, string routingKey, FieldTable arguments)
+    {
+        var binding = await PrepareBindingAsync(source, destination, isToQueue, routingKey, arguments).ConfigureAwait(false);
+        await service.Topology.ChangeAsync(new(binding, IsDeletion: true)).ConfigureAwait(false);
+    }
+
+    private async Task<BindingDefinition> PrepareBindingAsync(string source, string destination, bool isToQueue, string key, FieldTable arguments)
+    {
+        if (source is "" || (!isToQueue && destination is ""))
+        {
+            throw OnDefaultExchange;
+        }
+
+        var (from, to) = (NameOf(source), NameOf(destination));
+        (isToQueue ? Permissions.DemandQueue : (Action<AclOperation, EntityName>)Permissions.DemandExchange)(AclOperation.Write, to);
+        Permissions.DemandExchange(AclOperation.Read, from);
+        var state = await service.Topology.GetCurrentAsync().ConfigureAwait(false);
+        return isToQueue && state.Queues.GetValueOrDefault(to) is { Connection: { } owner } queue && owner != connection
+            ? throw QueueArguments.Locked(queue)
+            : new(from, destination, isToQueue, CheckText(key), arguments);
+    }
+
+    /// <summary>Returns whether an exchange stands for a topic, which must then exist.</summary>
+    private bool RequireTopic(string exchange) => Exchanges.TopicOf(exchange) is { } topic && (service.Context.FindTopic(topic) is not null
+        ? true
+        : throw new QueueException(QueueError.NotFound, $"no {NameOf(exchange).AsExchange}: create the Kafka topic {topic} first"));
+}

@@ -1,0 +1,96 @@
+using ActorBroker.Client;
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues;
+
+/// <summary>Routes and publishes one user's messages. This class is not thread-safe.</summary>
+/// <remarks>Await <see cref="Coordination.TopologyStore.GetCurrentAsync"/>, route and publish the messages that have arrived, and then flush.</remarks>
+internal sealed class SessionPublisher(QueueService service, string virtualHost, QueuePermissions permissions, MessagePublisher publisher)
+{
+    private (TopologyState State, string Exchange, string Key, MessageRoute Route)? last;
+    private string? allowedExchange;
+
+    /// <summary>Validates a message, moves its BCC header out of sight, and finds its destinations.</summary>
+    /// <exception cref="QueueException">The message is invalid, or its exchange is missing or forbidden.</exception>
+    public MessageRoute Route(ref QueueMessage message)
+    {
+        message = Validate(message);
+        var state = service.Topology.State;
+        if (last is { } known && ReferenceEquals(known.State, state) && known.Exchange == message.Exchange && known.Key == message.RoutingKey
+            && message.HiddenKeys.Count == 0 && message.Properties.Headers?["CC"] is null)
+        {
+            return known.Route;
+        }
+
+        var name = new EntityName(virtualHost, message.Exchange);
+        if (name.Name != "" && name.Name != allowedExchange)
+        {
+            permissions.DemandExchange(AclOperation.Write, name);
+            allowedExchange = name.Name;
+        }
+
+        var exchange = state.FindExchange(name) ?? throw QueueException.NoExchange(name);
+        if (exchange.IsInternal)
+        {
+            throw new QueueException(QueueError.AccessRefused, $"cannot publish to internal {name.AsExchange}");
+        }
+
+        var route = MessageRouter.Route(state, exchange, message);
+        if (name.Name == "")
+        {
+            route.Queues.ForEach(queue => permissions.DemandQueue(AclOperation.Write, queue.Name));
+        }
+
+        last = route.DependsOnHeaders ? null : (state, message.Exchange, message.RoutingKey, route);
+        return route;
+    }
+
+    /// <inheritdoc cref="MessagePublisher.Publish"/>
+    public void Publish(MessageRoute route, QueueMessage message, Publication publication)
+    {
+        if (route.Count == 0)
+        {
+            service.CountUnroutable();
+        }
+
+        publisher.Publish(route, message, publication);
+    }
+
+    /// <summary>Sends the batches. Permissions are checked again for the next message.</summary>
+    public void Flush()
+    {
+        (last, allowedExchange) = (null, null);
+        publisher.Flush();
+    }
+
+    private QueueMessage Validate(QueueMessage message)
+    {
+        var (properties, maxBytes) = (message.Properties, service.Shared.Options.MaxMessageBytes);
+        if (message.Body.Length > maxBytes)
+        {
+            throw QueueException.Invalid($"message size {message.Body.Length} is larger than configured max size {maxBytes}");
+        }
+
+        if (properties is { Expiration: { } expiration, TtlMs: null })
+        {
+            throw QueueException.Invalid($"invalid expiration '{expiration}': expected milliseconds from 0 to ten years");
+        }
+
+        if (properties.Headers is not { } headers)
+        {
+            return message;
+        }
+
+        if ((headers["CC"] is not (null or object?[]) ? "CC" : headers["BCC"] is not (null or object?[]) ? "BCC" : null) is { } invalid)
+        {
+            throw QueueException.Invalid(
+                $"invalid message: {{unacceptable_type_in_header,\"{invalid}\",{Equivalence.TypeOf(headers[invalid])}}}");
+        }
+
+        return headers["BCC"] is { } hidden
+            ? message with { HiddenKeys = [.. MessageRouter.KeysIn(hidden)], Properties = properties with { Headers = headers.Without("BCC") } }
+            : message;
+    }
+}

@@ -1,0 +1,86 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+
+namespace ActorBroker.Queues.Topology;
+
+/// <summary>Validates policies, and finds the one that applies to a queue or an exchange.</summary>
+internal static class Policies
+{
+    private static readonly TimeSpan MatchTimeout = TimeSpan.FromMilliseconds(250);
+    private static readonly ConditionalWeakTable<PolicyDefinition, Regex> Patterns = [];
+
+    /// <summary>The keys that have the effect of the queue argument with the prefix x-.</summary>
+    private static readonly string[] QueueKeys =
+    [
+        "expires", "message-ttl", "dead-letter-exchange", "dead-letter-routing-key", "dead-letter-strategy", "max-length", "max-length-bytes",
+        "overflow", "delivery-limit", "consumer-timeout",
+    ];
+
+    /// <summary>The keys about placement and storage, which the cluster's own settings decide.</summary>
+    private static readonly string[] Hints =
+    [
+        "queue-mode", "queue-version", "queue-leader-locator", "queue-master-locator", "target-group-size", "initial-cluster-size",
+        "max-in-memory-length", "max-in-memory-bytes", "ha-mode", "ha-params", "ha-sync-mode", "ha-sync-batch-size", "ha-promote-on-failure",
+        "ha-promote-on-shutdown",
+    ];
+
+    public static IReadOnlyList<string> Targets { get; } = ["all", "exchanges", "queues", "classic_queues", "quorum_queues", "streams"];
+
+    /// <exception cref="QueueException">The policy is invalid, or has a key that is not implemented.</exception>
+    public static void Validate(PolicyDefinition policy)
+    {
+        var problem = !Targets.Contains(policy.ApplyTo) ? $"apply-to must be one of {string.Join(", ", Targets)}"
+            : policy.Settings.Count == 0 ? "its definition is empty"
+            : PatternOf(policy) is null ? $"'{policy.Pattern}' is not a valid regular expression"
+            : policy.Settings.Fields.Select(static field => FindProblem(field.Key, field.Value)).FirstOrDefault(static found => found is not null);
+        if (problem is not null)
+        {
+            throw QueueException.Invalid($"invalid policy '{policy.Name.Name}' in vhost '{policy.Name.VirtualHost}': {problem}");
+        }
+    }
+
+    public static bool IsImplemented(string key) => QueueKeys.Contains(key) || key == Exchanges.AlternateArgument || Hints.Contains(key);
+
+    public static PolicyDefinition? Find(ImmutableDictionary<EntityName, PolicyDefinition> policies, QueueDefinition queue) =>
+        Find(policies, queue.Name, "queues", queue.IsQuorum ? "quorum_queues" : "classic_queues");
+
+    public static PolicyDefinition? Find(ImmutableDictionary<EntityName, PolicyDefinition> policies, ExchangeDefinition exchange) =>
+        Find(policies, exchange.Name, "exchanges", "exchanges");
+
+    private static PolicyDefinition? Find(ImmutableDictionary<EntityName, PolicyDefinition> policies, EntityName name, string kind, string type) =>
+        policies.IsEmpty ? null : policies.Values
+            .Where(policy => policy.Name.VirtualHost == name.VirtualHost && (policy.ApplyTo is "all" || policy.ApplyTo == kind || policy.ApplyTo == type))
+            .OrderByDescending(static policy => policy.Priority).ThenBy(static policy => policy.Name.Name, StringComparer.Ordinal)
+            .FirstOrDefault(policy => Matches(policy, name.Name));
+
+    private static string? FindProblem(string key, object? value) =>
+        QueueKeys.Contains(key) ? QueueArguments.FindProblem($"x-{key}", value) is { } problem ? $"{key}: {problem}" : null
+        : key == Exchanges.AlternateArgument ? Exchanges.FindTargetProblem(value) is { } invalid ? $"{key}: {invalid}" : null
+        : Hints.Contains(key) ? null
+        : $"the key '{key}' is not implemented";
+
+    private static bool Matches(PolicyDefinition policy, string name)
+    {
+        try
+        {
+            return PatternOf(policy)?.IsMatch(name) == true;
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            return false;
+        }
+    }
+
+    private static Regex? PatternOf(PolicyDefinition policy)
+    {
+        try
+        {
+            return Patterns.GetValue(policy, static one => new Regex(one.Pattern, RegexOptions.CultureInvariant, MatchTimeout));
+        }
+        catch (ArgumentException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,186 @@
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Queues.Topology;
+
+/// <summary>Creates or replaces a definition, or deletes it. Repeating a change has no further effect.</summary>
+/// <param name="IfUnused">Whether an exchange is deleted only if it has no bindings.</param>
+internal sealed record TopologyChange(Definition Definition, bool IsDeletion = false, bool IfUnused = false);
+
+/// <summary>Decides a change against a state, and collects the records that store it. It does no I/O.</summary>
+/// <param name="isTopicNameTaken">Returns whether a topic exists that a new queue must not adopt.</param>
+internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions limits, Func<string, bool> isTopicNameTaken)
+{
+    public TopologyState State { get; private set; } = initial;
+
+    /// <summary>Gets the records, with null for a tombstone.</summary>
+    public List<(string Key, Definition? Value)> Records { get; } = [];
+
+    /// <exception cref="QueueException">The change is rejected, and the edit is unchanged.</exception>
+    public void Apply(TopologyChange change)
+    {
+        if (change.IsDeletion)
+        {
+            Delete(change);
+            return;
+        }
+
+        switch (change.Definition)
+        {
+            case VirtualHostDefinition host:
+                CheckLimit(!State.HasVirtualHost(host.Name), State.VirtualHosts.Count, limits.MaxExchanges, "exchanges");
+                Put(host);
+                break;
+            case ExchangeDefinition exchange:
+                Declare(exchange);
+                break;
+            case QueueDefinition queue:
+                Declare(queue);
+                break;
+            case BindingDefinition binding:
+                Bind(binding);
+                break;
+            case PolicyDefinition policy:
+                RequireHost(policy.Name.VirtualHost);
+                Policies.Validate(policy);
+                CheckLimit(!State.AllPolicies.ContainsKey(policy.Name), State.AllPolicies.Count, limits.MaxExchanges, "exchanges");
+                Put(policy);
+                break;
+        }
+    }
+
+    private static void CheckLimit(bool isNew, int count, int limit, string setting)
+    {
+        if (isNew && count >= limit)
+        {
+            throw QueueException.Invalid($"the cluster has reached the limit of {limit} (queues.max-{setting})");
+        }
+    }
+
+    private void Declare(ExchangeDefinition exchange)
+    {
+        RequireHost(exchange.Name.VirtualHost);
+        Exchanges.Validate(exchange);
+        if (State.FindExchange(exchange.Name) is { } current)
+        {
+            Exchanges.CheckEquivalent(current, exchange);
+            return;
+        }
+
+        CheckLimit(isNew: true, State.DeclaredExchanges.Count, limits.MaxExchanges, "exchanges");
+        Put(exchange);
+    }
+
+    private void Declare(QueueDefinition queue)
+    {
+        if (State.Queues.TryGetValue(queue.Name, out var current))
+        {
+            QueueArguments.CheckEquivalent(current, queue);
+            return;
+        }
+
+        if (queue.Name.VirtualHost == VirtualHostDefinition.Hidden)
+        {
+            Put(queue);
+            return;
+        }
+
+        RequireHost(queue.Name.VirtualHost);
+        QueueArguments.Validate(queue);
+        CheckLimit(isNew: true, State.Queues.Count, limits.MaxQueues, "queues");
+        var isTaken = queue.Topic is { } topic && (State.QueuesByTopic.ContainsKey(topic) || State.Removals.Contains(topic) || isTopicNameTaken(topic));
+        Put(isTaken ? queue with { Topic = ResourceNames.Alternative(queue) } : queue);
+    }
+
+    private void Bind(BindingDefinition binding)
+    {
+        var source = State.FindExchange(binding.Source) ?? throw QueueException.NoExchange(binding.Source);
+        if (binding.IsToQueue ? !State.Queues.ContainsKey(binding.Target) : State.FindExchange(binding.Target) is null)
+        {
+            throw binding.IsToQueue ? QueueException.NoQueue(binding.Target) : QueueException.NoExchange(binding.Target);
+        }
+
+        if (Exchanges.RoutingTypeOf(source) == Exchanges.Headers && binding.Arguments.TryGet(BindingSet.MatchArgument, out var mode)
+            && mode is not ("all" or "any" or "all-with-x" or "any-with-x"))
+        {
+            throw QueueException.Invalid($"Invalid x-match field value {mode}; expected all, any, all-with-x, or any-with-x");
+        }
+
+        var current = State.All.GetValueOrDefault(binding.GetKey()) as BindingDefinition;
+        CheckLimit(current is null, State.BindingCount, limits.MaxBindings, "bindings");
+        if (current is null || current.Owner != binding.Owner)
+        {
+            Put(binding with { Start = current?.Start ?? binding.Start });
+        }
+    }
+
+    private void Delete(TopologyChange change)
+    {
+        switch (State.All.GetValueOrDefault(change.Definition.GetKey()))
+        {
+            case QueueDefinition queue when queue.Id != ((QueueDefinition)change.Definition).Id:
+                break;
+            case ExchangeDefinition exchange when change.IfUnused && State.BindingsBySource.ContainsKey(exchange.Name):
+                throw QueueException.Invalid($"{exchange.Name.AsExchange} in use");
+            case { } found:
+                Remove(found);
+                break;
+        }
+    }
+
+    /// <summary>Removes a definition with everything that depends on it. Auto-delete exchanges can form long chains.</summary>
+    private void Remove(Definition first)
+    {
+        for (var pending = new Queue<Definition>([first]); pending.TryDequeue(out var definition);)
+        {
+            var key = definition.GetKey();
+            if (!State.All.ContainsKey(key))
+            {
+                continue;
+            }
+
+            State = State.Without(key);
+            Records.Add((key, null));
+            if (definition is QueueDefinition { Topic: { } topic })
+            {
+                Put(new TopicRemoval(topic));
+            }
+
+            foreach (var dependent in DependentsOf(definition))
+            {
+                pending.Enqueue(dependent);
+            }
+        }
+    }
+
+    private IEnumerable<Definition> DependentsOf(Definition removed) => removed switch
+    {
+        VirtualHostDefinition host => State.All.Values.Where(definition => host.Name == definition switch
+        {
+            ExchangeDefinition exchange => exchange.Name.VirtualHost,
+            QueueDefinition queue => queue.Name.VirtualHost,
+            BindingDefinition binding => binding.Source.VirtualHost,
+            PolicyDefinition policy => policy.Name.VirtualHost,
+            _ => null,
+        }),
+        ExchangeDefinition exchange => State.BindingsFrom(exchange.Name).Concat(State.BindingsTo(exchange.Name, isQueue: false)),
+        QueueDefinition queue => State.BindingsTo(queue.Name, isQueue: true),
+        BindingDefinition { Source: var name } when !State.BindingsBySource.ContainsKey(name)
+            && State.DeclaredExchanges.GetValueOrDefault(name) is { IsAutoDelete: true } source => [source],
+        _ => [],
+    };
+
+    private void RequireHost(string name)
+    {
+        if (!State.HasVirtualHost(name))
+        {
+            throw QueueException.NoVirtualHost(name);
+        }
+    }
+
+    private void Put(Definition definition)
+    {
+        var key = definition.GetKey();
+        State = State.With(key, definition);
+        Records.Add((key, definition));
+    }
+}
