@@ -1,0 +1,104 @@
+using System.Collections.Concurrent;
+using ActorBroker.Amqp.Channels;
+using ActorBroker.Amqp.Connections;
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Services.Runtime.Listeners;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Amqp;
+
+/// <summary>Serves AMQP 0-9-1 over the queue service. See docs/reference/amqp.md.</summary>
+internal sealed class AmqpService : IConnectionService
+{
+    private const string UnsupportedProtocol = "UNSUPPORTED_PROTOCOL";
+
+    private static readonly byte[] ProtocolHeader = [.. "AMQP"u8, 0, 0, 9, 1];
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(ConnectionPump.TickMs);
+
+    /// <summary>How long a stopping node lets its clients receive connection.close.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly Lock gate = new();
+    private readonly ConcurrentDictionary<ConnectionPump, bool> pumps = [];
+    private ILogger? logger;
+
+    /// <summary>One timer drives all connections, and exists only while there are some.</summary>
+    private ITimer? ticker;
+
+    private int open;
+
+    public Task StartAsync(ServiceContext context, CancellationToken stopping) => Task.CompletedTask;
+
+    public async Task ServeAsync(ServiceConnection connection)
+    {
+        var header = new byte[ProtocolHeader.Length];
+        await connection.Stream.ReadExactlyAsync(header, connection.Closing).ConfigureAwait(false);
+        await (header switch
+        {
+            // Older clients of 0-9-1 announce themselves as 0-9.
+            [(byte)'A', (byte)'M', (byte)'Q', (byte)'P', .. [0, 0, 9, 1] or [1, 1, 0, 9]] => ServeAmqp091Async(connection),
+            _ => throw new ServiceException(400, UnsupportedProtocol, "The client does not speak AMQP 0-9-1."),
+        }).ConfigureAwait(false);
+    }
+
+    public async Task WriteErrorAsync(ServiceConnection connection, ServiceException error)
+    {
+        if (error.Error == UnsupportedProtocol)
+        {
+            await connection.Stream.WriteAsync(ProtocolHeader).ConfigureAwait(false);
+            return;
+        }
+
+        var writer = new AmqpWriter();
+        writer.Close(0, new(error.Status == 429 ? ReplyCode.NotAllowed : ReplyCode.ConnectionForced, error.Message));
+        writer.TryTake(out var frame);
+        await connection.Stream.WriteAsync(frame).ConfigureAwait(false);
+        AmqpWriter.Release(frame);
+    }
+
+    public async ValueTask DisposeAsync() => await Task.WhenAll(pumps.Keys.Select(static pump => pump.Completion))
+        .WaitAsync(StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task ServeAmqp091Async(ServiceConnection connection)
+    {
+        var context = connection.Context;
+        var endpoint = new ClientEndpoint(
+            context, connection.RemoteEndPoint, connection.LocalEndPoint, connection.IsEncrypted, connection.AuthenticateAsync);
+        var pump = new ConnectionPump(connection.Stream, endpoint, logger ??= context.Loggers.CreateLogger(AmqpTrace.Category));
+        pumps[pump] = true;
+        CountConnections(+1, context.Time);
+        try
+        {
+            await pump.RunAsync(connection.Closing).ConfigureAwait(false);
+        }
+        finally
+        {
+            pumps.TryRemove(pump, out _);
+            CountConnections(-1, context.Time);
+        }
+    }
+
+    private void CountConnections(int change, TimeProvider time)
+    {
+        lock (gate)
+        {
+            if ((open += change) > 0)
+            {
+                ticker ??= time.CreateTimer(_ => Tick(), null, TickInterval, TickInterval);
+            }
+            else
+            {
+                ticker!.Dispose();
+                ticker = null;
+            }
+        }
+    }
+
+    private void Tick()
+    {
+        foreach (var (pump, _) in pumps)
+        {
+            pump.Tick();
+        }
+    }
+}

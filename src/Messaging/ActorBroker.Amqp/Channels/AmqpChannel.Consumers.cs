@@ -1,0 +1,236 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Amqp.Channels;
+
+internal sealed partial class AmqpChannel
+{
+    /// <summary>What a prefetch of 0 means on a quorum queue.</summary>
+    private const int QuorumPrefetch = 2000;
+
+    private readonly Dictionary<string, ChannelConsumer> consumers = [];
+
+    /// <summary>The consumers whose receivers are open, including canceled ones that still hold messages.</summary>
+    private readonly HashSet<ChannelConsumer> holders = [];
+
+    private readonly List<Task> closingReceivers = [];
+    private ChannelConsumer? getter;
+    private ReplyConsumer? replyConsumer;
+
+    /// <summary>Reports that the queue has ended a consumer.</summary>
+    public void OnCanceled(ChannelConsumer consumer)
+    {
+        // A client would not restore a canceled consumer on another node. The connection is about to be closed instead.
+        if (services.Queues.Context.Stopping.IsCancellationRequested)
+        {
+            return;
+        }
+
+        var wasGranting = consumer.IsGranting;
+        Deactivate(consumer);
+        if (wasGranting)
+        {
+            NotifyCanceled(consumer);
+        }
+    }
+
+    private void NotifyCanceled(ChannelConsumer consumer)
+    {
+        if (phase == Phase.Open && services.Owner.AcceptsCancels)
+        {
+            output.Method(number, MethodId.BasicCancel).ShortString(consumer.Subscription!.Tag).Flag(true).End();
+        }
+    }
+
+    private async Task ConsumeAsync(BasicConsume method)
+    {
+        var name = ResolveQueue(method.Queue);
+        var tag = method.Tag is "" ? $"amq.ctag-{Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(16))}" : method.Tag;
+        if (consumers.ContainsKey(tag) || replyConsumer?.Tag == tag)
+        {
+            throw new AmqpException(ReplyCode.NotAllowed, $"attempt to reuse consumer tag '{tag}'");
+        }
+
+        if (name == MessageRouter.ReplyQueue)
+        {
+            ConsumeReplies(method, tag);
+            return;
+        }
+
+        var receiver = await services.Session.OpenReceiverAsync(name);
+        CheckNewConsumer(method, receiver.Queue);
+        var traits = new ConsumerTraits(method.IsAutoAck, method.IsExclusive, ConsumerArguments.PriorityOf(method.Arguments));
+        var limit = method.IsAutoAck ? 0 : prefetch == 0 && receiver.Queue.IsQuorum ? QuorumPrefetch : prefetch;
+        var consumer = new ChannelConsumer(this, receiver, new(tag, name, limit, traits, method.Arguments)) { CheckedMs = services.NowMs };
+        consumers.Add(tag, consumer);
+        holders.Add(consumer);
+        services.ConsumerCount++;
+        await receiver.SubscribeAsync(traits, consumer);
+        Reply(method, MethodId.BasicConsumeOk)?.ShortString(tag).End();
+        if (consumer.IsActive)
+        {
+            consumer.StartGranting();
+            Schedule(consumer);
+        }
+        else
+        {
+            NotifyCanceled(consumer);
+        }
+    }
+
+    private void CheckNewConsumer(BasicConsume method, QueueDefinition queue)
+    {
+        ConsumerArguments.Validate(method.Arguments, queue);
+        if (globalPrefetch > 0 && queue.IsQuorum)
+        {
+            throw new AmqpException(ReplyCode.NotImplemented, $"{queue.Name.AsQueue} does not support global qos");
+        }
+
+        if (services.ConsumerCount >= services.Options.MaxConsumers)
+        {
+            throw new AmqpException(
+                ReplyCode.NotAllowed, $"reached maximum ({services.Options.MaxConsumers}) of consumers per connection (amqp.max-consumers)");
+        }
+    }
+
+    private void ConsumeReplies(BasicConsume method, string tag)
+    {
+        if (replyConsumer is not null || !method.IsAutoAck)
+        {
+            throw AmqpException.Invalid(replyConsumer is null ? "reply consumer cannot acknowledge" : "reply consumer already set");
+        }
+
+        replyConsumer = new(tag, services.Queues.Outlets.Replies.Open(message => services.Owner.Mailbox.Post(() => OnReply(tag, message))));
+        Reply(method, MethodId.BasicConsumeOk)?.ShortString(tag).End();
+    }
+
+    private void OnReply(string tag, QueueMessage message)
+    {
+        if (replyConsumer?.Tag != tag)
+        {
+            return;
+        }
+
+        if (services.UnsentDeliveryBytes > services.MaxBufferedBytes)
+        {
+            Fail(AmqpException.Invalid($"the client has not read {services.UnsentDeliveryBytes} bytes, so replies are dropped"), 0);
+            return;
+        }
+
+        var start = output.Position;
+        WriteDeliver(tag, ledger.NextTag(), isRedelivered: false, message);
+        services.WriteContent(number, message.Properties, message.Body.Span);
+        services.TrackDeliveries(start, null, 0);
+    }
+
+    private void CancelReplies()
+    {
+        if (replyConsumer is not null)
+        {
+            services.Queues.Outlets.Replies.Close(replyConsumer.Address);
+            replyConsumer = null;
+        }
+    }
+
+    private async Task CancelAsync(BasicCancel method)
+    {
+        if (replyConsumer?.Tag == method.Tag)
+        {
+            CancelReplies();
+        }
+        else if (consumers.TryGetValue(method.Tag, out var consumer))
+        {
+            // The deliveries that the queue has already sent arrive before its response.
+            consumer.IsGranting = false;
+            await consumer.Receiver.CancelAsync();
+            Deactivate(consumer);
+        }
+
+        Reply(method, MethodId.BasicCancelOk)?.ShortString(method.Tag).End();
+    }
+
+    private async Task GetAsync(BasicGet method)
+    {
+        await Task.WhenAny(services.FetchQuota.Resumed, closeTimeout.Task);
+        var receiver = await services.Session.OpenReceiverAsync(ResolveQueue(method.Queue));
+        if (getter?.Receiver.Queue.Id != receiver.Queue.Id)
+        {
+            if (getter is not null)
+            {
+                Deactivate(getter);
+            }
+
+            holders.Add(getter = new(this, receiver, null));
+        }
+
+        var (deliveries, remaining) = await getter.Receiver.GetAsync(method.IsAutoAck);
+        if (deliveries is not [var delivery])
+        {
+            output.Method(number, MethodId.BasicGetEmpty).ShortString("").End();
+            return;
+        }
+
+        var (tag, message, start) = (ledger.NextTag(), delivery.Message, output.Position);
+        output.Method(number, MethodId.BasicGetOk).UInt64(tag).Flag(delivery.IsRedelivered)
+            .ShortString(message.Exchange).ShortString(message.RoutingKey).Count(remaining).End();
+        WriteContent(getter, delivery);
+        services.FetchQuota.Add(output.Position - start);
+        if (!method.IsAutoAck)
+        {
+            getter.Unsettled++;
+            Track(tag, getter, delivery, services.NowMs);
+        }
+
+        // Pipelined requests must not pile up responses that the client does not read.
+        await Task.WhenAny(services.Owner.WaitForOutputAsync(), closeTimeout.Task);
+    }
+
+    private void Deactivate(ChannelConsumer consumer)
+    {
+        if (consumer is { IsActive: true, Subscription.Tag: var tag } && consumers.Remove(tag))
+        {
+            services.ConsumerCount--;
+            RequeueHeldBack(consumer);
+        }
+
+        (consumer.IsActive, consumer.IsGranting) = (false, false);
+        Schedule(consumer);
+    }
+
+    private void CloseReceiver(ChannelConsumer consumer)
+    {
+        if (holders.Remove(consumer))
+        {
+            if (int.IsPow2(closingReceivers.Count))
+            {
+                closingReceivers.RemoveAll(static closing => closing.IsCompleted);
+            }
+
+            closingReceivers.Add(consumer.Receiver.CloseAsync());
+        }
+    }
+
+    /// <summary>Requeues the unsettled messages, and completes when the settlements are stored.</summary>
+    private Task CloseConsumersAsync()
+    {
+        CancelReplies();
+        SendSettlements();
+        services.ConsumerCount -= consumers.Count;
+        consumers.Clear();
+        heldBack.Clear();
+        ledger.Clear();
+        foreach (var consumer in holders.ToList())
+        {
+            (consumer.IsActive, consumer.IsGranting) = (false, false);
+            CloseReceiver(consumer);
+        }
+
+        return Task.WhenAll(closingReceivers);
+    }
+
+    private sealed record ReplyConsumer(string Tag, string Address);
+}

@@ -1,0 +1,275 @@
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Client;
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Amqp.Channels;
+
+internal sealed partial class AmqpChannel
+{
+    /// <summary>How often a consumer's permission is checked while it receives messages, and while it is idle.</summary>
+    private const int BusyCheckMs = 1000, IdleCheckMs = 10_000;
+
+    /// <summary>Replaces a message that has been sent, so that an unacknowledged delivery does not keep its body in memory.</summary>
+    private static readonly QueueMessage Sent = new("", "", MessageProperties.None, default);
+
+    private readonly DeliveryLedger ledger = new();
+    private readonly List<ChannelConsumer> changedConsumers = [];
+
+    /// <summary>Deliveries beyond the global prefetch. Each queue is offered all the free credit, so several can use it.</summary>
+    private readonly Queue<(ChannelConsumer Consumer, QueueDelivery Delivery)> heldBack = [];
+
+    private int prefetch;
+    private int globalPrefetch;
+
+    /// <summary>The number of consumers' deliveries that count against the global prefetch.</summary>
+    private int globalUnsettled;
+
+    private bool IsGlobalWindowFull => globalPrefetch > 0 && globalUnsettled >= globalPrefetch;
+
+    /// <summary>Has a consumer's settlements and credit sent at the end of this turn.</summary>
+    public void Schedule(ChannelConsumer consumer)
+    {
+        if (!consumer.IsScheduled)
+        {
+            consumer.IsScheduled = true;
+            changedConsumers.Add(consumer);
+            Schedule();
+        }
+    }
+
+    public void OnDeliveries(ChannelConsumer consumer, QueueDelivery[] deliveries)
+    {
+        var nowMs = services.NowMs;
+        consumer.OnReceived(deliveries.Length);
+        CheckPermission(consumer, nowMs, BusyCheckMs);
+
+        // The queue has already deleted the messages of an automatic acknowledgement, so they are sent while that is possible.
+        if (consumer.IsAutoAck ? phase > Phase.Releasing : phase != Phase.Open)
+        {
+            return;
+        }
+
+        var (start, credit) = (output.Position, 0L);
+        foreach (ref readonly var delivery in deliveries.AsSpan())
+        {
+            if (consumer.IsAutoAck || (consumer.IsActive && heldBack.Count == 0 && !IsGlobalWindowFull))
+            {
+                Deliver(consumer, delivery, nowMs);
+                credit += delivery.Note.Bytes;
+            }
+            else if (consumer.IsActive)
+            {
+                heldBack.Enqueue((consumer, delivery));
+            }
+            else
+            {
+                consumer.Settle(delivery, Settlement.Requeue);
+            }
+        }
+
+        services.TrackDeliveries(start, consumer, credit);
+        idleMs = 0;
+        if (globalPrefetch > 0)
+        {
+            Schedule();
+        }
+    }
+
+    private void Deliver(ChannelConsumer consumer, in QueueDelivery delivery, long nowMs)
+    {
+        var tag = ledger.NextTag();
+        WriteDeliver(consumer.Subscription!.Tag, tag, delivery.IsRedelivered, delivery.Message);
+        WriteContent(consumer, delivery);
+        if (!consumer.IsAutoAck)
+        {
+            globalUnsettled++;
+            Track(tag, consumer, delivery, nowMs);
+        }
+    }
+
+    private void Track(ulong tag, ChannelConsumer consumer, in QueueDelivery delivery, long nowMs) =>
+        ledger.Add(new(tag, consumer, delivery with { Message = Sent }, nowMs));
+
+    private void WriteDeliver(string consumerTag, ulong tag, bool isRedelivered, QueueMessage message) =>
+        output.Method(number, MethodId.BasicDeliver).ShortString(consumerTag).UInt64(tag).Flag(isRedelivered)
+            .ShortString(message.Exchange).ShortString(message.RoutingKey).End();
+
+    private void WriteContent(ChannelConsumer consumer, in QueueDelivery delivery)
+    {
+        var properties = delivery.Message.Properties;
+        if (consumer.IsQuorum && delivery.Note.Returns > 0)
+        {
+            properties = properties with { Headers = (properties.Headers ?? FieldTable.Empty).With("x-delivery-count", (long)delivery.Note.Returns) };
+        }
+
+        services.WriteContent(number, properties, delivery.Message.Body.Span);
+    }
+
+    private void Settle(SettleMethod method)
+    {
+        var outcome = method.Id == MethodId.BasicAck ? Settlement.Acknowledge : method.Requeues ? Settlement.Requeue : Settlement.Reject;
+        if (transaction is { Settlements: var pending })
+        {
+            ledger.Remove(method.DeliveryTag, method.IsMultiple, (pending, outcome), static (state, open) => state.pending.Add((open, state.outcome)));
+        }
+        else
+        {
+            Settle(method.DeliveryTag, method.IsMultiple, outcome);
+        }
+    }
+
+    private void Settle(ulong tag, bool isMultiple, Settlement outcome) =>
+        ledger.Remove(tag, isMultiple, (Channel: this, Outcome: outcome), static (state, open) =>
+        {
+            state.Channel.globalUnsettled -= open.Consumer.Subscription is null ? 0 : 1;
+            open.Consumer.Settle(open.Delivery, state.Outcome);
+        });
+
+    /// <summary>Returns the credit of a delivery that a transaction has settled.</summary>
+    private void OnCommitted(ChannelConsumer consumer)
+    {
+        globalUnsettled -= consumer.Subscription is null ? 0 : 1;
+        consumer.Unsettled--;
+        Schedule(consumer);
+    }
+
+    private void Recover(BasicRecover method)
+    {
+        if (!method.Requeues)
+        {
+            throw new AmqpException(ReplyCode.NotImplemented, "requeue=false");
+        }
+
+        Settle(0, isMultiple: true, Settlement.Requeue);
+        Reply(method, MethodId.BasicRecoverOk)?.End();
+    }
+
+    /// <summary>As in RabbitMQ, a limit per consumer applies to later consumers, and removes the global limit.</summary>
+    private void SetPrefetch(BasicQos method)
+    {
+        if (method.PrefetchBytes != 0)
+        {
+            throw new AmqpException(ReplyCode.NotImplemented, $"prefetch_size!=0 ({method.PrefetchBytes})");
+        }
+
+        (prefetch, globalPrefetch) = method.IsGlobal ? (prefetch, method.Prefetch) : (method.Prefetch, 0);
+        output.Method(number, MethodId.BasicQosOk).End();
+        ScheduleAllConsumers();
+    }
+
+    private void ScheduleAllConsumers()
+    {
+        foreach (var consumer in consumers.Values)
+        {
+            Schedule(consumer);
+        }
+    }
+
+    private void RequeueHeldBack(ChannelConsumer canceled)
+    {
+        for (var count = heldBack.Count; count > 0; count--)
+        {
+            var next = heldBack.Dequeue();
+            if (next.Consumer == canceled)
+            {
+                canceled.Settle(next.Delivery, Settlement.Requeue);
+            }
+            else
+            {
+                heldBack.Enqueue(next);
+            }
+        }
+    }
+
+    private void SendSettlements() => changedConsumers.ForEach(static consumer => consumer.SendSettlements());
+
+    private void FlushConsumers()
+    {
+        while (phase == Phase.Open && !IsGlobalWindowFull && heldBack.TryDequeue(out var next))
+        {
+            var start = output.Position;
+            Deliver(next.Consumer, next.Delivery, services.NowMs);
+            services.TrackDeliveries(start, next.Consumer, next.Delivery.Note.Bytes);
+        }
+
+        if (globalPrefetch > 0)
+        {
+            ScheduleAllConsumers();
+        }
+
+        var shared = globalPrefetch > 0 ? Math.Max(0, globalPrefetch - globalUnsettled) : ChannelConsumer.Unlimited;
+        foreach (var consumer in changedConsumers)
+        {
+            consumer.IsScheduled = false;
+            consumer.SendSettlements();
+            if (consumer.IsGranting && phase == Phase.Open && !hasClientClosed && !isDetached)
+            {
+                consumer.Grant(shared, services.FetchQuota.IsThrottled);
+            }
+            else if (consumer is { IsActive: false, Unsettled: 0 })
+            {
+                CloseReceiver(consumer);
+            }
+        }
+
+        changedConsumers.Clear();
+    }
+
+    private void CheckConsumers(long nowMs)
+    {
+        if (holders.Count == 0)
+        {
+            return;
+        }
+
+        var ageMs = ledger.Count == 0 ? 0 : nowMs - ledger.FindOldestMs();
+        if (ageMs > 0 && holders.Any(consumer => consumer.Unsettled > 0 && IsOverdue(consumer, ageMs))
+            && ledger.All.FirstOrDefault(open => IsOverdue(open.Consumer, nowMs - open.SentMs)).Consumer is { } late)
+        {
+            Fail(AmqpException.Invalid($"delivery acknowledgement on channel {number} timed out. Timeout value used: {late.TimeoutMs} ms. "
+                + "Set amqp.consumer-timeout or the queue's x-consumer-timeout to change it"), 0);
+        }
+
+        foreach (var consumer in consumers.Values.ToList())
+        {
+            CheckPermission(consumer, nowMs, IdleCheckMs);
+            if (consumer.HasBytesToGrant)
+            {
+                Schedule(consumer); // The fetch quota has delayed the grant.
+            }
+        }
+
+        static bool IsOverdue(ChannelConsumer consumer, long ageMs) => consumer.TimeoutMs is > 0 and var limit && ageMs > limit;
+    }
+
+    private void CheckPermission(ChannelConsumer consumer, long nowMs, int intervalMs)
+    {
+        if (nowMs - consumer.CheckedMs < intervalMs || phase != Phase.Open || services.Queues.Context.Stopping.IsCancellationRequested)
+        {
+            return;
+        }
+
+        try
+        {
+            consumer.CheckedMs = nowMs;
+            services.Session.Permissions.DemandQueue(AclOperation.Read, consumer.Receiver.Queue.Name);
+        }
+        catch (QueueException error)
+        {
+            Fail(error, MethodId.BasicConsume);
+        }
+    }
+
+    private void TrimConsumers()
+    {
+        ledger.TrimExcess();
+        heldBack.TrimExcess();
+        foreach (var consumer in holders)
+        {
+            consumer.TrimExcess();
+        }
+    }
+}

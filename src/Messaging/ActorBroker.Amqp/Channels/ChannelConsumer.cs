@@ -1,0 +1,127 @@
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Peers;
+
+namespace ActorBroker.Amqp.Channels;
+
+/// <summary>A channel's source of messages: a consumer, or the receiver of basic.get. It batches settlements and credit.</summary>
+/// <param name="subscription">Null for basic.get.</param>
+internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receiver, ConsumerSummary? subscription) : IDeliveryObserver
+{
+    public const long Unlimited = 1L << 50;
+
+    private const int MaxWindowBytes = 1 << 20;
+    private const int MinWindowBytes = 4096;
+
+    /// <summary>The number of a connection's consumers that get the full window.</summary>
+    private const int FullWindows = 16;
+
+    /// <summary>The footprint of the deliveries that may be on their way to the socket.</summary>
+    private readonly int windowBytes =
+        Math.Clamp(FullWindows * MaxWindowBytes / (channel.Services.ConsumerCount + 1), MinWindowBytes, MaxWindowBytes);
+
+    private readonly List<QueueDelivery> settled = [];
+    private Settlement settlement;
+    private long credit;
+    private long returnedBytes;
+    private object? policies;
+    private long timeoutMs;
+
+    public QueueReceiver Receiver => receiver;
+
+    public ConsumerSummary? Subscription => subscription;
+
+    public bool IsAutoAck { get; } = subscription?.Traits.IsAutoAck ?? false;
+
+    public bool IsQuorum { get; } = receiver.Queue.IsQuorum;
+
+    /// <summary>Gets or sets whether more messages can arrive. The receiver is closed when this is false and all are settled.</summary>
+    public bool IsActive { get; set; } = true;
+
+    /// <summary>Gets or sets whether the queue may send messages, which is the case from consume-ok until basic.cancel.</summary>
+    public bool IsGranting { get; set; }
+
+    public bool IsScheduled { get; set; }
+
+    /// <summary>Gets or sets the number of messages that have arrived and are not settled.</summary>
+    public int Unsettled { get; set; }
+
+    /// <summary>Gets or sets the time at which the user's permission was last checked.</summary>
+    public long CheckedMs { get; set; }
+
+    /// <summary>Gets whether enough deliveries have been sent to be worth a grant.</summary>
+    public bool HasBytesToGrant => returnedBytes >= windowBytes / 4;
+
+    /// <summary>Gets the time after which an unacknowledged delivery closes the channel; 0 for no limit.</summary>
+    public long TimeoutMs
+    {
+        get
+        {
+            var state = channel.Services.Queues.Topology.State;
+            if (!ReferenceEquals(policies, state.AllPolicies))
+            {
+                policies = state.AllPolicies;
+                timeoutMs = (subscription is null ? null : ConsumerArguments.TimeoutOf(subscription.Arguments))
+                    ?? state.SettingsOf(receiver.Queue).ConsumerTimeoutMs ?? channel.Services.Options.ConsumerTimeoutMs;
+            }
+
+            return timeoutMs;
+        }
+    }
+
+    public void StartGranting() => (IsGranting, returnedBytes) = (true, windowBytes);
+
+    public void OnReceived(int count) => (credit, Unsettled) = (credit - count, Unsettled + (IsAutoAck ? 0 : count));
+
+    public void OnSent(long bytes)
+    {
+        returnedBytes += bytes;
+        if (HasBytesToGrant)
+        {
+            channel.Schedule(this);
+        }
+    }
+
+    public void Settle(in QueueDelivery delivery, Settlement outcome)
+    {
+        if (outcome != settlement)
+        {
+            SendSettlements();
+            settlement = outcome;
+        }
+
+        settled.Add(delivery);
+        Unsettled--;
+        channel.Schedule(this);
+    }
+
+    public void SendSettlements()
+    {
+        if (settled.Count > 0)
+        {
+            receiver.Settle(settled, settlement);
+            settled.Clear();
+        }
+    }
+
+    /// <summary>Raises or lowers the queue's credit to what the prefetch limits leave.</summary>
+    /// <param name="sharedCredit">What the channel's global limit leaves.</param>
+    public void Grant(long sharedCredit, bool isThrottled)
+    {
+        var wanted = IsAutoAck ? Unlimited : Math.Min(sharedCredit, subscription!.Prefetch > 0 ? subscription.Prefetch - Unsettled : Unlimited);
+        var messages = wanted == Unlimited && credit > Unlimited / 2 ? 0 : wanted - credit;
+        var bytes = !isThrottled && (messages > 0 || HasBytesToGrant) ? returnedBytes : 0;
+        if (messages != 0 || bytes != 0)
+        {
+            (credit, returnedBytes) = (credit + messages, returnedBytes - bytes);
+            receiver.Grant(messages, bytes);
+        }
+    }
+
+    public void TrimExcess() => settled.TrimExcess();
+
+    void IDeliveryObserver.OnDeliveries(QueueReceiver from, QueueDelivery[] deliveries) =>
+        channel.Services.Owner.Mailbox.Post(() => channel.OnDeliveries(this, deliveries));
+
+    void IDeliveryObserver.OnCanceled(QueueReceiver from, string reason) => channel.Services.Owner.Mailbox.Post(() => channel.OnCanceled(this));
+}

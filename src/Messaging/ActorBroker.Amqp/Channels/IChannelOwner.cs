@@ -1,0 +1,31 @@
+using ActorBroker.Amqp.Wire;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Amqp.Channels;
+
+/// <summary>What channels need from their connection.</summary>
+internal interface IChannelOwner
+{
+    string Name { get; }
+
+    /// <summary>Gets the only value that a message's user-id may have.</summary>
+    string UserName { get; }
+
+    /// <summary>Gets whether the client has announced that it accepts basic.cancel.</summary>
+    bool AcceptsCancels { get; }
+
+    ConnectionMailbox Mailbox { get; }
+
+    AmqpWriter Output { get; }
+
+    ILogger Logger { get; }
+
+    /// <summary>Completes when the client has read enough of the responses for more to be written.</summary>
+    Task WaitForOutputAsync();
+
+    /// <summary>Closes the connection because of an error, which may be an unexpected one.</summary>
+    void Fail(Exception error);
+
+    /// <summary>Frees the number of a channel that has closed.</summary>
+    void Remove(AmqpChannel channel);
+}
