@@ -282,6 +282,31 @@ public sealed class ApplyTests : IDisposable
         Assert.Contains("no authorizer", wrong.Error);
     }
 
+    [Fact]
+    public async Task Another_host_gets_the_kafka_login_only_on_request()
+    {
+        await using var kafka = await StartAsync();
+        var url = new UriBuilder($"{kafka.Nodes[0].HttpAddress}");
+        url.Host = kafka.BootstrapServers.Contains("localhost") ? "127.0.0.1" : "localhost";
+        const string Login = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=admin\nsasl.password=admin-secret\n";
+        string[] apply = ["apply", "-f", "-", "--prune", "-b", kafka.BootstrapServers, "--http-url", $"{url}", "--command-config"];
+        const string Text = """
+            topics: []
+            schemas: [{ subject: a, schema: '"string"' }]
+            connectors: [{ name: feed, state: stopped, config: { connector.class: FileStreamSource, file: lines.txt, topic: lines } }]
+            # end
+            """;
+
+        var rejected = await CommandRun.Of(Text, [.. apply, Write(Login)]);
+        Assert.Contains("authentication failed", rejected.Error);
+
+        var inheriting = Write($"{Login}basic.auth.credentials.source=SASL_INHERIT\n");
+        Assert.Contains("2 created", Succeeded(await CommandRun.Of(Text, [.. apply, inheriting])));
+
+        // With a connector, pruning topics also reads the console's inventory.
+        Succeeded(await CommandRun.Of(Text, [.. apply, inheriting]));
+    }
+
     private Task<TestKafka> StartAsync() => TestKafka.StartAsync(options => options
         .User("admin", "admin-secret").User("team", "team-secret").Config("authorizer.type", "standard").Config("super.users", "User:admin")
         .Config("connect.providers.allowed-variables", "PATH").Config("connect.allowed-paths", directory.FullName).Http = true);
