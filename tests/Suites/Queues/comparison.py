@@ -1,0 +1,249 @@
+"""Random sequences of operations, run on RabbitMQ and on ActorBroker. Every response, return and delivery must be the same."""
+import contextlib
+import random
+import tempfile
+import time
+
+import pika
+from free_port import free_port
+from launcher import Launcher
+
+STEPS = 60
+KEYS = ["", "a", "b", "a.b", "a.b.c", "b.a"]
+PATTERNS = [*KEYS, "#", "*", "a.#", "*.b", "#.c", "a.*.c"]
+HEADERS = [{}, {"x": 1}, {"x": 1, "y": "2"}, {"y": "2"}, {"x": "1"}]
+QUEUES = ["q0", "q1", "q2", "q3"]
+EXCHANGES = ["e0", "e1", "e2"]
+RETRY_SECONDS = [0.004, 0.05, 0.25]
+"""RabbitMQ dead-letters and requeues asynchronously. A sequence that differs is repeated with a longer pause after each step."""
+
+
+def queue_arguments(rng, is_quorum):
+    """Only q0 receives dead letters, and has none itself: the order of letters from a chain of queues is a race."""
+    choices = [{"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "q0"}, {"x-max-length": rng.randrange(4)}]
+    if is_quorum:
+        choices += [{"x-delivery-limit": rng.randrange(3)}]
+    else:
+        choices += [{"x-max-priority": 3}, {"x-max-length-bytes": 12}, {"x-overflow": rng.choice(["reject-publish", "reject-publish-dlx"])},
+                    {"x-single-active-consumer": True}]
+    arguments = {"x-queue-type": "quorum"} if is_quorum else {}
+    for choice in choices:
+        arguments |= choice if rng.random() < 0.3 else {}
+    return arguments
+
+
+def generate(seed):
+    rng = random.Random(seed)
+    shapes = {"q0": (True, False, {})}
+    for name in QUEUES[1:]:
+        is_quorum = rng.random() < 0.3
+        shapes[name] = (is_quorum or rng.random() < 0.5, not is_quorum and rng.random() < 0.15, queue_arguments(rng, is_quorum))
+    classic = [name for name in QUEUES if "x-queue-type" not in shapes[name][2]]
+    types = {name: rng.choice(["direct", "fanout", "topic", "headers"]) for name in EXCHANGES}
+    alternates = {name: {"alternate-exchange": rng.choice(EXCHANGES)} if rng.random() < 0.3 else {} for name in EXCHANGES}
+
+    def declare_exchange(name):
+        return "declare_exchange", name, types[name] if rng.random() < 0.9 else "fanout", name == "e2", alternates[name]
+
+    def binding():
+        arguments = rng.choice(HEADERS) | rng.choice([{}, {"x-match": "any"}]) if rng.random() < 0.4 else {}
+        to_queue = rng.random() < 0.75
+        return rng.choice(EXCHANGES), to_queue, rng.choice(QUEUES if to_queue else EXCHANGES), rng.choice(PATTERNS), arguments
+
+    def publish():
+        exchange = rng.choice(["", "", *EXCHANGES])
+        headers = rng.choice(HEADERS) | ({"BCC": [rng.choice(KEYS)]} if rng.random() < 0.1 else {})
+        return "publish", exchange, rng.choice(KEYS if exchange else QUEUES), "m" * rng.randrange(3), headers, rng.choice([None, 1, 2, 4])
+
+    bindings = [binding() for _ in range(8)]
+    steps = [*[("declare_queue", name, *shapes[name]) for name in QUEUES], *map(declare_exchange, EXCHANGES)]
+    steps += [("bind", *one) for one in bindings[:6]]
+    makers = [
+        (30, publish),
+        (10, lambda: ("get", rng.choice(QUEUES), rng.random() < 0.3)),
+        (14, lambda: ("settle", rng.random(), rng.choice(["ack", "ack", "requeue", "reject"]))),
+        (5, lambda: ("consume", rng.choice(QUEUES), rng.randrange(1, 4), rng.choice([None, None, 1]))),
+        (3, lambda: ("cancel", rng.random())),
+        (6, lambda: ("count", rng.choice(QUEUES))),
+        (4, lambda: (rng.choice(["bind", "unbind"]), *rng.choice(bindings))),
+        (3, lambda: ("declare_queue", name := rng.choice(QUEUES), *shapes[name if rng.random() < 0.7 or name == "q0" else "q0"])),
+        (2, lambda: declare_exchange(rng.choice(EXCHANGES))),
+        (1, lambda: ("purge", rng.choice(QUEUES))),
+        (1, lambda: ("delete_queue", rng.choice(classic), rng.random() < 0.5, rng.random() < 0.5)),
+        (1, lambda: ("delete_exchange", rng.choice(EXCHANGES), rng.random() < 0.5)),
+        (1, lambda: ("reopen",)),
+    ]
+    steps += [rng.choices([make for _, make in makers], [weight for weight, _ in makers])[0]() for _ in range(STEPS)]
+    return [*steps, ("reopen",), *[("drain", name) for name in QUEUES]]
+
+
+class Client:
+    """Receives on one channel, and does everything else on another, so that an error there returns no messages."""
+
+    def __init__(self, ports, pause):
+        self.connections = [pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port)) for port in (ports[0], ports[-1])]
+        self.pause, self.published, self.quorum = pause, 0, set()
+        self.events, self.held, self.consumers = [], [], []
+        self.control_channel, self.receiver = None, self.connections[1].channel()
+
+    @property
+    def control(self):
+        if not self.control_channel or not self.control_channel.is_open:
+            self.control_channel = self.connections[0].channel()
+            self.control_channel.confirm_delivery()
+        return self.control_channel
+
+    def step(self, operation, *arguments):
+        try:
+            result = getattr(self, operation)(*arguments)
+        except pika.exceptions.ChannelClosedByBroker as error:
+            # RabbitMQ compares the arguments in an order of its own.
+            result = error.reply_code, error.reply_text.partition("inequivalent arg")[0]
+        except (pika.exceptions.UnroutableError, pika.exceptions.NackError) as error:
+            result = type(error).__name__
+        seen = -1
+        while seen < len(self.events):
+            seen = len(self.events)
+            self.connections[1].sleep(self.pause)
+        events, self.events = sorted(self.events, key=lambda event: event[0]), []
+        self.held.sort(key=lambda one: one[:2])
+        return result, events
+
+    def describe(self, queue, method, properties, body):
+        headers = dict(properties.headers or {})
+        if "x-death" in headers:
+            headers["x-death"] = [{name: value for name, value in death.items() if name != "time"} for death in headers["x-death"]]
+            # RabbitMQ carries a quorum queue's delivery count and flag over to the dead-letter queue.
+            headers.pop("x-delivery-count", None)
+        is_redelivered = method.redelivered and "x-death" not in headers
+        return queue, body, method.exchange, method.routing_key, is_redelivered, properties.priority, headers
+
+    def exists(self, queue):
+        try:
+            return bool(self.control.queue_declare(queue, passive=True))
+        except pika.exceptions.ChannelClosedByBroker:
+            return False
+
+    def declare_queue(self, name, durable, auto_delete, arguments):
+        count = self.control.queue_declare(name, durable=durable, auto_delete=auto_delete, arguments=arguments).method.message_count
+        (self.quorum.add if "x-queue-type" in arguments else self.quorum.discard)(name)
+        return count
+
+    def declare_exchange(self, name, kind, auto_delete, arguments):
+        self.control.exchange_declare(name, kind, durable=True, auto_delete=auto_delete, arguments=arguments)
+
+    def bind(self, source, to_queue, destination, key, arguments):
+        (self.control.queue_bind if to_queue else self.control.exchange_bind)(destination, source, key, arguments)
+
+    def unbind(self, source, to_queue, destination, key, arguments):
+        (self.control.queue_unbind if to_queue else self.control.exchange_unbind)(destination, source, key, arguments)
+
+    def publish(self, exchange, key, padding, headers, priority):
+        self.published += 1
+        properties = pika.BasicProperties(delivery_mode=2, headers=headers, priority=priority)
+        self.control.basic_publish(exchange, key, f"{self.published:03}{padding}", properties, mandatory=True)
+
+    def get(self, queue, auto_ack):
+        if not self.exists(queue):
+            return None
+        method, properties, body = self.receiver.basic_get(queue, auto_ack)
+        self.held += [(queue, body, method.delivery_tag)] if method and not auto_ack else []
+        return method and (self.describe(queue, method, properties, body), method.message_count)
+
+    def drain(self, queue):
+        return list(iter(lambda: self.get(queue, auto_ack=True), None))
+
+    def consume(self, queue, prefetch, priority):
+        def receive(_channel, method, properties, body):
+            self.held.append((queue, body, method.delivery_tag))
+            self.events.append((method.consumer_tag, self.describe(queue, method, properties, body)))
+
+        # Which of two consumers is next is unspecified, so a second one gets another priority.
+        priorities = [other for name, other, _ in self.consumers if name == queue]
+        if self.exists(queue) and priority not in priorities:
+            self.receiver.basic_qos(prefetch_count=prefetch)
+            tag = f"{queue}-{priority}-{self.published}-{random.Random(str(self.consumers) + str(len(self.held))).random()}"
+            self.receiver.basic_consume(queue, receive, consumer_tag=tag, arguments={"x-priority": priority} if priority else None)
+            self.consumers.append((queue, priority, tag))
+
+    def cancel(self, position):
+        if self.consumers:
+            self.receiver.basic_cancel(self.consumers.pop(int(position * len(self.consumers)))[2])
+
+    def settle(self, position, how):
+        if self.held:
+            tag = self.held.pop(int(position * len(self.held)))[2]
+            self.receiver.basic_ack(tag) if how == "ack" else self.receiver.basic_reject(tag, requeue=how == "requeue")
+
+    def count(self, queue):
+        # A quorum queue counts an open basic.get as a consumer.
+        method = self.control.queue_declare(queue, passive=True).method
+        return method.message_count, None if queue in self.quorum else method.consumer_count
+
+    def purge(self, queue):
+        return self.control.queue_purge(queue).method.message_count
+
+    def delete_queue(self, queue, if_unused, if_empty):
+        return self.control.queue_delete(queue, if_unused, if_empty).method.message_count
+
+    def delete_exchange(self, exchange, if_unused):
+        self.control.exchange_delete(exchange, if_unused)
+
+    def reopen(self):
+        """The order in which a closing channel returns messages to a quorum queue is unspecified, so they are requeued first."""
+        while self.consumers:
+            self.cancel(0)
+        for queue, _, tag in self.held:
+            if queue in self.quorum:
+                self.receiver.basic_reject(tag)
+                self.connections[1].sleep(self.pause)
+        self.receiver.close()
+        self.held, self.receiver = [], self.connections[1].channel()
+
+    def close(self):
+        self.connections[1].close()
+        for queue in QUEUES:
+            self.control.queue_delete(queue)
+        for exchange in EXCHANGES:
+            self.control.exchange_delete(exchange)
+        self.connections[0].close()
+
+
+def find_difference(steps, rabbitmq_ports, our_ports, pause):
+    with contextlib.closing(Client(rabbitmq_ports, pause)) as theirs, contextlib.closing(Client(our_ports, pause)) as ours:
+        for index, step in enumerate(steps):
+            expected, found = theirs.step(*step), ours.step(*step)
+            if expected != found:
+                history = "".join(f"\n    {one}" for one in steps[:index + 1])
+                return f"step {index} differs:{history}\n  RabbitMQ:    {expected}\n  ActorBroker: {found}"
+    return None
+
+
+def wait_until_open(port):
+    for _ in range(300):
+        with contextlib.suppress(pika.exceptions.AMQPError):
+            return pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port)).close()
+        time.sleep(0.2)
+    raise RuntimeError(f"port {port} accepts no AMQP connection")
+
+
+def run(rabbitmq_script, nodes, first_seed, count):
+    with tempfile.TemporaryDirectory(prefix="queues.") as directory, contextlib.ExitStack() as stack:
+        rabbitmq = Launcher(f"{directory}/rabbitmq", free_port(10, 20, 21), script=rabbitmq_script)
+        ours = Launcher(f"{directory}/ours", free_port(101, 201, 300), nodes,
+                        {"amqp.listener": "127.0.0.1:{port+300}", "console.enabled": "false"})
+        for launcher in (rabbitmq, ours):
+            stack.callback(launcher.stop)
+            launcher.start()
+        ports = [ours.port + 300 + index for index in range(nodes)]
+        for port in ports:
+            wait_until_open(port)
+        results = []
+        for seed in range(first_seed, first_seed + count):
+            for pause in RETRY_SECONDS:
+                if not (difference := find_difference(generate(seed), [rabbitmq.port], ports, pause)):
+                    break
+            results.append(difference is None)
+            if difference or len(results) % 25 == 0:
+                print(f"seed {seed}: {difference or f'{results.count(True)} of {len(results)} sequences agree'}", flush=True)
+        return results
