@@ -186,7 +186,7 @@ internal sealed class LoadedHost : IAsyncDisposable
             services,
             from entry in catalog
             where entry.Prefix is not null
-            select new ServiceMount(entry.Name, entry.Prefix!, entry.Name == ConsoleService.Name)));
+            select new ServiceMount(entry.Name, entry.Prefix!, entry.Name == ConsoleService.Name) { ListenerSetting = entry.ListenerSetting }));
 
         public bool IsFaulted => starting.IsFaulted;
 

@@ -43,12 +43,13 @@ internal sealed class NodeServices : IAsyncDisposable
         {
             if (service.Listener is { } listener)
             {
-                Report(service.Name, listener, Open(() => OpenHttp(listener, service.Name)));
+                Report(service.Name, service.ListenerSetting, listener, Open(() => OpenHttp(listener, service.Name)));
             }
 
             foreach (var (address, tls) in service.Protocol?.Ports ?? [])
             {
-                Report(service.Name, address, Open(() => OpenProtocol(address, tls, service)));
+                var setting = $"{service.Name}.{(tls is null ? "listener" : "tls-listener")}";
+                Report(service.Name, setting, address, Open(() => OpenProtocol(address, tls, service)));
             }
         }
 
@@ -129,12 +130,12 @@ internal sealed class NodeServices : IAsyncDisposable
         }
     }
 
-    private void Report(string service, HostPort address, string? failure)
+    private void Report(string service, string setting, HostPort address, string? failure)
     {
         if (failure is not null)
         {
             WebTrace.NoServicePort(logger, service, address, failure);
-            PortProblems.Add((service, $"failed to listen on {address} ({service}.listener): {failure}"));
+            PortProblems.Add((service, $"failed to listen on {address} ({setting}): {failure}"));
         }
     }
 

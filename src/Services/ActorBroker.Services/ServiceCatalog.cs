@@ -1,4 +1,5 @@
 using ActorBroker.Amqp;
+using ActorBroker.Amqp.Management;
 using ActorBroker.Backup.Remote.Scheduling;
 using ActorBroker.Connect.Hosting;
 using ActorBroker.Model.Options;
@@ -39,6 +40,11 @@ internal static class ServiceCatalog
             static _ => new AmqpService())
         {
             Protocol = new([.. PortsOf(options.Amqp)], options.Amqp.MaxConnections),
+        },
+        new("amqp-management", "/rabbitmq", options.Node.Roles.HasFlag(NodeRoles.Broker), static _ => new ManagementService())
+        {
+            Listener = options.Amqp.ManagementListener,
+            ListenerSetting = "amqp.management-listener",
         },
         new("backup", null, options.Backup.Store is not null && options.Node.Roles.HasFlag(NodeRoles.Broker),
             static node => new BackupService(() => node()?.Image?.Credentials

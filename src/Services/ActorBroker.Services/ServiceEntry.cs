@@ -12,6 +12,9 @@ internal sealed record ServiceEntry(string Name, string? Prefix, bool IsEnabled,
     /// <summary>Gets the address of the service's own HTTP port, where its routes have no prefix; null for none.</summary>
     public HostPort? Listener { get; init; }
 
+    /// <summary>Gets the setting that <see cref="Listener"/> comes from.</summary>
+    public string ListenerSetting { get; init; } = $"{Name}.listener";
+
     /// <summary>Gets the ports and limits of a <see cref="Runtime.Listeners.IConnectionService"/>; null for other services.</summary>
     public ServiceProtocol? Protocol { get; init; }
 

@@ -114,7 +114,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         {
             throw new ServiceException(
                 403, error, $"{action} is disabled on the console's port because {setting} is set.",
-                $"Set {service}.listener to give the service its own port.");
+                $"Set {services.First(one => one.Mount.Name == service).Mount.ListenerSetting} to give the service its own port.");
         }
     }
 

@@ -1,0 +1,128 @@
+using System.Globalization;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Client;
+using ActorBroker.Http;
+using ActorBroker.Queues;
+using ActorBroker.Queues.Topology;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace ActorBroker.Amqp.Management.Common;
+
+/// <summary>A request, with the definitions as they were when it arrived.</summary>
+internal sealed class ManagementCall(ServiceRequest request, QueueService service, TopologyState state)
+{
+    /// <summary>The default exchange's name in a path.</summary>
+    private const string DefaultExchange = "amq.default";
+
+    public static JsonWriterOptions WriterOptions { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public ServiceRequest Request => request;
+
+    public HttpResponse Response => request.Http.Response;
+
+    public QueueService Service => service;
+
+    public TopologyState State => state;
+
+    public Caller Caller => request.Caller;
+
+    public QueuePermissions Permissions { get; } = new(request.Caller);
+
+    /// <summary>Gets the virtual host in the path, which need not exist.</summary>
+    public string VirtualHost => request.Route("vhost");
+
+    public bool HasVirtualHostInPath => request.Http.Request.RouteValues.ContainsKey("vhost");
+
+    /// <summary>Gets a session in the path's virtual host. It checks a permission before it reports that anything is missing.</summary>
+    public QueueSession Session => field ??= SessionIn(VirtualHost);
+
+    public static string UserOf(string principal) => principal[(principal.IndexOf(':', StringComparison.Ordinal) + 1)..];
+
+    /// <summary>Creates a session without a connection, which owns nothing that must be disposed.</summary>
+    public QueueSession SessionIn(string virtualHost) => new(service, Caller, virtualHost, client: null);
+
+    public EntityName Name(string parameter = "name") => new(VirtualHost, request.Route(parameter));
+
+    public EntityName ExchangeName(string parameter = "name") =>
+        request.Route(parameter) is DefaultExchange ? new(VirtualHost, "") : Name(parameter);
+
+    /// <summary>Returns the virtual hosts that a list covers: the one in the path, or all.</summary>
+    /// <exception cref="QueueException">The path's virtual host does not exist.</exception>
+    public SortedSet<string> Scope() => new(
+        !HasVirtualHostInPath ? state.VirtualHosts.Keys.Append(VirtualHostDefinition.Default)
+        : state.HasVirtualHost(VirtualHost) ? [VirtualHost]
+        : throw QueueException.NoVirtualHost(VirtualHost),
+        StringComparer.Ordinal);
+
+    /// <exception cref="QueueException">The permission is denied, or the queue does not exist.</exception>
+    public QueueDefinition RequireQueue(AclOperation operation, EntityName name)
+    {
+        Permissions.DemandQueue(operation, name);
+        return state.Queues.GetValueOrDefault(name) ?? throw QueueException.NoQueue(name);
+    }
+
+    /// <exception cref="QueueException">The permission is denied, or the exchange does not exist.</exception>
+    public ExchangeDefinition RequireExchange(AclOperation operation, EntityName name)
+    {
+        Permissions.DemandExchange(operation, name);
+        return state.FindExchange(name) ?? throw QueueException.NoExchange(name);
+    }
+
+    public bool AllowsCluster(AclOperation operation) => Caller.Allows(operation, AclResourceType.Cluster);
+
+    public void DemandCluster(AclOperation operation) => Caller.Demand(operation, AclResourceType.Cluster);
+
+    /// <summary>Changes a virtual host or a policy, and writes that to the audit log.</summary>
+    public async Task ChangeClusterAsync(Definition definition, bool isDeletion = false)
+    {
+        DemandCluster(AclOperation.Alter);
+        await service.Topology.ChangeAsync(new(definition, isDeletion));
+        var (resource, details) = definition is PolicyDefinition policy
+            ? ($"QueuePolicy:{policy.Name.Name}", $" in vhost '{policy.Name.VirtualHost}'")
+            : ($"VirtualHost:{((VirtualHostDefinition)definition).Name}", "");
+        Caller.AuditChange(resource, isDeletion ? $"deleted{details}" : $"set{details}: {EntityJson.Export(definition).ToJsonString()}");
+    }
+
+    public string? Query(string name) => request.Http.Request.Query[name] is [.., { Length: > 0 } value] ? value : null;
+
+    public bool QueryFlag(string name) => Query(name) switch
+    {
+        null or "false" => false,
+        "true" => true,
+        _ => throw QueueException.Invalid($"the parameter {name} must be true or false"),
+    };
+
+    public int? QueryNumber(string name, int min, int max) => Query(name) is not { } text ? null
+        : int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max ? number
+        : throw QueueException.Invalid($"the parameter {name} must be a number from {min} to {max}");
+
+    /// <summary>Reads a JSON object. A missing body is an empty object.</summary>
+    public async Task<BodyFields> ReadBodyAsync() => new(
+        request.Http.Features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody
+            ? await request.ReadJsonAsync(ManagementJson.Default.JsonElement)
+            : JsonElement.Parse("{}"),
+        "the body");
+
+    /// <summary>Writes one JSON value and a line feed. The first call starts the response.</summary>
+    public async Task WriteAsync(JsonNode value)
+    {
+        if (!Response.HasStarted)
+        {
+            Response.ContentType ??= "application/json";
+        }
+
+        await using (var json = new Utf8JsonWriter(Response.Body, WriterOptions))
+        {
+            value.WriteTo(json);
+        }
+
+        await Response.WriteAsync("\n");
+    }
+
+    public void RespondToPut(bool existed) => Response.StatusCode = existed ? 204 : 201;
+
+    public void RespondEmpty() => Response.StatusCode = 204;
+}

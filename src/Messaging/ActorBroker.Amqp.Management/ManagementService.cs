@@ -1,0 +1,48 @@
+using System.Diagnostics.CodeAnalysis;
+using ActorBroker.Amqp.Management.Common;
+using ActorBroker.Amqp.Management.Imports;
+using ActorBroker.Amqp.Management.Messages;
+using ActorBroker.Amqp.Management.Routes;
+using ActorBroker.Http;
+using ActorBroker.Queues;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Amqp.Management;
+
+/// <summary>The part of RabbitMQ's management API that frameworks and tools call. See docs/operations/queues.md.</summary>
+internal sealed class ManagementService : IHttpService
+{
+    [AllowNull]
+    private ServiceContext context;
+
+    public IEnumerable<ServiceRoute> Routes => new[]
+    {
+        NodeApi.Routes, VirtualHostApi.Routes, QueueApi.Routes, MessageApi.Routes, ExchangeApi.Routes, BindingApi.Routes, PolicyApi.Routes,
+        ConnectionApi.Routes, DefinitionsApi.Routes,
+    }.SelectMany(static routes => routes).Select(Mount);
+
+    public Task StartAsync(ServiceContext context, CancellationToken stopping)
+    {
+        this.context = context;
+        return Task.CompletedTask;
+    }
+
+    public Task WriteErrorAsync(HttpContext http, ServiceException problem) => ManagementErrors.WriteAsync(http, problem);
+
+    public ValueTask DisposeAsync() => default;
+
+    private ServiceRoute Mount(ManagementRoute route) => new(route.Method, $"/api/{route.Pattern}", route.Summary, async request =>
+    {
+        var queues = (await context.Services.GetAsync<QueueService>(QueueService.Name, request.Cancellation))!;
+        await route.Handle(new(request, queues, await queues.Topology.GetCurrentAsync()));
+    })
+    {
+        ReturnsRecords = route.ReturnsRecords,
+        Query = route.Query,
+        BodyTypes = route.Method is "PUT" or "POST" ? ["application/json"] : [],
+        Error = static () => ManagementJson.Default.ManagementError,
+
+        // RabbitMQ ignores the content type. Only a POST can come from another site's page without a preflight.
+        AcceptsAnyBody = route.Method != "POST",
+    };
+}
