@@ -204,12 +204,14 @@ internal sealed partial class AmqpChannel
         foreach (var consumer in changedConsumers)
         {
             consumer.IsScheduled = false;
-            consumer.SendSettlements();
             if (consumer.IsGranting && phase == Phase.Open && !hasClientClosed && !isDetached)
             {
                 consumer.Grant(shared, services.FetchQuota.IsThrottled);
+                continue;
             }
-            else if (consumer is { IsActive: false, Unsettled: 0 })
+
+            consumer.SendSettlements();
+            if (consumer is { IsActive: false, Unsettled: 0 })
             {
                 CloseReceiver(consumer);
             }

@@ -104,16 +104,21 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
         }
     }
 
-    /// <summary>Raises or lowers the queue's credit to what the prefetch limits leave.</summary>
+    /// <summary>Sends the settlements, and raises or lowers the queue's credit to what the prefetch limits leave.</summary>
     /// <param name="sharedCredit">What the channel's global limit leaves.</param>
     public void Grant(long sharedCredit, bool isThrottled)
     {
         var wanted = IsAutoAck ? Unlimited : Math.Min(sharedCredit, subscription!.Prefetch > 0 ? subscription.Prefetch - Unsettled : Unlimited);
         var messages = wanted == Unlimited && credit > Unlimited / 2 ? 0 : wanted - credit;
         var bytes = !isThrottled && (messages > 0 || HasBytesToGrant) ? returnedBytes : 0;
-        if (messages != 0 || bytes != 0)
+        (credit, returnedBytes) = (credit + messages, returnedBytes - bytes);
+        if (settled.Count > 0)
         {
-            (credit, returnedBytes) = (credit + messages, returnedBytes - bytes);
+            receiver.Settle(settled, settlement, messages, bytes);
+            settled.Clear();
+        }
+        else if (messages != 0 || bytes != 0)
+        {
             receiver.Grant(messages, bytes);
         }
     }

@@ -97,6 +97,16 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
         }
     }
 
+    /// <summary>Settles deliveries and adds credit in one step, so that a requeued message finds its consumer ready.</summary>
+    public void Settle(IEnumerable<QueueDelivery> deliveries, Settlement settlement, long messages, long bytes)
+    {
+        lock (client.Gate)
+        {
+            (credit, byteCredit) = (credit + messages, byteCredit + bytes);
+            client.Notify(CreateSettlement(deliveries, settlement) with { Grant = new(id, messages, bytes) });
+        }
+    }
+
     /// <summary>Settles deliveries, and returns whether that is stored for all of them.</summary>
     public async Task<bool> SettleAsync(IReadOnlyCollection<QueueDelivery> deliveries, Settlement settlement)
     {

@@ -26,6 +26,11 @@ internal sealed partial class ActiveQueue
             case SettleMessages settle:
                 var count = Owns(channel, settle.Holder) ? settle.Offsets.Count(offset => core.Settle(settle.Holder, offset, settle.Settlement)) : 0;
                 ReplyWhenStored(channel, settle, new() { Count = count });
+                if (settle.Grant is { } credit)
+                {
+                    Handle(channel, credit);
+                }
+
                 break;
             case CancelConsumer cancel:
                 Cancel(channel, cancel);

@@ -113,7 +113,8 @@ internal sealed record GrantCredit(Guid Holder, long Credit, long Bytes) : PeerM
 internal sealed record DeliverMessages(Guid Holder, DeliveryNote[] Notes) : PeerMessage;
 
 /// <summary>Completes when the result is stored, and sets the count to the number of messages that the holder had.</summary>
-internal sealed record SettleMessages(Guid Holder, long[] Offsets, Settlement Settlement) : PeerMessage;
+/// <param name="Grant">Credit that takes effect in the same step.</param>
+internal sealed record SettleMessages(Guid Holder, long[] Offsets, Settlement Settlement, GrantCredit? Grant = null) : PeerMessage;
 
 /// <param name="Releases">Whether the holder's messages are requeued. The request then completes when its settlements are stored.</param>
 internal sealed record CancelConsumer(Guid Holder, bool Releases) : PeerMessage;
