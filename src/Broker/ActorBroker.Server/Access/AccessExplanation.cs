@@ -20,7 +20,7 @@ public enum AccessReason
     /// <summary>No ACL is about the resource: <c>allow.everyone.if.no.acl.found</c> decides.</summary>
     NoAclOnResource,
 
-    /// <summary>The topic stores Connect's configurations or SQL's commands, and no ACL names it.</summary>
+    /// <summary>The topic stores a service's definitions or delayed messages, and no ACL names it.</summary>
     ProtectedTopic,
 }
 
@@ -37,7 +37,7 @@ public sealed record AccessExplanation(bool IsAllowed, AccessReason Reason, Acl?
         AccessReason.NoAclOnResource =>
             $"no ACL matches the resource, and allow.everyone.if.no.acl.found is {(IsAllowed ? "true" : "false")}",
         AccessReason.ProtectedTopic =>
-            "Connect's config topic or SQL's command topic needs an ACL with its exact name, or Alter on the cluster",
+            "a service's privileged topic needs an ACL with its exact name, or Alter on the cluster",
         _ => IsAllowed ? "the authorizer allows it" : "the authorizer denies it",
     };
 }

@@ -19,6 +19,9 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
     /// </summary>
     internal string[] ProtectedTopics { get; init; } = [];
 
+    /// <summary>Gets the prefix of the delay topics, whose writers can reach any exchange. Only changes to them are protected.</summary>
+    internal string? WriteProtectedPrefix { get; init; }
+
     /// <summary>Gets the current ACLs. Decisions change only when this object is replaced.</summary>
     internal AclTable Acls => acls();
 
@@ -60,7 +63,7 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
             return new AccessExplanation(true, AccessReason.SuperUser);
         }
 
-        if (resource.Type == ResourceType.Topic && IsProtected(resource.Name)
+        if (resource.Type == ResourceType.Topic && (IsProtected(resource.Name) || IsWriteProtected(operation, resource.Name))
             && !IsGrantedByName(principal, operation, resource.Name)
             && !Explain(table, principal, host, AclOperation.Alter, Resource.Cluster).IsAllowed)
         {
@@ -79,6 +82,10 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
     /// <summary>The checkpoints are never copied, so a name such as orders__standby belongs to a user.</summary>
     private bool IsProtected(string name) =>
         Array.Exists(ProtectedTopics, topic => topic == Inventory.StandbyTopic ? name == topic : Inventory.IsCopyOf(name, topic));
+
+    private bool IsWriteProtected(AclOperation operation, string name) =>
+        operation is not (AclOperation.Read or AclOperation.Describe or AclOperation.DescribeConfigs)
+        && WriteProtectedPrefix is { } prefix && name.StartsWith(prefix, StringComparison.Ordinal);
 
     private bool IsGrantedByName(Principal principal, AclOperation operation, string topic) => Current().Of(principal).Any(acl =>
         acl is { Permission: AclPermission.Allow, ResourceType: ResourceType.Topic } && acl.ResourceName == topic

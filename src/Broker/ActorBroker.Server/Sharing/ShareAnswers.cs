@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Network;
@@ -24,6 +25,12 @@ internal static class ShareAnswers
     public static (int Leader, int Epoch)? LeaderOf(Broker broker, TopicIdPartition partition, ErrorCode error) => error != ErrorCode.NotLeaderOrFollower ? null
         : broker.TopicNameOf(partition.TopicId.Value) is { } topic && broker.PartitionOf(topic, partition.Partition) is { } known ? (known.Leader.Value, known.LeaderEpoch.Value)
         : (NodeId.None.Value, LeaderEpoch.Unknown.Value);
+
+    /// <summary>Returns the message for a rejected change of a group's offsets.</summary>
+    public static string? MessageOf(ErrorCode error, string groupId) =>
+        error == ErrorCode.NonEmptyGroup && QueueTopicRules.HasQueueName(groupId)
+            ? "The group has members, or belongs to a queue. To remove a queue's messages, purge or delete the queue."
+            : error.Message();
 
     /// <summary>The addresses of the leaders that an answer names.</summary>
     public static IEnumerable<VisibleBroker> EndpointsOf(Broker broker, IEnumerable<int> leaders, ConnectionInfo client) =>

@@ -42,7 +42,7 @@ public sealed class NodeShares
     public void DeclareMetrics(Meter meter) => metrics.Declare(meter);
 
     /// <summary>Has the states of a group's partitions made, and tells the group.</summary>
-    public void Begin(BeginShareStates task, IActorRef group) => _ = ShareGroups.BeginAsync(States, task, group);
+    public void Begin(BeginShareStates task, IActorRef group) => _ = Groups.BeginAsync(task, group);
 
     /// <summary>Starts the actors that this takes.</summary>
     /// <param name="topics">Has topics made.</param>
@@ -63,7 +63,12 @@ public sealed class NodeShares
         await startPart(ActorProps.Of(() => new ShareServiceActor(coordinators, partitions)), ServiceName).ConfigureAwait(false);
         var settings = new LiveGroupSettings(cluster, live);
         var manager = await startPart(ActorProps.Of(() => new ShareManagerActor(partitions, new SharePartitionParts(states, deadLetters, settings.OfShareGroup, clocks.Policy))), "shares").ConfigureAwait(false);
+        var queues = new QueueGroups(cluster, options.Queues);
         return new NodeShares(
-            new SharePartitions(manager, settings.OfShareGroup), states, new ShareGroups(groups, states), appends, deadLetters.Metrics);
+            new SharePartitions(manager, settings.OfShareGroup, queues, partitions),
+            states,
+            new ShareGroups(groups, states) { Queues = queues },
+            appends,
+            deadLetters.Metrics);
     }
 }

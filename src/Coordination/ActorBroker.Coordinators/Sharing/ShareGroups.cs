@@ -12,14 +12,26 @@ namespace ActorBroker.Coordinators.Sharing;
 /// <summary>What administrators do with share groups: it takes the group and the states of its partitions, which other nodes may keep.</summary>
 public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
 {
+    /// <summary>Gets the groups of durable queues. A queue counts as a member of its group, so nothing else can move its offsets.</summary>
+    internal QueueGroups? Queues { get; init; }
+
+    /// <summary>Gets a request that leaves an existing state alone, because none has a lower epoch.</summary>
+    private static ShareStateRequest.Initialize CreateIfMissing => new(default, 0, Offset.Zero);
+
     /// <summary>Initializes the states of partitions. The group retries those that fail.</summary>
     /// <param name="group">Who hears of it.</param>
-    public static async Task BeginAsync(ShareStates states, BeginShareStates task, IActorRef group)
+    public async Task BeginAsync(BeginShareStates task, IActorRef group)
     {
         var begun = await Task.WhenAll(task.Partitions.Select(async partition =>
         {
-            var initialize = new ShareStateRequest.Initialize(default, task.StateEpoch, task.StartOffsetOf(partition));
-            var reply = await states.AskAsync(new SharePartitionKey(task.GroupId, partition), initialize).ConfigureAwait(false);
+            var key = new SharePartitionKey(task.GroupId, partition);
+            if (await IsQueueAsync(key).ConfigureAwait(false) is not { } isQueue)
+            {
+                return (Partition: partition, IsBegun: false);
+            }
+
+            var initialize = isQueue ? CreateIfMissing : new(default, task.StateEpoch, task.StartOffsetOf(partition));
+            var reply = await states.AskAsync(key, initialize).ConfigureAwait(false);
 
             // A fenced attempt means that the state exists in a later epoch, for example after an offset reset.
             return (Partition: partition, IsBegun: reply.Error is CoordinatorError.None or CoordinatorError.FencedStateEpoch);
@@ -51,10 +63,21 @@ public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
         string groupId, IReadOnlyDictionary<TopicIdPartition, Offset> starts, ImmutableDictionary<TopicId, string> names)
     {
         var none = ImmutableDictionary<TopicIdPartition, CoordinatorError>.Empty;
+        var queue = Queues?.FindCandidate(groupId) is { } candidate && starts.ContainsKey(candidate) ? candidate : (TopicIdPartition?)null;
+        if ((queue is null ? false : await IsQueueAsync(new(groupId, queue.Value)).ConfigureAwait(false)) is not { } isQueue)
+        {
+            return (CoordinatorError.CoordinatorNotAvailable, none);
+        }
+
         var epoch = await AskAsync<ShareGroupReply.States>(groupId, static token => new ShareGroupRequest.Reset(token)).ConfigureAwait(false);
         if (epoch.Error != CoordinatorError.None)
         {
             return (epoch.Error, none);
+        }
+
+        if (isQueue)
+        {
+            return (await RegisterQueueAsync(new(groupId, queue!.Value), names).ConfigureAwait(false), none);
         }
 
         var results = await Task.WhenAll(starts.Select(async start =>
@@ -72,6 +95,12 @@ public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
     /// <returns>The topics that it had, or what is wrong.</returns>
     public async Task<(CoordinatorError Error, IReadOnlySet<TopicId> Topics)> ForgetAsync(string groupId, IReadOnlySet<TopicId>? topics)
     {
+        if (Queues?.FindCandidate(groupId) is { } candidate && topics?.Contains(candidate.TopicId) != false
+            && await IsQueueAsync(new(groupId, candidate)).ConfigureAwait(false) is var isQueue and not false)
+        {
+            return (isQueue is null ? CoordinatorError.CoordinatorNotAvailable : CoordinatorError.NonEmptyGroup, ImmutableHashSet<TopicId>.Empty);
+        }
+
         var ending = await AskAsync<ShareGroupReply.States>(groupId, token => new ShareGroupRequest.EndStates(token, topics)).ConfigureAwait(false);
         var replies = await Task.WhenAll(ending.Partitions.Select(partition => states.AskAsync(new SharePartitionKey(groupId, partition), new ShareStateRequest.Delete(default)))).ConfigureAwait(false);
         var error = ending.Error != CoordinatorError.None ? ending.Error : replies.Select(static reply => reply.Error).FirstOrDefault(static error => error != CoordinatorError.None);
@@ -89,6 +118,22 @@ public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
     {
         var (error, _) = await ForgetAsync(groupId, null).ConfigureAwait(false);
         return error != CoordinatorError.None ? error : (await groups.AskAsync<GroupReply.Delete>(groupId, new GroupRequest.Delete(CoordinatorCall.NextToken())).ConfigureAwait(false)).Error;
+    }
+
+    private Task<bool?> IsQueueAsync(SharePartitionKey key) => Queues?.IsOwnedAsync(key) ?? Task.FromResult<bool?>(false);
+
+    /// <summary>Gives a new queue its group and its state, and returns the error that rejects the reset.</summary>
+    private async Task<CoordinatorError> RegisterQueueAsync(SharePartitionKey key, ImmutableDictionary<TopicId, string> names)
+    {
+        var error = (await states.AskAsync(key, CreateIfMissing).ConfigureAwait(false)).Error;
+        if (error is CoordinatorError.None or CoordinatorError.FencedStateEpoch)
+        {
+            var begun = PartitionSet.Of([key.Partition]);
+            error = (await AskAsync<ShareGroupReply.Done>(key.GroupId, token => new ShareGroupRequest.Begun(token, begun, names))
+                .ConfigureAwait(false)).Error;
+        }
+
+        return error == CoordinatorError.None ? CoordinatorError.NonEmptyGroup : error;
     }
 
     private Task<T> AskAsync<T>(string groupId, Func<RequestToken, ShareGroupRequest> request)

@@ -30,8 +30,9 @@ internal sealed class FeedPositions(ServiceContext context, string group, string
         var offsets = new long[partitions];
         foreach (var listed in await context.Self.Admin.ListOffsetsAsync(specs, cancellation: context.Stopping).ConfigureAwait(false))
         {
-            KafkaException.ThrowIf(listed.Error, $"partition {listed.Partition}");
-            offsets[listed.Partition.Partition] = listed.Offset;
+            offsets[listed.Partition.Partition] = listed.Error == ErrorCode.None
+                ? listed.Offset
+                : throw new KafkaException(listed.Error, $"partition {listed.Partition}");
         }
 
         return offsets;
@@ -43,7 +44,11 @@ internal sealed class FeedPositions(ServiceContext context, string group, string
     {
         foreach (var offset in await context.Self.Admin.ListGroupOffsetsAsync(group, cancellation: cancellation).ConfigureAwait(false))
         {
-            KafkaException.ThrowIf(offset.Error == ErrorCode.UnknownTopicOrPartition ? ErrorCode.None : offset.Error, $"group {group}");
+            if (offset.Error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition))
+            {
+                throw new KafkaException(offset.Error, $"group {group}");
+            }
+
             if (offset is { Offset: >= 0, Partition.Partition: var index } && offset.Partition.Topic == topic && index < partitions)
             {
                 Confirmed[index] = offset.Offset;

@@ -17,6 +17,7 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
 {
     private const int MaxBatchRecords = 2000;
     private const int MaxBatchBytes = 1 << 20;
+    private const int LastCommitTimeoutMs = 1000;
 
     /// <summary>The failures in a row after which a feed counts as stuck. Fewer are normal during a failover.</summary>
     private const int MinReportedFailures = 3;
@@ -110,6 +111,7 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
     /// <summary>Returns when the topic or the owners have changed. The first owner reads, and every owner needs the permission.</summary>
     private async Task ReadAsync(StatePartition topic, List<Caller> owners, Func<bool> isUnchanged, CancellationToken stop)
     {
+        DemandRead(owners);
         var positions = await LoadAsync(topic, stop).ConfigureAwait(false);
         var consumer = new KafkaConsumer(new ConsumerOptions
         {
@@ -127,30 +129,45 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
             TopicPartition[] partitions = [.. Enumerable.Range(0, topic.PartitionCount).Select(index => new TopicPartition(feed.Topic, index))];
             consumer.Assign(partitions.Zip(positions.Confirmed, KeyValuePair.Create));
             var current = publisher = new(services, feed.Source);
-            while (isUnchanged())
+            try
             {
-                owners.ForEach(owner => owner.Demand(AclOperation.Read, AclResourceType.Topic, feed.Topic));
-                var records = await PollAsync(consumer, stop).ConfigureAwait(false);
-                foreach (var (partition, offset) in records.Select(static record => (record.Partition.Partition, record.Offset)))
+                while (isUnchanged())
                 {
-                    positions.Sent[partition] = Math.Max(positions.Sent[partition], offset + 1);
-                }
+                    var records = await PollAsync(consumer, stop).ConfigureAwait(false);
+                    DemandRead(owners);
+                    await PublishAsync(topic, records, positions, current, stop).ConfigureAwait(false);
+                    foreach (var partition in records is [] ? partitions : [])
+                    {
+                        // Transaction markers and aborted records must not look unread.
+                        positions.Confirmed[partition.Partition] = consumer.PositionOf(partition) ?? positions.Confirmed[partition.Partition];
+                    }
 
-                // This also commits the previous batch.
-                await positions.StoreAsync(stop).ConfigureAwait(false);
-                await current.PublishAsync(records.Select(record => Convert(topic, record, positions)), stop).ConfigureAwait(false);
-                records.ForEach(record => positions.Confirmed[record.Partition.Partition] = record.Offset + 1);
-                foreach (var partition in records is [] ? partitions : [])
-                {
-                    // Transaction markers and aborted records must not look unread.
-                    positions.Confirmed[partition.Partition] = consumer.PositionOf(partition) ?? positions.Confirmed[partition.Partition];
+                    (failure, failures) = (null, 0);
                 }
-
-                (failure, failures) = (null, 0);
             }
-
-            await positions.StoreAsync(stop).ConfigureAwait(false);
+            finally
+            {
+                // If this fails, the next reader repeats the last batch.
+                using var timeout = context.Time.Timeout(LastCommitTimeoutMs);
+                await positions.StoreAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
+    }
+
+    private void DemandRead(List<Caller> owners) => owners.ForEach(owner => owner.Demand(AclOperation.Read, AclResourceType.Topic, feed.Topic));
+
+    private async Task PublishAsync(
+        StatePartition topic, List<ConsumeResult> records, FeedPositions positions, FeedPublisher target, CancellationToken stop)
+    {
+        foreach (var (partition, offset) in records.Select(static record => (record.Partition.Partition, record.Offset)))
+        {
+            positions.Sent[partition] = Math.Max(positions.Sent[partition], offset + 1);
+        }
+
+        // This also commits the previous batch.
+        await positions.StoreAsync(stop).ConfigureAwait(false);
+        await target.PublishAsync(records.Select(record => Convert(topic, record, positions)), stop).ConfigureAwait(false);
+        records.ForEach(record => positions.Confirmed[record.Partition.Partition] = record.Offset + 1);
     }
 
     private static async Task<List<ConsumeResult>> PollAsync(KafkaConsumer consumer, CancellationToken stop)

@@ -6,6 +6,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Network;
+using ActorBroker.Server.Sharing;
 
 namespace ActorBroker.Server.Handlers;
 
@@ -51,7 +52,7 @@ public sealed class AlterShareGroupOffsetsHandler(Broker broker, ShareGroups gro
             refused = error.ToErrorCode();
         }
 
-        return refused != ErrorCode.None ? new AlterShareGroupOffsetsResponse { ErrorCode = refused, ErrorMessage = refused.Message() } : new AlterShareGroupOffsetsResponse
+        return refused != ErrorCode.None ? new AlterShareGroupOffsetsResponse { ErrorCode = refused, ErrorMessage = ShareAnswers.MessageOf(refused, request.GroupId) } : new AlterShareGroupOffsetsResponse
         {
             Responses = [.. request.Topics.Select(topic => ToTopic(topic, refusals, results))],
         };

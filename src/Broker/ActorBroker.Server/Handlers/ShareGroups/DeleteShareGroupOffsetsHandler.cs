@@ -6,6 +6,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Network;
+using ActorBroker.Server.Sharing;
 
 namespace ActorBroker.Server.Handlers;
 
@@ -26,7 +27,7 @@ public sealed class DeleteShareGroupOffsetsHandler(Broker broker, ShareGroups gr
     {
         if (!broker.HasShareGroups)
         {
-            return Refused(ErrorCode.UnsupportedVersion);
+            return Refused(ErrorCode.UnsupportedVersion, request.GroupId);
         }
 
         var asked = request.Topics.ConvertAll(topic => (Name: topic.TopicName, Id: broker.Cluster.Image.FindTopic(topic.TopicName)?.Id ?? TopicId.Zero, Refusal: context.Check(AclOperation.Read, Resource.Topic(topic.TopicName))));
@@ -34,7 +35,7 @@ public sealed class DeleteShareGroupOffsetsHandler(Broker broker, ShareGroups gr
         var (error, gone) = asked.Count > 0 && asked.TrueForAll(static topic => topic.Refusal != ErrorCode.None)
             ? (CoordinatorError.None, ImmutableHashSet<TopicId>.Empty)
             : await groups.ForgetAsync(request.GroupId, asked.Where(static topic => topic.Refusal == ErrorCode.None).Select(static topic => topic.Id).ToHashSet()).ConfigureAwait(false);
-        return error.ToErrorCode() is var refused and not ErrorCode.None ? Refused(refused) : new DeleteShareGroupOffsetsResponse
+        return error.ToErrorCode() is var refused and not ErrorCode.None ? Refused(refused, request.GroupId) : new DeleteShareGroupOffsetsResponse
         {
             Responses = asked.ConvertAll(topic =>
             {
@@ -44,5 +45,6 @@ public sealed class DeleteShareGroupOffsetsHandler(Broker broker, ShareGroups gr
         };
     }
 
-    private static DeleteShareGroupOffsetsResponse Refused(ErrorCode error) => new() { ErrorCode = error, ErrorMessage = error.Message() };
+    private static DeleteShareGroupOffsetsResponse Refused(ErrorCode error, string groupId) =>
+        new() { ErrorCode = error, ErrorMessage = ShareAnswers.MessageOf(error, groupId) };
 }
