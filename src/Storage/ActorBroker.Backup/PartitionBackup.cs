@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 using ActorBroker.Records;
 
@@ -29,8 +30,9 @@ internal sealed class PartitionBackup(
     public static string Missed(TopicPartition partition, long from, long to) =>
         $"Offsets {from} to {to - 1} of {partition} were deleted before they were backed up. Back up more often, or raise the retention.";
 
-    /// <summary>Returns whether a streams application deletes the topic's records soon after it has processed them.</summary>
-    public static bool IsPurged(SavedTopic topic) => topic.Name.EndsWith("-repartition", StringComparison.Ordinal);
+    /// <summary>Returns whether a streams application or a queue deletes the topic's records soon after it has processed them.</summary>
+    public static bool IsPurged(SavedTopic topic) =>
+        topic.Name.EndsWith("-repartition", StringComparison.Ordinal) || QueueTopicRules.IsQueue(topic.Name, topic.Configs);
 
     /// <param name="onFile">Called after a durable file was added to the topic.</param>
     public async ValueTask RunAsync(DateTimeOffset startedAt, Func<Task> onFile, CancellationToken cancellation)

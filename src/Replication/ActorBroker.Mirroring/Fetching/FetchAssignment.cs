@@ -9,10 +9,13 @@ namespace ActorBroker.Mirroring.Fetching;
 internal sealed record FetchAssignment(
     Guid LinkId, string LinkName, string SourceName, TopicId SourceId, LeaderEpoch Epoch, MirrorPartition State, bool IsWanted)
 {
+    /// <summary>Gets whether the source stores a queue, which deletes only the messages that it has finished.</summary>
+    public bool IsQueue { get; init; }
+
     public bool IsStopped => State.StopReason != MirrorStopReason.None;
 
     /// <summary>Gets the offset up to which missing records are not a gap. A truncation can empty a log that already had them.</summary>
-    public long SkipTo => IsPurged ? long.MaxValue : Math.Max(State.SkipTo, State.TruncateTo);
+    public long SkipTo => IsPurged || IsQueue ? long.MaxValue : Math.Max(State.SkipTo, State.TruncateTo);
 
     public bool IsActive => IsWanted && !IsStopped;
 

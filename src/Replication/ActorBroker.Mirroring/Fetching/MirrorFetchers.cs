@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Mirroring.Fetching;
 
@@ -64,7 +65,10 @@ internal sealed class MirrorFetchers(MirroringContext context)
                 var id = new TopicIdPartition(mirror.Id, index);
                 var assignment = new FetchAssignment(
                     link.Id, link.Name, mirror.SourceName, mirror.SourceId, partition.LeaderEpoch,
-                    mirror.PartitionOf(index).WithoutIntactTime(), IsWanted: IsFetched(mirror) && !link.IsPaused);
+                    mirror.PartitionOf(index).WithoutIntactTime(), IsWanted: IsFetched(mirror) && !link.IsPaused)
+                {
+                    IsQueue = QueueTopicRules.IsQueue(mirror.SourceName, image.ConfigOf(ConfigResource.Topic(topic.Name))),
+                };
                 led[id] = partitions.GetValueOrDefault(id) ?? new PartitionFetcher(context, id, topic.Name, assignment);
                 led[id].Assign(assignment);
             }

@@ -25,6 +25,11 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
     /// <summary>Gets or sets where the source's schemas go; null until the source's topics are known.</summary>
     public SchemaRoute? Schemas { get; set; }
 
+    /// <summary>Gets whether the link mirrors the queue service. Its topics and groups are then selected whatever the patterns are.</summary>
+    public bool CarriesQueues => Carried.Contains(Inventory.Queues);
+
+    public string QueuesTopic => options.Queues.Topic;
+
     /// <summary>Returns the name of a source topic's mirror; null if the link does not select the topic.</summary>
     public string? LocalNameOf(string sourceTopic)
     {
@@ -39,17 +44,17 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
         {
             (Inventory.Registry, _) => Schemas is not { Mirror: not null } and not { IsBlocked: true },
             ({ } service, var isState) => isState && Carried.Contains(service),
-            _ => MatchesPattern(sourceTopic) && !IsSensitive(sourceTopic),
+            _ => (MatchesPattern(sourceTopic) && !IsSensitive(sourceTopic)) || (CarriesQueues && QueueTopicRules.HasQueueName(name)),
         };
         return isSelected && !IsInternal(sourceTopic) && !IsInternal(name) ? name : null;
     }
 
     public bool MatchesPattern(string sourceTopic) => topics.IsMatch(sourceTopic);
 
-    public bool IsSensitive(string topic) => Sensitive.Any(known => Inventory.IsCopyOf(topic, known));
+    public bool IsSensitive(string topic) =>
+        Sensitive.Any(known => Inventory.IsCopyOf(topic, known)) || topic.StartsWith(options.Queues.DelayTopicPrefix, StringComparison.Ordinal);
 
-    public bool HasGroup(string group) => settings.Groups != "" && groups.IsMatch(group) && !IsReserved(InventoryResourceType.Group, group)
-        && (FindOwner(InventoryResourceType.Group, group).Service is not { } service || Carried.Contains(service));
+    public bool HasGroup(string group) => IsQueueGroup(group) || MatchesGroup(group);
 
     public bool IsReserved(InventoryResourceType type, string name) => Reserved.Any(one => one.Type == type && one.Covers(name));
 
@@ -72,6 +77,13 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
     private static bool IsInternal(string topic) => topic.StartsWith("__", StringComparison.Ordinal);
 
     private static Regex WholeName(string pattern) => new($@"\A(?:{pattern})\z", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
+
+    private bool IsQueueGroup(string group) =>
+        CarriesQueues && (QueueTopicRules.HasQueueName(group) || FindOwner(InventoryResourceType.Group, group).Service == Inventory.Queues);
+
+    private bool MatchesGroup(string group) =>
+        settings.Groups != "" && groups.IsMatch(group) && !IsReserved(InventoryResourceType.Group, group)
+        && (FindOwner(InventoryResourceType.Group, group).Service is not { } service || Carried.Contains(service));
 
     private (string? Service, bool IsState) FindOwner(InventoryResourceType type, string name) => (
         from service in inventory.Objects

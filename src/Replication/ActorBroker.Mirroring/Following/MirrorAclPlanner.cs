@@ -83,17 +83,22 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
         : acl with { ResourceName = link.Settings.Prefix + acl.ResourceName };
 
     /// <summary>Keeps a pattern that covers only the link's topics. Any other pattern becomes one ACL for each mirror.</summary>
-    private IEnumerable<Acl> Narrow(Acl acl) => TopicsOf(acl.Pattern) is [_, ..] topics && topics.All(IsMirror)
+    private IEnumerable<Acl> Narrow(Acl acl) => TopicsOf(acl.Pattern) is var topics && (topics is not [] || NamesQueueObject(acl)) && topics.All(IsMirror)
         ? [acl]
         : TopicsOf(acl.Pattern).Where(topic => IsMirror(topic) && !GrantsByPattern(acl, topic))
             .Select(topic => acl with { PatternType = AclPatternType.Literal, ResourceName = topic });
+
+    /// <summary>Returns whether an ACL is a permission for a carried queue service. Exchanges and transient queues have no topics.</summary>
+    private bool NamesQueueObject(Acl acl) =>
+        acl.ResourceName.Split('.') is ["queue" or "exchange" or "vhost", _, ..] && IsMirror(scope.QueuesTopic);
 
     /// <summary>A pattern does not grant access to a topic with secrets, so it must not become a grant by that topic's name.</summary>
     private bool GrantsByPattern(Acl acl, string topic) => IsAllow(acl) && acl.ResourceName != topic && scope.IsSensitive(topic);
 
     /// <summary>Returns false once a covered topic is switched, so that locking clients out of the source does not affect it.</summary>
     private bool IsFollowed(Acl acl) => acl.ResourceType != ResourceType.Topic
-        || !TopicsOf(acl.Pattern).Any(topic => image.FindMirror(topic) is { IsReadOnly: false } mirror && mirror.LinkId == link.Id);
+        || !TopicsOf(acl.Pattern).Concat(NamesQueueObject(acl) ? [scope.QueuesTopic] : [])
+            .Any(topic => image.FindMirror(topic) is { IsReadOnly: false } mirror && mirror.LinkId == link.Id);
 
     /// <summary>Excludes the topics of a reversed link whose source names have a prefix: the source's patterns do not fit them.</summary>
     private bool IsMirror(string topic) =>

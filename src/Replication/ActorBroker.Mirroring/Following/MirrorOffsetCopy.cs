@@ -25,7 +25,7 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, CopiedGroups co
     public async Task<OffsetCopyReport> RunAsync(CancellationToken cancellation)
     {
         (await session.Services.BeforeOffsetCopyAsync(IsFinal, cancellation).ConfigureAwait(false)).ForEach(skipped.Enqueue);
-        if (session.Link.Settings.Groups == "")
+        if (session.Link.Settings.Groups == "" && !session.Scope.CarriesQueues)
         {
             return new([.. skipped]);
         }

@@ -57,13 +57,13 @@ internal sealed class ServiceFollowing(FollowingSession session)
 
         await checkpoints.OpenAsync(cancellation).ConfigureAwait(false);
 
-        // The source deletes the internal topics of a terminated query. Their stopped mirrors would block every promotion.
+        // The source deletes the topics of terminated queries and deleted queues. Their stopped mirrors would block every promotion.
         var image = session.Image;
         var obsolete = image.MirrorsOf(session.Link.Id)
             .Where(static mirror => mirror.AcceptsMirrorAppends && mirror.Partitions.Values.Any(
                 static partition => partition.StopReason is MirrorStopReason.TopicDeleted or MirrorStopReason.TopicRecreated))
             .Select(mirror => image.TopicNames[mirror.Id])
-            .Where(name => inventory.FindOwned(name) is { Match: InventoryMatch.Prefix } && session.Scope.LocalNameOf(name) == name)
+            .Where(name => (inventory.FindOwned(name) is { Match: InventoryMatch.Prefix } || IsQueue(name)) && session.Scope.LocalNameOf(name) == name)
             .ToList();
         if (obsolete is not [])
         {
@@ -71,7 +71,7 @@ internal sealed class ServiceFollowing(FollowingSession session)
             var source = await session.Catalog.LoadAsync(cancellation).ConfigureAwait(false);
             var intact = new Inventory([.. ServiceSelection.Candidates(inventory)
                 .Where(service => ServiceSelection.IsAtSource(image, session.Link, service, source))]);
-            obsolete.RemoveAll(name => intact.FindOwned(name) is null);
+            obsolete.RemoveAll(name => intact.FindOwned(IsQueue(name) ? session.Scope.QueuesTopic : name) is null);
         }
 
         if (obsolete is not [])
@@ -128,6 +128,9 @@ internal sealed class ServiceFollowing(FollowingSession session)
 
         static bool IsGroup(InventoryResource resource) => resource is { Type: InventoryResourceType.Group, Use: InventoryUse.Owns };
     }
+
+    private bool IsQueue(string mirror) =>
+        session.Scope.CarriesQueues && QueueTopicRules.IsQueue(mirror, session.Image.ConfigOf(Metadata.ConfigResource.Topic(mirror)));
 
     private IEnumerable<InventoryObject> ServicesWithOwnState() => ServiceSelection.Candidates(inventory).Where(service =>
         session.Image.FindTopic(service.StateTopics().First()) is { } topic

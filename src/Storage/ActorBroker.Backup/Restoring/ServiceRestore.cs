@@ -53,7 +53,10 @@ internal sealed class ServiceRestore(IBackupReader backup, RestoreReport report,
         var manifest = backup.Manifest;
         var missing = manifest.Topics.Select(static topic => topic.Name).Except(request.Topics).Union(manifest.Cluster?.SkippedTopics ?? [])
             .ToList();
-        foreach (var (service, resource) in source.OwnedTopics().Where(static owned => owned.Topic.IsPrivileged))
+
+        // Queues need not be stopped: without their positions, they deliver messages again.
+        var workers = source.OwnedTopics().Where(static owned => owned.Topic.IsPrivileged && owned.Owner.Name != Inventory.Queues);
+        foreach (var (service, resource) in workers)
         {
             // A mirror must stay an exact copy, and its service stays dormant.
             if (topics.Find(topic => topic.Saved.Name == resource.Name && topic.Link is null) is not { } topic

@@ -72,6 +72,20 @@ public sealed class MirrorAclPlannerTests
         Assert.Equal(Parse(copied), Plan(image, Link, source).Create.Select(entry => entry.Acl));
     }
 
+    [Theory]
+    [InlineData("Allow Topic exchange.orders, Allow Topic queue.amq.gen-+", "Allow Topic exchange.orders, Allow Topic queue.amq.gen-+")]
+    [InlineData("Allow Topic *, Allow Topic absent", "")]
+    public void A_link_that_carries_queues_copies_their_permissions_but_grants_no_delay_topic(string source, string copied)
+    {
+        var image = ((string[])["_actorbroker-queues", "_actorbroker-queues-delay-5"]).Select(static name => (Id: TopicId.NewRandom(), Name: name))
+            .Aggregate(
+                ClusterImage.Empty.Apply(new TopicCreated(TopicId.NewRandom(), "payroll")),
+                static (before, topic) => before.Apply(new TopicCreated(topic.Id, topic.Name))
+                    .Apply(new MirrorTopicSet(topic.Id, Link.Id, topic.Name, TopicId.Zero, MirrorState.Mirroring, IsFailover: false)));
+
+        Assert.Equal(Parse(copied), Plan(image, Link, source).Create.Select(entry => entry.Acl));
+    }
+
     private static (NewAcl[] Create, Acl[] Delete) Plan(ClusterImage image, ClusterLink link, string source) =>
         new MirrorAclPlanner(image, link, new LinkScope(link.Settings, new())).Plan(Parse(source));
 

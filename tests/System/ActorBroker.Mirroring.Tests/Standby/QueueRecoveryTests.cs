@@ -1,0 +1,199 @@
+using ActorBroker.Amqp.Tests.Bridge;
+using ActorBroker.Client;
+using ActorBroker.Mirroring.Tests.Cli;
+using ActorBroker.Model;
+using ActorBroker.Testing;
+using RabbitMQ.Client;
+
+namespace ActorBroker.Mirroring.Tests.Standby;
+
+public sealed class QueueRecoveryTests : IAsyncLifetime
+{
+    private const string Main = "_actorbroker-queues";
+    private const string Jobs = "queue.jobs";
+
+    private readonly DirectoryInfo files = Directory.CreateTempSubdirectory("queues-");
+    private LinkedClusters clusters = null!;
+    private QueueUser east = null!;
+
+    private TestKafka East => clusters.Source;
+
+    private TestKafka West => clusters.Target;
+
+    /// <summary>Of the jobs "first held done ready", the first and the third are acknowledged. Another one is delayed.</summary>
+    public async Task InitializeAsync()
+    {
+        clusters = await LinkedClusters.StartAsync(static options => Configure(options.Topic("orders").Topic("other")), Configure);
+        east = await QueueUser.ConnectAsync(East);
+        await east.DeclareAsync("jobs");
+        await east.DeclareAsync("fed");
+        await east.Channel.ExchangeDeclareAsync(
+            "later", "x-delayed-message", durable: true, arguments: new Dictionary<string, object?> { ["x-delayed-type"] = ExchangeType.Fanout });
+        await east.Channel.QueueBindAsync("jobs", "later", "");
+        await East.SendAsync("orders", "unbound"u8.ToArray());
+        await east.Channel.QueueBindAsync("fed", "amq.kafka.orders", "#");
+        await East.SendAsync("orders", "old"u8.ToArray());
+        await east.SendAsync("later", "", "delayed", new() { Headers = new Dictionary<string, object?> { ["x-delay"] = 1 << 22 } });
+        await east.PublishAsync("jobs", "first", "held", "done", "ready");
+        await east.TakeAsync("jobs");
+        await east.Channel.BasicGetAsync("jobs", autoAck: false);
+        await east.TakeAsync("jobs");
+        await ExpectProgressAsync(East, start: 1, lag: 2);
+        await ExpectFeedAsync(East);
+
+        static void Configure(TestKafkaOptions options) => options.Config("mirroring.promote-quiet-period", "50ms").Amqp = true;
+    }
+
+    public async Task DisposeAsync()
+    {
+        await east.DisposeAsync();
+        await clusters.DisposeAsync();
+        files.Delete(recursive: true);
+    }
+
+    [Theory]
+    [InlineData("--failover --yes")]
+    [InlineData("--promote")]
+    public async Task Queues_are_dormant_on_the_standby_and_continue_after_a_switch(string action)
+    {
+        await east.DeclareAsync("temporary");
+        await LinkAsync($"--topics {Main}|orders --groups none");
+        await Eventually.Holds(() => clusters.Image.FindTopic("queue.temporary") is not null);
+        await east.Channel.QueueDeleteAsync("temporary");
+        await Eventually.Holds(() => clusters.Image.FindTopic("queue.temporary") is null, "the mirror of a deleted queue is deleted");
+        await ExpectProgressAsync(West, start: 1, lag: 2);
+        await ExpectFeedAsync(West);
+        foreach (var topic in (string[])[Main, Jobs, "queue.fed", $"{Main}-delay-22"])
+        {
+            await clusters.CaughtUpAsync(topic);
+        }
+
+        var rejection = await Assert.ThrowsAnyAsync<Exception>(() => QueueUser.ConnectAsync(West));
+        Assert.Contains("dormant", rejection.ToString(), StringComparison.Ordinal);
+        await (action == "--promote" ? Task.CompletedTask : East.Nodes[0].KillAsync());
+        await new LinksShell(West).LinksAsync(action);
+
+        Assert.Null(clusters.Image.FindTopic("other"));
+        await ExpectContinuedAsync();
+    }
+
+    [Fact]
+    public async Task A_feed_repeats_the_records_whose_messages_were_not_mirrored()
+    {
+        await LinkAsync("--topics .*");
+        await clusters.CaughtUpAsync("queue.fed");
+        await ExpectFeedAsync(West);
+        await new LinksShell(West).LinksAsync("--pause --topic queue.fed");
+        await East.SendAsync("orders", "late"u8.ToArray());
+        await ExpectFeedAsync(West, offset: 3);
+        await East.Nodes[0].KillAsync();
+
+        await new LinksShell(West).LinksAsync("--failover --yes");
+
+        await using var west = await ConnectWhenAwakeAsync();
+        Assert.Equal("old late", await west.TakeTextAsync("fed", 2));
+    }
+
+    [Fact]
+    public async Task A_mirror_skips_the_messages_that_the_source_has_finished_meanwhile()
+    {
+        await LinkAsync("--topics .*");
+        await clusters.CaughtUpAsync("queue.fed");
+        await new LinksShell(West).LinksAsync("--pause");
+        await ConsumeAndTrimAsync();
+        await new LinksShell(West).LinksAsync("--resume");
+
+        await clusters.CaughtUpAsync("queue.fed");
+        Assert.Equal(["kept"], (await West.RecordsAsync("queue.fed")).Select(static record => record.ValueText));
+    }
+
+    [Fact]
+    public async Task A_link_with_a_prefix_leaves_the_local_queues_alone()
+    {
+        await using var west = await QueueUser.ConnectAsync(West);
+        await west.DeclareAsync("jobs");
+        await west.PublishAsync("jobs", "a", "b", "c");
+
+        await LinkAsync("--topics .* --prefix east.");
+        await Eventually.Holds(async () => (await West.Admin.ListShareGroupOffsetsAsync(Jobs)).Count == 2);
+
+        Assert.Equal("a b c", await west.TakeTextAsync("jobs", 3));
+        Assert.DoesNotContain(clusters.Image.Topics.Keys, static topic => topic.StartsWith($"east.{Main}", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(" --exclude other")]
+    public async Task A_restore_brings_back_queues_routing_delays_and_feeds(string options)
+    {
+        await new LinksShell(East).RunAsync($"backup --dir {files.FullName}");
+
+        await new LinksShell(West).RunAsync($"restore --dir {files.FullName}{options}");
+
+        await ExpectContinuedAsync();
+    }
+
+    [Fact]
+    public async Task Trimmed_messages_are_not_reported_as_missing_from_a_backup()
+    {
+        await new LinksShell(East).RunAsync($"backup --dir {files.FullName}");
+        await ConsumeAndTrimAsync();
+
+        var (backup, restore) = (
+            await new LinksShell(East).RunAsync($"backup --dir {files.FullName}"),
+            await new LinksShell(West).RunAsync($"restore --dir {files.FullName}"));
+
+        Assert.DoesNotContain("queue.fed", backup.Error + restore.Error, StringComparison.Ordinal);
+        await using var west = await ConnectWhenAwakeAsync();
+        Assert.Equal(1, await west.CountAsync("fed"));
+        Assert.Equal("kept", await west.TakeTextAsync("fed"));
+    }
+
+    private static Task ExpectProgressAsync(TestKafka cluster, long start, long lag) =>
+        Eventually.Holds(async () => await cluster.Admin.ListShareGroupOffsetsAsync(Jobs) is [var found] && (found.StartOffset, found.Lag) == (start, lag));
+
+    private static Task ExpectFeedAsync(TestKafka cluster, long offset = 2) => Eventually.Holds(async () =>
+        (await cluster.Admin.ListGroupsAsync()).FirstOrDefault(static group => group.GroupId.Contains("-feed-", StringComparison.Ordinal)) is { } feed
+        && await cluster.CommittedAsync(feed.GroupId, "orders") == offset);
+
+    private Task<string> LinkAsync(string options) => new LinksShell(West).LinksAsync($"--create --source {East.BootstrapServers} {options}");
+
+    private async Task ConsumeAndTrimAsync()
+    {
+        await east.PublishAsync("fed", "a");
+        await east.PublishAsync("fed", "b");
+        await east.PublishAsync("fed", "kept");
+        await east.TakeAsync("fed", 3);
+        var first = new Dictionary<TopicPartition, OffsetSpec> { [new("queue.fed", 0)] = OffsetSpec.Earliest };
+        await Eventually.Holds(async () =>
+        {
+            East.Advance(TimeSpan.FromMilliseconds(100));
+            return await East.Admin.ListOffsetsAsync(first) is [{ Offset: 3 }];
+        });
+    }
+
+    private async Task<QueueUser> ConnectWhenAwakeAsync()
+    {
+        Task<QueueUser> connecting = null!;
+        await Eventually.Holds(
+            async () => (await Task.WhenAny(connecting = QueueUser.ConnectAsync(West))).IsCompletedSuccessfully,
+            details: () => $"{connecting.Exception}");
+        return await connecting;
+    }
+
+    private async Task ExpectContinuedAsync()
+    {
+        await using (var west = await ConnectWhenAwakeAsync())
+        {
+            await west.PublishAsync("jobs", "new");
+            Assert.Equal(3, await west.CountAsync("jobs"));
+            Assert.Equal(
+                [("held", true), ("ready", true), ("new", false)],
+                (await west.TakeAsync("jobs", 3)).Select(static message => (QueueUser.TextOf(message), message.Redelivered)));
+            await West.SendAsync("orders", "next"u8.ToArray());
+            Assert.Equal("old next", await west.TakeTextAsync("fed", 2));
+            West.Advance(TimeSpan.FromHours(2));
+            Assert.Equal("delayed", await west.TakeTextAsync("jobs"));
+        }
+    }
+}
