@@ -39,6 +39,13 @@ internal sealed class ActorBrokerCluster(string name)
 
     public void Add(ActorBrokerNode node) => nodes.Add(node);
 
+    /// <summary>Like the Kafka port, an HTTP port must accept connections from outside the container, under its network names.</summary>
+    public void AllowHttpFromOtherContainers()
+    {
+        FirstNodeSettings["console.allow-remote-anonymous"] = "true";
+        FirstNodeSettings["console.hosts"] = $"{name},{name}.dev.internal";
+    }
+
     /// <summary>Passes the cookie in the environment, because other users can read a command line.</summary>
     public void AddCookie(EnvironmentCallbackContext context)
     {

@@ -29,9 +29,7 @@ public static class ActorBrokerRegistryExtensions
 
         if (isContainer)
         {
-            // Like the Kafka port, this port must accept connections from outside the container, under its network names.
-            settings["console.allow-remote-anonymous"] = "true";
-            settings["console.hosts"] = $"{cluster.Name},{cluster.Name}.dev.internal";
+            cluster.AllowHttpFromOtherContainers();
         }
 
         return builder

@@ -37,7 +37,7 @@ public sealed partial class TestKafka : IAsyncDisposable
         int[] ports = options.Brokers == 1 ? [] : [.. Enumerable.Range(0, options.Brokers).Select(static _ => LoopbackPorts.Take())];
         nodes = [.. Enumerable.Range(0, options.Brokers).Select(index => new TestNode(
             index + 1, memory ?? (IFileSystem)RealFileSystem.Instance, port => NodeSettings.Of(common, options, index, DirectoryOf(index + 1), port, ports, wires.Id), disk => EnvironmentOf(index + 1, disk),
-            port: ports.Length == 0 ? 0 : LoopbackPorts.Take()) { Catalog = options.Catalog })];
+            port: ports.Length == 0 ? 0 : LoopbackPorts.Take()) { Catalog = options.Catalog, HasAmqp = options.Amqp })];
         admin = new Lazy<KafkaAdmin>(() => new KafkaAdmin(new ClientOptions { BootstrapServers = BootstrapServers, Security = SecurityOfFirst(), ClientId = FaultTable.OwnClientId }));
     }
 
@@ -47,6 +47,14 @@ public sealed partial class TestKafka : IAsyncDisposable
     /// <summary>Gets the value for the clients' <c>schema.registry.url</c>: one URL for each node, separated by commas.</summary>
     /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Http"/> is not set.</exception>
     public string SchemaRegistryUrl => string.Join(',', nodes.Select(static node => new Uri(node.HttpAddress, "registry")));
+
+    /// <summary>Gets the first node's <see cref="TestNode.AmqpAddress"/>. Every node serves all queues.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Amqp"/> is not set.</exception>
+    public Uri AmqpAddress => nodes[0].AmqpAddress;
+
+    /// <summary>Gets the first node's <see cref="TestNode.AmqpManagementAddress"/>.</summary>
+    /// <inheritdoc cref="AmqpAddress" path="/exception"/>
+    public Uri AmqpManagementAddress => nodes[0].AmqpManagementAddress;
 
     /// <summary>Gets the nodes, ordered by id. Ids start at 1.</summary>
     public IReadOnlyList<TestNode> Nodes => nodes;
@@ -103,7 +111,7 @@ public sealed partial class TestKafka : IAsyncDisposable
     /// Advances the clock that governs retention, segment rolls, sessions, rebalances, transactions, producer ids,
     /// offsets, share locks and quotas. All due timers fire before this method returns; call <see cref="SettleAsync"/>
     /// to wait for the work that they start. The timeouts of Kafka requests are unaffected. The services, such as the
-    /// HTTP APIs, Connect and SQL, use this clock for everything, so their requests in progress can time out.
+    /// HTTP APIs, queues and SQL, use this clock for everything, so their requests in progress can time out.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The duration is negative.</exception>
     public void Advance(TimeSpan by)
@@ -114,6 +122,7 @@ public sealed partial class TestKafka : IAsyncDisposable
 
     /// <summary>
     /// Waits until no timer is due and the actors of all nodes have been idle for several consecutive checks.
+    /// Expired and delayed messages have then reached their queues, and expired queues are deleted.
     /// </summary>
     /// <exception cref="TimeoutException">
     /// The nodes did not become idle. The message names the busy component.
@@ -121,7 +130,7 @@ public sealed partial class TestKafka : IAsyncDisposable
     public Task SettleAsync(CancellationToken cancellation = default)
     {
         ThrowIfDisposed();
-        return Settling.WaitAsync(() => nodes.SelectMany(static node => node.MailboxLoads), clock, cancellation);
+        return Settling.WaitAsync(() => nodes.SelectMany(static node => node.MailboxLoads), FindBusyQueueAsync, clock, cancellation);
     }
 
     /// <summary>
@@ -199,6 +208,9 @@ public sealed partial class TestKafka : IAsyncDisposable
             }
         }
     }
+
+    private async Task<string?> FindBusyQueueAsync() =>
+        Array.Find(await Task.WhenAll(nodes.Select(static node => node.FindBusyQueueAsync())).ConfigureAwait(false), static busy => busy is not null);
 
     private ClientSecurity? SecurityOfFirst() => SecurityOf(options.Users.Keys.FirstOrDefault());
 

@@ -41,6 +41,12 @@ public sealed class TestKafkaOptions
     public bool Http { get; set; }
 
     /// <summary>
+    /// Gets or sets whether each node serves RabbitMQ's clients at <see cref="TestNode.AmqpAddress"/>, and its
+    /// management API at <see cref="TestNode.AmqpManagementAddress"/>. The default is false.
+    /// </summary>
+    public bool Amqp { get; set; }
+
+    /// <summary>
     /// Gets or sets the data directory, which has one subdirectory per node. It outlives the cluster, and a later
     /// cluster can reuse it. The default, null, stores data in memory.
     /// </summary>

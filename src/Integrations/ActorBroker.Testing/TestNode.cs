@@ -23,6 +23,7 @@ public sealed class TestNode
     private BrokerNode? node;
     private NodeServices? services;
     private Uri? httpAddress;
+    private (Uri Protocol, Uri Management)? amqp;
 
     /// <param name="optionsAt">With which it starts, by the port for clients.</param>
     /// <param name="environmentOn">What it has of this process, by its disk.</param>
@@ -45,6 +46,16 @@ public sealed class TestNode
     /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Http"/> is not set.</exception>
     public Uri HttpAddress => httpAddress
         ?? throw new InvalidOperationException($"Node {Id} has no HTTP port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Http)}");
+
+    /// <summary>Gets the <c>amqp</c> URI, or with TLS the <c>amqps</c> URI, without credentials. It stays the same across restarts.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Amqp"/> is not set.</exception>
+    public Uri AmqpAddress => AmqpAddresses.Protocol;
+
+    /// <summary>Gets the base URL of RabbitMQ's management API, which stays the same across restarts.</summary>
+    /// <inheritdoc cref="AmqpAddress" path="/exception"/>
+    public Uri AmqpManagementAddress => AmqpAddresses.Management;
+
+    internal bool HasAmqp { get; init; }
 
     /// <summary>Gets the function that lists the node's services.</summary>
     internal Func<BrokerOptions, ServiceEntry[]> Catalog { get; init; } = ServiceCatalog.Of;
@@ -85,6 +96,9 @@ public sealed class TestNode
 
     internal IReadOnlyList<MailboxLoad> MailboxLoads => Parts is { Start: var start } ? MailboxLoad.Of(start.System, start.Node) : [];
 
+    private (Uri Protocol, Uri Management) AmqpAddresses => amqp
+        ?? throw new InvalidOperationException($"Node {Id} has no AMQP port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Amqp)}");
+
     /// <summary>Restarts the node with the same data and port, and completes when it serves clients.</summary>
     /// <exception cref="InvalidOperationException">The node is already running.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
@@ -101,8 +115,14 @@ public sealed class TestNode
             options = options with { Console = options.Console with { Listener = listener } };
         }
 
+        options = HasAmqp ? WithAmqp(options) : options;
         await StopServicesAsync().ConfigureAwait(false);
         services = new NodeServices(options, Catalog(options), environment.Clocks.Policy, environment.Loggers);
+        if (HasAmqp && services.PortProblems.Find(static problem => problem.Service.StartsWith("amqp", StringComparison.Ordinal)).Text is { } failure)
+        {
+            throw new IOException($"Node {Id} {failure}");
+        }
+
         if (options.Console.Enabled)
         {
             httpAddress = new Uri(services.Url ?? throw new IOException($"Node {Id} failed to listen on {options.Console.Listener}"));
@@ -191,6 +211,27 @@ public sealed class TestNode
         }
 
         await StopServicesAsync().ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="NodeServices.FindBusyQueueAsync"/>
+    internal Task<string?> FindBusyQueueAsync() => services?.FindBusyQueueAsync() ?? Task.FromResult<string?>(null);
+
+    private BrokerOptions WithAmqp(BrokerOptions options)
+    {
+        var tls = options.Listeners[0].Tls;
+        var suffix = tls is null ? "" : "s";
+        amqp ??= (new($"amqp{suffix}://127.0.0.1:{LoopbackPorts.Take()}"), new($"http{suffix}://127.0.0.1:{LoopbackPorts.Take()}"));
+        var listener = new HostPort("127.0.0.1", AmqpAddress.Port);
+        return options with
+        {
+            Amqp = options.Amqp with
+            {
+                Listener = tls is null ? listener : null,
+                TlsListener = tls is null ? null : listener,
+                Tls = tls,
+                ManagementListener = new HostPort("127.0.0.1", AmqpManagementAddress.Port),
+            },
+        };
     }
 
     private ValueTask StopServicesAsync() => services?.DisposeAsync() ?? ValueTask.CompletedTask;

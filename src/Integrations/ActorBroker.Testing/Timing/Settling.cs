@@ -12,20 +12,22 @@ internal static class Settling
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     /// <exception cref="TimeoutException">There was always something.</exception>
-    public static async Task WaitAsync(Func<IEnumerable<MailboxLoad>> mailboxes, TestClock clock, CancellationToken cancellation)
+    public static async Task WaitAsync(
+        Func<IEnumerable<MailboxLoad>> mailboxes, Func<Task<string?>> findBusyQueue, TestClock clock, CancellationToken cancellation)
     {
         var began = TimeProvider.System.GetTimestamp();
         for (var quiet = 0; quiet < QuietLooks; quiet++)
         {
             var ran = clock.RunDue();
+            var queue = await findBusyQueue().WaitAsync(cancellation).ConfigureAwait(false);
             var busy = mailboxes().FirstOrDefault(static load => load.Waiting > 0);
-            if (ran > 0 || busy.Waiting > 0)
+            if (ran > 0 || busy.Waiting > 0 || queue is not null)
             {
                 quiet = -1;
                 if (TimeProvider.System.GetElapsedTime(began) > Limit)
                 {
                     throw new TimeoutException(
-                        $"The nodes did not become idle within {Limit.TotalSeconds} s. The last busy component was '{busy.Part}', with "
+                        $"The nodes did not become idle within {Limit.TotalSeconds} s. The last busy component was '{queue ?? busy.Part}', with "
                         + $"{busy.Waiting} queued messages. Check whether clients are still producing.");
                 }
             }

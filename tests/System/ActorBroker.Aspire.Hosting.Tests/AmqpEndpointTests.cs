@@ -1,0 +1,43 @@
+using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
+
+namespace ActorBroker.AspireHosting.Tests;
+
+public sealed class AmqpEndpointTests
+{
+    private readonly IDistributedApplicationBuilder application = DistributedApplication.CreateBuilder();
+
+    [Theory]
+    [InlineData("MESSAGING_AMQPURI", "amqp://localhost:15001", "amqp.listener", "127.0.0.1:15001")]
+    [InlineData("MESSAGING_AMQPMANAGEMENTURL", "http://localhost:15002", "amqp.management-listener", "127.0.0.1:15002")]
+    public async Task A_reference_passes_the_addresses_on_which_the_node_listens(string variable, string url, string setting, string address)
+    {
+        var kafka = application.AddActorBroker("messaging").WithProgram(GetType().Assembly.Location).WithAmqp(15001, 15002);
+        var shop = application.AddExecutable("shop", "shop", ".").WithReference(kafka).Resource;
+        foreach (var endpoint in kafka.Resource.Annotations.OfType<EndpointAnnotation>())
+        {
+            endpoint.AllocatedEndpoint = new AllocatedEndpoint(endpoint, "localhost", endpoint.Port!.Value);
+        }
+
+        var context = new EnvironmentCallbackContext(application.ExecutionContext, shop);
+        foreach (var annotation in shop.Annotations.OfType<EnvironmentCallbackAnnotation>())
+        {
+            await annotation.Callback(context);
+        }
+
+        Assert.Equal(url, await ((IValueProvider)context.EnvironmentVariables[variable]).GetValueAsync());
+        Assert.Equal(address, Resources.Setting(await Resources.ArgumentsOf(kafka.Resource), setting));
+    }
+
+    [Fact]
+    public async Task Only_the_first_container_opens_the_ports()
+    {
+        var kafka = application.AddActorBrokerContainer("messaging").WithAmqp().WithBrokers(2);
+
+        var arguments = await Task.WhenAll(application.Resources.OfType<ContainerResource>().Select(Resources.ArgumentsOf));
+
+        Assert.Equal([true, false], arguments.Select(static node => node.Contains("amqp.listener=0.0.0.0:5672")));
+        Assert.Equal([true, false], arguments.Select(static node => node.Contains("console.allow-remote-anonymous=true")));
+        Assert.Throws<InvalidOperationException>(() => kafka.WithAmqp());
+    }
+}
