@@ -111,6 +111,14 @@ http:
   # Further host names under which clients reach the Service, such as that of an Ingress.
   hosts: []
 
+# A Service for RabbitMQ's clients, on port 5672, or on 5671 with tls.secretName. With http.enabled, it also has the
+# management API (15672).
+amqp:
+  enabled: false
+  # Any type other than ClusterIP requires SASL.
+  type: ClusterIP
+  annotations: {}
+
 scaling:
   # The controller fills new brokers, and rebuilds the replicas of a broker that stays dead (balancing.enabled).
   balance: true

@@ -24,6 +24,7 @@ VALUES = {
     "one-node": {"brokers": {"replicas": 1}, "controllers": {"replicas": 1}, "http": {"enabled": False}, "scaling": {"guard": False}},
     "secured": SECURED | {
         "external": {"enabled": True, "host": "kafka-{id}.example.com", "annotations": {"dns": "kafka-{id}.example.com"}},
+        "amqp": {"enabled": True, "type": "LoadBalancer", "annotations": {"dns": "amqp.example.com"}},
         "http": {"type": "LoadBalancer", "hosts": ["console.example.com"]},
         "apply": {"topics": [{"name": "orders"}], "env": [{"name": "PASSWORD", "value": "secret"}]}},
     "separate": {
@@ -39,6 +40,7 @@ REJECTED = [
     ({"brokers": {"replicas": 2}}, "at least controllers.replicas"),
     ({"replication": {"factor": 2}}, "below replication.factor"),
     ({"http": {"type": "LoadBalancer"}}, "without a login"),
+    ({"amqp": {"enabled": True, "type": "NodePort"}}, "queues without a login"),
     ({"external": {"enabled": True, "type": "NodePort"}}, "without authentication"),
     (SECURED | {"external": {"enabled": True, "host": "kafka.example.com"}}, "its own DNS name"),
     ({"sasl": {"users": SECURED["sasl"]["users"]}}, "requires sasl.enabled"),
@@ -155,6 +157,17 @@ def anonymous_access_is_announced_and_ends_with_sasl():
     assert "WARNING" not in helm(namespace, SECURED, "--dry-run=server").split("NOTES:")[1]
     for values in SECURED, {"http": {"enabled": False}}:
         assert "CONSOLE__ALLOW_REMOTE_ANONYMOUS" not in settings_of(render(values))
+
+
+def amqp_is_off_by_default_and_uses_the_tls_secret():
+    assert ("Service", "kafka-actorbroker-amqp") not in render({})
+    plain = {"amqp": {"enabled": True}, "http": {"enabled": False}}
+    for values, expected in (plain, {"LISTENER": 5672}), (VALUES["secured"], {"TLS_LISTENER": 5671, "MANAGEMENT_LISTENER": 15672}):
+        objects = render(values)
+        listeners = {name.removeprefix("AMQP__"): value for name, value in settings_of(objects).items() if name.startswith("AMQP__")}
+        assert listeners == {name: f"0.0.0.0:{port}" for name, port in expected.items()}, listeners
+        assert {one["port"] for one in objects["Service", "kafka-actorbroker-amqp"]["spec"]["ports"]} == set(expected.values())
+    assert "kafka-actorbroker-amqp" in settings_of(render(VALUES["secured"]))["CONSOLE__HOSTS"].split(",")
 
 
 def declarations_get_a_job():
@@ -274,7 +287,8 @@ def main():
         kubernetes_accepts_all_objects_at_the_restricted_level, replication_fits_the_brokers, adding_a_broker_restarts_no_pod,
         separate_roles_get_their_own_ids_and_addresses, anonymous_access_is_announced_and_ends_with_sasl, declarations_get_a_job,
         monitoring_covers_every_node_and_alert, each_installation_gets_its_own_secret_and_keeps_it, only_a_drained_cluster_scales_down,
-        upgrades_that_would_break_the_cluster_are_rejected, an_upgrade_waits_between_pods_on_every_version]
+        upgrades_that_would_break_the_cluster_are_rejected, an_upgrade_waits_between_pods_on_every_version,
+        amqp_is_off_by_default_and_uses_the_tls_secret]
     failed = 0
     with api_server():
         for check in checks:

@@ -92,9 +92,20 @@ tls.keystore.key: /etc/actorbroker-tls/tls.key
 tls.truststore.location: /etc/actorbroker-tls/ca.crt
 console.tls: true
 {{- end }}
+{{- if .Values.amqp.enabled }}
+{{- $ports := include "actorbroker.amqpPorts" . | fromYaml }}
+{{- range $port, $setting := dict "amqp" "listener" "amqps" "tls-listener" "management" "management-listener" }}
+{{- with get $ports $port }}
+amqp.{{ $setting }}: 0.0.0.0:{{ . }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- if .Values.http.enabled }}
-{{- $host := printf "%s-http.$(POD_NAMESPACE)" $name }}
-{{- $hosts := list (printf "%s-http" $name) $host (printf "%s.svc" $host) (printf "%s.svc.%s" $host .Values.clusterDomain) }}
+{{- $hosts := list }}
+{{- range ternary (list "http" "amqp") (list "http") .Values.amqp.enabled }}
+{{- $host := printf "%s-%s.$(POD_NAMESPACE)" $name . }}
+{{- $hosts = concat $hosts (list (printf "%s-%s" $name .) $host (printf "%s.svc" $host) (printf "%s.svc.%s" $host $.Values.clusterDomain)) }}
+{{- end }}
 console.hosts: {{ concat $hosts .Values.http.hosts | join "," | quote }}
 console.listener: 0.0.0.0:8080
 registry.listener: 0.0.0.0:8081
@@ -107,6 +118,11 @@ console.allow-remote-anonymous: true
 {{- else }}
 console.listener: 127.0.0.1:8080
 {{- end }}
+{{- end -}}
+
+{{/* The ports of the AMQP Service, as YAML. */}}
+{{- define "actorbroker.amqpPorts" -}}
+{ {{ if .Values.tls.secretName }}amqps: 5671{{ else }}amqp: 5672{{ end }}{{ if .Values.http.enabled }}, management: 15672{{ end }} }
 {{- end -}}
 
 {{/* The ports of the HTTP Service, as YAML. */}}

@@ -16,6 +16,9 @@
   {{- if and .Values.http.enabled (ne .Values.http.type "ClusterIP") }}
     {{- fail "This http.type would expose the console without a login. Set sasl.enabled, or use ClusterIP." }}
   {{- end }}
+  {{- if and .Values.amqp.enabled (ne .Values.amqp.type "ClusterIP") }}
+    {{- fail "This amqp.type would expose the queues without a login. Set sasl.enabled, or use ClusterIP." }}
+  {{- end }}
   {{- if and .Values.external.enabled (not .Values.external.allowAnonymous) }}
     {{- fail "external.enabled would expose the brokers without authentication. Set sasl.enabled or external.allowAnonymous." }}
   {{- end }}

@@ -56,6 +56,27 @@ spec:
     - { name: {{ $service }}, port: {{ $port }} }
     {{- end }}
 {{- end }}
+{{- if .Values.amqp.enabled }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-amqp
+  labels:
+    {{- $brokers | nindent 4 }}
+  {{- with .Values.amqp.annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .Values.amqp.type }}
+  selector:
+    {{- $brokers | nindent 4 }}
+  ports:
+    {{- range $protocol, $port := include "actorbroker.amqpPorts" . | fromYaml }}
+    - { name: {{ $protocol }}, port: {{ $port }} }
+    {{- end }}
+{{- end }}
 {{- $external := .Values.external }}
 {{- if $external.enabled }}
 {{- range $id := until (int .Values.brokers.replicas) }}

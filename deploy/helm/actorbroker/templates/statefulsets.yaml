@@ -124,6 +124,11 @@ spec:
             {{- if .Values.external.enabled }}
             - { name: external, containerPort: 9095 }
             {{- end }}
+            {{- if .Values.amqp.enabled }}
+            {{- range $protocol, $port := include "actorbroker.amqpPorts" . | fromYaml }}
+            - { name: {{ $protocol }}, containerPort: {{ $port }} }
+            {{- end }}
+            {{- end }}
             {{- if .Values.http.enabled }}
             {{- range $service, $port := include "actorbroker.httpPorts" . | fromYaml }}
             - { name: {{ $service }}, containerPort: {{ $port }} }
