@@ -28,7 +28,8 @@ internal sealed class BodyFields
     public IEnumerable<string> Names => fields.Keys;
 
     /// <summary>Gets a field; null if it is missing or JSON's null.</summary>
-    public JsonElement? this[string name] => fields.TryGetValue(name, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
+    public JsonElement? this[string name] =>
+        fields.TryGetValue(name, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
 
     public static QueueException Missing(string name) => QueueException.Invalid($"the field '{name}' is missing");
 

@@ -31,12 +31,14 @@ internal static class EntityJson
         },
         QueueDefinition queue => new()
         {
-            ["name"] = queue.Name.Name, ["vhost"] = queue.Name.VirtualHost, ["durable"] = queue.IsDurable, ["auto_delete"] = queue.IsAutoDelete,
+            ["name"] = queue.Name.Name, ["vhost"] = queue.Name.VirtualHost, ["durable"] = queue.IsDurable,
+            ["auto_delete"] = queue.IsAutoDelete,
             ["arguments"] = Of(queue.Arguments.With(QueueArguments.Type, queue.Type)),
         },
         ExchangeDefinition exchange => new()
         {
-            ["name"] = exchange.Name.Name, ["vhost"] = exchange.Name.VirtualHost, ["type"] = exchange.Type, ["durable"] = exchange.IsDurable,
+            ["name"] = exchange.Name.Name, ["vhost"] = exchange.Name.VirtualHost, ["type"] = exchange.Type,
+            ["durable"] = exchange.IsDurable,
             ["auto_delete"] = exchange.IsAutoDelete, ["internal"] = exchange.IsInternal, ["arguments"] = Of(exchange.Arguments),
         },
         BindingDefinition binding => new()
@@ -73,7 +75,8 @@ internal static class EntityJson
     }
 
     /// <summary>Returns a queue for validation. Its session decides where it is stored.</summary>
-    public static QueueDefinition ReadQueue(EntityName name, BodyFields body)
+    /// <param name="isDurable">The default, which differs between a request and a file.</param>
+    public static QueueDefinition ReadQueue(EntityName name, BodyFields body, bool isDurable)
     {
         if (body.Flag("exclusive") == true)
         {
@@ -89,20 +92,23 @@ internal static class EntityJson
         }
 
         CheckName(name.Name, "a queue");
-        return new(name, Guid.NewGuid(), body.Flag("durable") ?? true, body.Flag("auto_delete") ?? false, arguments);
+        return new(name, Guid.NewGuid(), body.Flag("durable") ?? isDurable, body.Flag("auto_delete") ?? false, arguments);
     }
 
-    public static ExchangeDefinition ReadExchange(EntityName name, BodyFields body) => new(
-        name, body.ShortText("type") ?? Exchanges.Direct, body.Flag("durable") ?? true, body.Flag("auto_delete") ?? false,
+    public static ExchangeDefinition ReadExchange(EntityName name, BodyFields body, bool isDurable) => new(
+        name, body.ShortText("type") ?? Exchanges.Direct, body.Flag("durable") ?? isDurable, body.Flag("auto_delete") ?? false,
         body.Flag("internal") ?? false, body.Table("arguments"));
 
     public static PolicyDefinition ReadPolicy(EntityName name, BodyFields body) => new(
-        name with { Name = CheckName(name.Name, "a policy") }, CheckLength(body.Text("pattern") ?? throw BodyFields.Missing("pattern"), "pattern"),
+        name with { Name = CheckName(name.Name, "a policy") },
+        CheckLength(body.Text("pattern") ?? throw BodyFields.Missing("pattern"), "pattern"),
         body.Text("apply-to") ?? "all", body.Integer("priority", int.MinValue, int.MaxValue) ?? 0,
         body["definition"] is null ? throw BodyFields.Missing("definition") : body.Table("definition"));
 
     private static string CheckName(string name, string kind) =>
-        name is "" ? throw QueueException.Invalid($"the name of {kind} must not be empty") : BodyFields.CheckShort(name, $"the name of {kind}");
+        name is ""
+            ? throw QueueException.Invalid($"the name of {kind} must not be empty")
+            : BodyFields.CheckShort(name, $"the name of {kind}");
 
     private static string CheckLength(string text, string field) =>
         text.Length <= MaxTextLength ? text : throw QueueException.Invalid($"'{field}' is longer than {MaxTextLength} characters");

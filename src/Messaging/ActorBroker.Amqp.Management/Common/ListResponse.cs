@@ -15,7 +15,8 @@ internal static class ListResponse
     public static IReadOnlyList<string> Parameters { get; } = ["page", "page_size", "name", "use_regex", "sort", "sort_reverse", "columns"];
 
     /// <param name="all">The items that the caller may see, in their default order.</param>
-    public static async Task WriteListAsync<T>(this ManagementCall call, IEnumerable<T> all, Func<T, string> nameOf, Func<T, JsonObject> view)
+    public static async Task WriteListAsync<T>(
+        this ManagementCall call, IEnumerable<T> all, Func<T, string> nameOf, Func<T, JsonObject> view)
     {
         var (items, matches) = (all.ToList(), CreateFilter(call));
         var found = items.FindAll(item => matches(nameOf(item)));
@@ -31,7 +32,7 @@ internal static class ListResponse
 
         var (page, size) = (call.QueryNumber("page", 1, int.MaxValue), call.QueryNumber("page_size", 1, MaxPageSize) ?? DefaultPageSize);
         var pageCount = (found.Count + size - 1) / size;
-        if (page > Math.Max(pageCount, 1))
+        if ((page - 1L) * size > found.Count)
         {
             throw new ServiceException(
                 400, ManagementErrors.PageOutOfRange, $"Page out of range, page: {page} page size: {size}, len: {found.Count}");

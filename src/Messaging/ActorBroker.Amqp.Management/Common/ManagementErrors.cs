@@ -18,7 +18,10 @@ internal static class ManagementErrors
 {
     public const string PageOutOfRange = "page_out_of_range";
 
-    /// <summary>Returns what replaces a section of RabbitMQ's API or of its definitions; null for a name that RabbitMQ does not have.</summary>
+    /// <summary>
+    /// Returns what replaces a section of RabbitMQ's API or of its definitions; null for a name that RabbitMQ does not
+    /// have.
+    /// </summary>
     public static string? AlternativeTo(string section) => section.Replace('_', '-') switch
     {
         "users" or "user-limits" or "auth" => "Create users with actorbroker users.",
@@ -41,7 +44,8 @@ internal static class ManagementErrors
         var message = problem.Hint is null ? problem.Message : $"{problem.Message.TrimEnd('.')}. {problem.Hint}";
         var status = problem is QueueException { Kind: QueueError.ResourceLocked } ? 400 : problem.Status;
         if (problem is { Status: 404 } and not QueueException && http.Request.Path.Value?.Split('/') is ["", "api", .. var path]
-            && path.Select(AlternativeTo).Where((_, index) => index != 1 || path[0] == "parameters").LastOrDefault(static one => one != null)
+            && path.Select(AlternativeTo).Where((_, index) => index != 1 || path[0] == "parameters")
+                .LastOrDefault(static one => one != null)
                 is { } alternative)
         {
             (status, message) = (501, $"This route of RabbitMQ's management API is not implemented. {alternative}");
@@ -54,7 +58,13 @@ internal static class ManagementErrors
             400 => ("bad_request", message),
             401 => ("not_authorized", message),
             403 => ("not_authorised", message),
-            404 => ("not_found", message),
+            404 when http.Request.Path.StartsWithSegments("/api/bindings") => ("not_found", message),
+            404 => ("not_found", message.Split(' ') switch
+            {
+                ["vhost", ..] => "vhost_not_found",
+                ["no", "queue" or "exchange", ..] words => $"{words[1]}_not_found",
+                _ => message,
+            }),
             501 => ("not_implemented", message),
             _ => (problem.Error.ToLowerInvariant(), message),
         };

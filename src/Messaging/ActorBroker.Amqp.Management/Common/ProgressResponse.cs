@@ -2,7 +2,10 @@ using System.Text.Json.Nodes;
 
 namespace ActorBroker.Amqp.Management.Common;
 
-/// <summary>With <c>progress=true</c>, precedes the result of long work with lines of JSON that have <c>done</c> and <c>total</c>.</summary>
+/// <summary>
+/// With <c>progress=true</c>, precedes the result of long work with lines of JSON that have <c>done</c> and
+/// <c>total</c>.
+/// </summary>
 internal sealed class ProgressResponse(ManagementCall call)
 {
     public const string Parameter = "progress";

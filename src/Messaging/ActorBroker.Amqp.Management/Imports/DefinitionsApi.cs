@@ -29,7 +29,8 @@ internal static class DefinitionsApi
         JsonArray[] visible =
         [
             Section(QueueApi.Visible(call).Where(IsExported)),
-            Section(exchanges.Where(one => call.Permissions.AllowsExchange(AclOperation.Describe, one.Name)).OrderByName(static one => one.Name)),
+            Section(exchanges.Where(one => call.Permissions.AllowsExchange(AclOperation.Describe, one.Name))
+                .OrderByName(static one => one.Name)),
             Section(BindingApi.Visible(call, bindings)),
         ];
         var file = new JsonObject
@@ -39,7 +40,8 @@ internal static class DefinitionsApi
             ["omitted"] = queues.Count + exchanges.Count + bindings.Count - visible.Sum(static section => section.Count),
         };
         var hosts = Section(scope.Select(name => VirtualHostApi.DefinitionOf(state, name)));
-        file.Add(call.HasVirtualHostInPath ? new("metadata", hosts[0]!["metadata"]!.DeepClone()) : new KeyValuePair<string, JsonNode?>("vhosts", hosts));
+        (var heading, JsonNode content) = call.HasVirtualHostInPath ? ("metadata", hosts[0]!["metadata"]!.DeepClone()) : ("vhosts", hosts);
+        file[heading] = content;
         (file["policies"], file["queues"], file["exchanges"], file["bindings"]) = (Section(policies), visible[0], visible[1], visible[2]);
         return call.WriteAsync(file);
 

@@ -33,7 +33,8 @@ internal sealed class DefinitionsFile
         (this.target, this.state) = (target, state);
         (string Name, Action<BodyFields> Read)[] sections =
         [
-            ("vhosts", ReadVirtualHost), ("policies", ReadPolicy), ("exchanges", ReadExchange), ("queues", ReadQueue), ("bindings", ReadBinding),
+            ("vhosts", ReadVirtualHost), ("policies", ReadPolicy), ("exchanges", ReadExchange), ("queues", ReadQueue),
+            ("bindings", ReadBinding),
             ("users", user => Skip("users", user.Text("name"), null, "RabbitMQ's password hashes cannot be used.")),
             ("permissions", entry => Skip("permissions", entry.Text("user"), entry.Text("vhost"), "Patterns cannot be converted to ACLs.")),
             ("topic_permissions", entry => Skip("topic_permissions", entry.Text("user"), entry.Text("vhost"), "ACLs ignore routing keys.")),
@@ -110,7 +111,8 @@ internal sealed class DefinitionsFile
         var name = entry.RequiredName("name");
         if (target is not null)
         {
-            Skipped.Add(new("vhosts", name, null, $"The import is limited to vhost '{target}'. Import into the whole cluster to create it."));
+            Skipped.Add(
+                new("vhosts", name, null, $"The import is limited to vhost '{target}'. Import into the whole cluster to create it."));
             return;
         }
 
@@ -152,7 +154,7 @@ internal sealed class DefinitionsFile
 
     private void ReadExchange(BodyFields entry)
     {
-        var exchange = EntityJson.ReadExchange(NameOf(entry, "name"), entry);
+        var exchange = EntityJson.ReadExchange(NameOf(entry, "name"), entry, isDurable: true);
         if (Exchanges.FindImplicit(exchange.Name) is not null)
         {
             return;
@@ -173,10 +175,11 @@ internal sealed class DefinitionsFile
 
     private void ReadQueue(BodyFields entry)
     {
-        var queue = EntityJson.ReadQueue(NameOf(entry, "name"), entry);
+        var queue = EntityJson.ReadQueue(NameOf(entry, "name"), entry, isDurable: true);
         var reason = queue switch
         {
-            _ when queue.Arguments[QueueArguments.Type] is "stream" => $"Streams are not implemented. {ManagementErrors.AlternativeTo("stream")}",
+            _ when queue.Arguments[QueueArguments.Type] is "stream" =>
+                $"Streams are not implemented. {ManagementErrors.AlternativeTo("stream")}",
             _ when queue.Arguments[QueueArguments.Type] is "rabbit_mqtt_qos0_queue" or "mqtt_qos0" => "It belongs to an MQTT session.",
             _ when queue.Arguments["x-message-deduplication"] is not (null or false) =>
                 "Deduplication is not implemented. Remove the argument, and deduplicate in the consumer.",
@@ -202,7 +205,8 @@ internal sealed class DefinitionsFile
             _ => throw QueueException.Invalid("'destination_type' must be queue or exchange"),
         };
         var binding = new BindingDefinition(
-            NameOf(entry, "source"), entry.RequiredName("destination"), isToQueue, entry.ShortText("routing_key") ?? "", entry.Table("arguments"));
+            NameOf(entry, "source"), entry.RequiredName("destination"), isToQueue, entry.ShortText("routing_key") ?? "",
+                entry.Table("arguments"));
         if (binding is { Source.Name: "", IsToQueue: true } && binding.RoutingKey == binding.Destination)
         {
             return; // Every queue has this binding.
@@ -233,7 +237,8 @@ internal sealed class DefinitionsFile
 
     /// <summary>RabbitMQ's own exchanges, such as amq.rabbitmq.trace, can have bindings although no file defines them.</summary>
     private bool IsAbsent(EntityName name, bool isQueue) =>
-        absent.Contains((name, isQueue)) || (IsReserved(name) && (isQueue ? !state.Queues.ContainsKey(name) : Exchanges.FindImplicit(name) is null));
+        absent.Contains((name, isQueue))
+            || (IsReserved(name) && (isQueue ? !state.Queues.ContainsKey(name) : Exchanges.FindImplicit(name) is null));
 
     private EntityName NameOf(BodyFields entry, string field)
     {

@@ -37,7 +37,9 @@ internal sealed class DefinitionsImport(ManagementCall call, DefinitionsFile fil
         {
             file.Try(place, () =>
             {
-                var wanted = definition is QueueDefinition queue ? queue with { Arguments = edit.State.WithDefaultType(queue) } : definition;
+                var wanted = definition is QueueDefinition queue
+                    ? queue with { Arguments = edit.State.WithDefaultType(queue) }
+                    : definition;
                 var isChange = IsChange(edit.State, wanted);
                 Authorize(wanted, isChange);
                 edit.Apply(new(wanted));
@@ -59,7 +61,8 @@ internal sealed class DefinitionsImport(ManagementCall call, DefinitionsFile fil
     /// <summary>Applies the changes until one fails. Importing the file again continues from there.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        foreach (var section in changes.Values.GroupBy(static change => SectionOf(change.Definition)).OrderBy(static section => section.Key))
+        var sections = changes.Values.GroupBy(static change => SectionOf(change.Definition));
+        foreach (var section in sections.OrderBy(static section => section.Key))
         {
             var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentChanges };
             await Parallel.ForEachAsync(section.TakeWhile(_ => failure is null), options, async (change, _) =>
@@ -80,7 +83,8 @@ internal sealed class DefinitionsImport(ManagementCall call, DefinitionsFile fil
 
         if (applied.Sum() > 0)
         {
-            call.Caller.AuditChange("QueueDefinitions", $"imported {string.Join(", ", Sections.Zip(applied, static (name, count) => $"{count} {name}"))}");
+            call.Caller.AuditChange("QueueDefinitions",
+                $"imported {string.Join(", ", Sections.Zip(applied, static (name, count) => $"{count} {name}"))}");
         }
     }
 

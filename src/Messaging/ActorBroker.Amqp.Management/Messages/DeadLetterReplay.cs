@@ -69,7 +69,8 @@ internal sealed class DeadLetterReplay(ManagementCall call, QueueDefinition sour
         {
             receiver.Settle(skipped, Settlement.Restore);
             await receiver.CloseAsync();
-            call.Caller.AuditChange($"Topic:{source.Topic ?? ResourceNames.OfQueue(source.Name)}", $"replayed {replayed.Values.Sum()} messages");
+            call.Caller.AuditChange($"Topic:{source.Topic ?? ResourceNames.OfQueue(source.Name)}",
+                $"replayed {replayed.Values.Sum()} messages");
         }
     }
 
@@ -140,7 +141,8 @@ internal sealed class DeadLetterReplay(ManagementCall call, QueueDefinition sour
     {
         null => "the message has no x-death header; specify a destination",
         _ when name == source.Name.Name => "the message came from this queue",
-        _ when !call.Permissions.AllowsQueue(AclOperation.Write, source.Name with { Name = name }) => $"write access to queue '{name}' is denied",
+        _ when !call.Permissions.AllowsQueue(AclOperation.Write, source.Name with { Name = name }) =>
+            $"write access to queue '{name}' is denied",
         _ when !state.Queues.ContainsKey(source.Name with { Name = name }) => $"queue '{name}' does not exist",
         _ => rejecting.GetValueOrDefault(name),
     };

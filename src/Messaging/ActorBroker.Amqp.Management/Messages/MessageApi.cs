@@ -21,7 +21,7 @@ internal static class MessageApi
     public static ManagementRoute[] Routes =>
     [
         new("POST", "exchanges/{vhost}/{name}/publish", "Publishes a message, and waits for its confirm.", PublishAsync),
-        new("POST", "queues/{vhost}/{name}/get", "Receives messages, and acknowledges, requeues or rejects them.", GetAsync) { ReturnsRecords = true },
+        new("POST", "queues/{vhost}/{name}/get", "Receives messages, and then settles them.", GetAsync) { ReturnsRecords = true },
         new("GET", "queues/{vhost}/{name}/peek", "Returns the oldest ready messages without changing the queue.", PeekAsync)
         {
             Query = ["count", "encoding", "truncate"],
@@ -82,7 +82,8 @@ internal static class MessageApi
             "ack_requeue_true" or "reject_requeue_true" => Settlement.Requeue,
             "ack_requeue_false" => Settlement.Acknowledge,
             "reject_requeue_false" => Settlement.Reject,
-            _ => throw QueueException.Invalid("'ackmode' must be ack_requeue_true, ack_requeue_false, reject_requeue_true or reject_requeue_false"),
+            _ => throw QueueException.Invalid(
+                "'ackmode' must be ack_requeue_true, ack_requeue_false, reject_requeue_true or reject_requeue_false"),
         };
         var receiver = await call.Session.OpenReceiverAsync(call.Name().Name);
         JsonArray messages;
@@ -111,7 +112,8 @@ internal static class MessageApi
         var (deliveries, ready) = await call.Session.PeekAsync(queue.Name.Name, call.QueryNumber("count", 1, MaxMessages) ?? 10);
         for (var index = 0; masks is not null && index < deliveries.Length; index++)
         {
-            deliveries[index] = deliveries[index] with { Message = await masks.ApplyAsync(deliveries[index].Message, call.Request.Cancellation) };
+            deliveries[index] =
+                deliveries[index] with { Message = await masks.ApplyAsync(deliveries[index].Message, call.Request.Cancellation) };
         }
 
         await ThrottleAsync(call, isProduce: false, deliveries.Sum(static one => (long)one.Message.Body.Length));
@@ -136,10 +138,12 @@ internal static class MessageApi
         var (_, stats) = await call.Session.InspectQueueAsync(source.Name.Name);
         var replay = new DeadLetterReplay(call, source, destination, Math.Min(count, stats.Ready));
         using var cancellation = call.Request.CreateStreamCancellation();
-        await progress.FollowAsync(replay.RunAsync(await call.Session.OpenReceiverAsync(source.Name.Name), cancellation.Token), () => replay.Progress);
+        await progress.FollowAsync(replay.RunAsync(await call.Session.OpenReceiverAsync(source.Name.Name), cancellation.Token),
+            () => replay.Progress);
         await call.WriteAsync(replay.Report());
     }
 
     private static Task ThrottleAsync(ManagementCall call, bool isProduce, long bytes) => Task.Delay(
-        TimeSpan.FromMilliseconds(call.Session.RecordQuota(ClientId, isProduce, bytes)), call.Service.Context.Time, call.Request.Cancellation);
+        TimeSpan.FromMilliseconds(call.Session.RecordQuota(ClientId, isProduce, bytes)), call.Service.Context.Time,
+            call.Request.Cancellation);
 }

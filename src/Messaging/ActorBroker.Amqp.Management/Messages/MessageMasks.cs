@@ -31,8 +31,7 @@ internal sealed class MessageMasks(IRecordMasks masks, QueueDefinition queue)
         var masked = MessageDecoder.ToMessage(record.Key?.ToArray(), record.Value.GetValueOrDefault(), record.Headers, "");
 
         // These headers repeat the routing key.
-        return masked.RoutingKey == message.RoutingKey
-            ? masked
-            : masked with { Properties = masked.Properties with { Headers = masked.Properties.Headers?.Without(DeathHistory.Header).Without("CC") } };
+        var headers = masked.Properties.Headers?.Without(DeathHistory.Header).Without("CC");
+        return masked.RoutingKey == message.RoutingKey ? masked : masked with { Properties = masked.Properties with { Headers = headers } };
     }
 }

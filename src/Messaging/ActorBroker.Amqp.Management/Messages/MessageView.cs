@@ -13,9 +13,9 @@ namespace ActorBroker.Amqp.Management.Messages;
 /// <param name="MaxBytes">The size at which a body is truncated.</param>
 internal sealed record MessageView(bool IsBase64, int MaxBytes)
 {
-    public static MessageView Of(string? encoding, long? truncate) => new(
-        encoding is not (null or "auto") && (encoding is "base64" ? true : throw QueueException.Invalid("'encoding' must be auto or base64")),
-        (int)(truncate ?? int.MaxValue));
+    public static MessageView Of(string? encoding, long? truncate) => encoding is null or "auto" or "base64"
+        ? new(encoding is "base64", (int)(truncate ?? int.MaxValue))
+        : throw QueueException.Invalid("'encoding' must be auto or base64");
 
     public static QueueMessage Read(string exchange, BodyFields body)
     {
@@ -23,10 +23,12 @@ internal sealed record MessageView(bool IsBase64, int MaxBytes)
         var properties = fields is null ? MessageProperties.None : new()
         {
             ContentType = fields.ShortText("content_type"), ContentEncoding = fields.ShortText("content_encoding"),
-            Headers = fields["headers"] is null ? null : fields.Table("headers"), DeliveryMode = (byte?)fields.Integer("delivery_mode", 0, 2),
+            Headers = fields["headers"] is null ? null : fields.Table("headers"),
+            DeliveryMode = (byte?)fields.Integer("delivery_mode", 0, 2),
             Priority = (byte?)fields.Integer("priority", 0, byte.MaxValue), CorrelationId = fields.ShortText("correlation_id"),
             ReplyTo = fields.ShortText("reply_to"), Expiration = fields.ShortText("expiration"), MessageId = fields.ShortText("message_id"),
-            Timestamp = fields.Integer("timestamp", 0, long.MaxValue), Type = fields.ShortText("type"), UserId = fields.ShortText("user_id"),
+            Timestamp = fields.Integer("timestamp", 0, long.MaxValue), Type = fields.ShortText("type"),
+            UserId = fields.ShortText("user_id"),
             AppId = fields.ShortText("app_id"), ClusterId = fields.ShortText("cluster_id"),
         };
         if (fields?.Names.Except(FieldsOf(properties).Select(static field => field.Name)).FirstOrDefault() is { } unknown)
@@ -78,7 +80,9 @@ internal sealed record MessageView(bool IsBase64, int MaxBytes)
             ["payload_bytes"] = body.Length, ["redelivered"] = delivery.IsRedelivered, ["exchange"] = Text(message.Exchange),
             ["routing_key"] = Text(message.RoutingKey), ["message_count"] = following,
             ["properties"] = new JsonObject(
-                from field in FieldsOf(message.Properties) where field.Value is not null select KeyValuePair.Create(field.Name, (JsonNode?)field.Value)),
+                from field in FieldsOf(message.Properties)
+                where field.Value is not null
+                select KeyValuePair.Create(field.Name, (JsonNode?)field.Value)),
             ["payload"] = isText ? Encoding.UTF8.GetString(body[..length]) : Convert.ToBase64String(body[..length]),
             ["payload_encoding"] = isText ? "string" : "base64",
         };

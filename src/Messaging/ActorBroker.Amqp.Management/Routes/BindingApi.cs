@@ -30,7 +30,8 @@ internal static class BindingApi
                 ? call.Permissions.AllowsQueue(AclOperation.Describe, binding.Target)
                 : call.Permissions.AllowsExchange(AclOperation.Describe, binding.Target)))
         .OrderByName(static binding => binding.Source).ThenBy(static binding => binding.Destination, StringComparer.Ordinal)
-        .ThenBy(static binding => binding.RoutingKey, StringComparer.Ordinal).ThenBy(static binding => binding.ArgumentsId, StringComparer.Ordinal);
+        .ThenBy(static binding => binding.RoutingKey, StringComparer.Ordinal)
+        .ThenBy(static binding => binding.ArgumentsId, StringComparer.Ordinal);
 
     /// <summary>Returns the bindings in the request's scope, without the default exchange's.</summary>
     public static IEnumerable<BindingDefinition> Declared(ManagementCall call)
@@ -50,9 +51,11 @@ internal static class BindingApi
         var pair = $"bindings/{{vhost}}/e/{{source}}/{letter}/{{destination}}";
         return
         [
-            ManagementRoute.List(pair, $"Lists the bindings from an exchange to {destination}.", call => WriteAsync(call, Between(call, Ends(call)))),
+            ManagementRoute.List(pair, $"Lists the bindings from an exchange to {destination}.",
+                call => WriteAsync(call, Between(call, Ends(call)))),
             new("POST", pair, $"Binds an exchange to {destination}.", call => BindAsync(call, Ends(call))),
-            new("GET", pair + "/{props}", "Returns the binding with a properties_key.", call => call.WriteAsync(View(Require(call, Ends(call))))),
+            new("GET", pair + "/{props}", "Returns the binding with a properties_key.",
+                call => call.WriteAsync(View(Require(call, Ends(call))))),
             new("DELETE", pair + "/{props}", "Deletes the binding with a properties_key.", call => UnbindAsync(call, Ends(call))),
         ];
 
@@ -64,7 +67,8 @@ internal static class BindingApi
     private static Task ListAsync(ManagementCall call)
     {
         var scope = call.Scope();
-        return WriteAsync(call, call.State.Queues.Keys.Where(name => scope.Contains(name.VirtualHost)).Select(Implicit).Concat(Declared(call)));
+        return WriteAsync(call,
+            call.State.Queues.Keys.Where(name => scope.Contains(name.VirtualHost)).Select(Implicit).Concat(Declared(call)));
     }
 
     private static async Task BindAsync(ManagementCall call, BindingDefinition ends)
@@ -90,7 +94,8 @@ internal static class BindingApi
     {
         var (key, candidates) = (call.Request.Route("props"), Between(call, ends).ToList());
         return candidates.Find(binding => PropertiesKey(binding) == key)
-            ?? candidates.Find(binding => Uri.UnescapeDataString(PropertiesKey(binding)) == key || WebUtility.UrlDecode(PropertiesKey(binding)) == key)
+            ?? candidates.Find(
+                binding => Uri.UnescapeDataString(PropertiesKey(binding)) == key || WebUtility.UrlDecode(PropertiesKey(binding)) == key)
             ?? throw new QueueException(QueueError.NotFound, $"no binding '{key}' from {ends.Source.AsExchange} to '{ends.Destination}'");
     }
 
@@ -102,8 +107,11 @@ internal static class BindingApi
         return To(call.State, ends.Target, ends.IsToQueue).Where(binding => binding.Source == ends.Source);
     }
 
-    private static void DemandTarget(ManagementCall call, AclOperation operation, BindingDefinition binding) =>
-        (binding.IsToQueue ? call.Permissions.DemandQueue : (Action<AclOperation, EntityName>)call.Permissions.DemandExchange)(operation, binding.Target);
+    private static void DemandTarget(ManagementCall call, AclOperation operation, BindingDefinition binding)
+    {
+        Action<AclOperation, EntityName> demand = binding.IsToQueue ? call.Permissions.DemandQueue : call.Permissions.DemandExchange;
+        demand(operation, binding.Target);
+    }
 
     private static IEnumerable<BindingDefinition> From(TopologyState state, EntityName exchange) => exchange.Name is ""
         ? state.Queues.Keys.Where(name => name.VirtualHost == exchange.VirtualHost).Select(Implicit)
@@ -113,7 +121,8 @@ internal static class BindingApi
         state.BindingsTo(name, isQueue).Concat(isQueue && state.Queues.ContainsKey(name) ? [Implicit(name)] : []);
 
     /// <summary>Returns the binding that every queue has with the default exchange.</summary>
-    private static BindingDefinition Implicit(EntityName queue) => new(queue with { Name = "" }, queue.Name, true, queue.Name, FieldTable.Empty);
+    private static BindingDefinition Implicit(EntityName queue) =>
+        new(queue with { Name = "" }, queue.Name, true, queue.Name, FieldTable.Empty);
 
     private static Task WriteAsync(ManagementCall call, IEnumerable<BindingDefinition> bindings) =>
         call.WriteListAsync(Visible(call, bindings), static binding => binding.Destination, View);
@@ -127,7 +136,8 @@ internal static class BindingApi
 
     private static string PropertiesKey(BindingDefinition binding)
     {
-        var key = Uri.EscapeDataString(binding.RoutingKey).Replace("%20", "+", StringComparison.Ordinal).Replace("~", "%7E", StringComparison.Ordinal);
+        var key = Uri.EscapeDataString(binding.RoutingKey).Replace("%20", "+", StringComparison.Ordinal)
+            .Replace("~", "%7E", StringComparison.Ordinal);
         return binding.Arguments.Count > 0 || key is "" ? $"{key}~{binding.ArgumentsId}" : key;
     }
 }

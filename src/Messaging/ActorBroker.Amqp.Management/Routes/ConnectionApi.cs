@@ -20,13 +20,15 @@ internal static class ConnectionApi
         ManagementRoute.List("connections", "Lists the connections.", ListConnectionsAsync),
         ManagementRoute.List("vhosts/{vhost}/connections", "Lists the connections to a virtual host.", ListConnectionsAsync),
         ManagementRoute.List("connections/username/{user}", "Lists a user's connections.", ListConnectionsAsync),
-        new("GET", "connections/{name}", "Returns a connection.", static async call => await call.WriteAsync(View(await RequireAsync(call)))),
+        new("GET", "connections/{name}", "Returns a connection.",
+            static async call => await call.WriteAsync(View(await RequireAsync(call)))),
         new("DELETE", "connections/{name}", "Closes a connection, with the reason in the X-Reason header.", static async call =>
             await DisconnectAsync(call, [await RequireAsync(call)])),
         new("DELETE", "connections/username/{user}", "Closes a user's connections.", DisconnectUserAsync),
         ManagementRoute.List("connections/{name}/channels", "Lists the channels of a connection.", static async call =>
             await WriteChannelsAsync(call, [await RequireAsync(call)])),
-        ManagementRoute.List("channels", "Lists the channels.", static async call => await WriteChannelsAsync(call, await VisibleAsync(call))),
+        ManagementRoute.List("channels", "Lists the channels.",
+            static async call => await WriteChannelsAsync(call, await VisibleAsync(call))),
         ManagementRoute.List("vhosts/{vhost}/channels", "Lists the channels of a virtual host.", static async call =>
             await WriteChannelsAsync(call, await VisibleAsync(call))),
         new("GET", "channels/{name}", "Returns a channel with its consumers.", GetChannelAsync),
@@ -67,7 +69,8 @@ internal static class ConnectionApi
         await call.WriteListAsync(await ListConsumersAsync(call), static one => one.Queue, static one => one.View());
 
     private static Task WriteChannelsAsync(ManagementCall call, List<ClientSummary> clients) =>
-        call.WriteListAsync(ChannelsOf(clients), static one => NameOf(one.Client, one.Channel), static one => View(one.Client, one.Channel));
+        call.WriteListAsync(ChannelsOf(clients), static one => NameOf(one.Client, one.Channel),
+            static one => View(one.Client, one.Channel));
 
     private static async Task GetChannelAsync(ManagementCall call)
     {
@@ -122,14 +125,16 @@ internal static class ConnectionApi
         using var timeout = context.Time.Timeout(context.Options.Queues.RequestTimeoutMs, call.Request.Cancellation);
         await Task.WhenAll(clients.Select(async client =>
         {
-            (await call.Service.Peers.CallAsync(client.Node, new DisconnectClient(client.Name, reason)).WaitAsync(timeout.Token)).ThrowIfFailed();
+            (await call.Service.Peers.CallAsync(client.Node, new DisconnectClient(client.Name, reason)).WaitAsync(timeout.Token))
+                .ThrowIfFailed();
             call.Caller.AuditChange($"Connection:{client.Name}", $"closed the connection of {client.Principal}: {reason}");
         }));
         call.RespondEmpty();
     }
 
     private static IEnumerable<(ClientSummary Client, ChannelSummary Channel)> ChannelsOf(List<ClientSummary> clients) =>
-        clients.SelectMany(static client => client.Channels.OrderBy(static channel => channel.Number), static (client, channel) => (client, channel));
+        clients.SelectMany(static client => client.Channels.OrderBy(static channel => channel.Number),
+            static (client, channel) => (client, channel));
 
     private static string NameOf(ClientSummary client, ChannelSummary channel) => $"{client.Name} ({channel.Number})";
 
@@ -156,7 +161,8 @@ internal static class ConnectionApi
     private static JsonObject View(ClientSummary client, ChannelSummary channel, ConsumerSummary consumer) => new()
     {
         ["consumer_tag"] = EntityJson.Printable(consumer.Tag), ["ack_required"] = !consumer.Traits.IsAutoAck,
-        ["exclusive"] = consumer.Traits.IsExclusive, ["prefetch_count"] = consumer.Prefetch, ["arguments"] = EntityJson.Of(consumer.Arguments),
+        ["exclusive"] = consumer.Traits.IsExclusive, ["prefetch_count"] = consumer.Prefetch,
+        ["arguments"] = EntityJson.Of(consumer.Arguments),
         ["queue"] = new JsonObject { ["name"] = consumer.Queue, ["vhost"] = client.VirtualHost },
         ["channel_details"] = new JsonObject
         {

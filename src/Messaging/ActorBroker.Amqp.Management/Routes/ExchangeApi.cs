@@ -17,7 +17,10 @@ internal static class ExchangeApi
         new("DELETE", "exchanges/{vhost}/{name}", "Deletes an exchange with its bindings.", DeleteAsync) { Query = ["if-unused"] },
     ];
 
-    /// <summary>Returns the exchanges that the caller may describe. The exchange of a Kafka topic is listed while it has a binding.</summary>
+    /// <summary>
+    /// Returns the exchanges that the caller may describe. The exchange of a Kafka topic is listed while it has a
+    /// binding.
+    /// </summary>
     public static IEnumerable<ExchangeDefinition> Visible(ManagementCall call)
     {
         var (state, scope) = (call.State, call.Scope());
@@ -43,7 +46,8 @@ internal static class ExchangeApi
     private static async Task PutAsync(ManagementCall call)
     {
         call.Permissions.DemandExchange(AclOperation.Create, call.ExchangeName());
-        var (name, type, isDurable, isAutoDelete, isInternal, arguments) = EntityJson.ReadExchange(call.ExchangeName(), await call.ReadBodyAsync());
+        var (name, type, isDurable, isAutoDelete, isInternal, arguments) =
+            EntityJson.ReadExchange(call.ExchangeName(), await call.ReadBodyAsync(), isDurable: false);
         await call.Session.DeclareExchangeAsync(name.Name, type, isDurable, isAutoDelete, isInternal, arguments);
         call.RespondToPut(call.State.FindExchange(name) is not null);
     }

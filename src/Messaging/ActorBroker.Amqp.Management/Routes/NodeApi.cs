@@ -21,13 +21,17 @@ internal static class NodeApi
 
     public static ManagementRoute[] Routes =>
     [
-        new("GET", "overview", "Returns the versions, and the totals of what the caller may see.", GetOverviewAsync) { Query = ["columns"] },
+        new("GET", "overview", "Returns the versions, and the totals of what the caller may see.",
+            GetOverviewAsync) { Query = ["columns"] },
         new("GET", "whoami", "Returns the caller.", WhoAmIAsync),
-        new("GET", "cluster-name", "Returns the cluster's id.", static call => call.WriteAsync(new JsonObject { ["name"] = call.Service.Context.ClusterId })),
+        new("GET", "cluster-name", "Returns the cluster's id.",
+            static call => call.WriteAsync(new JsonObject { ["name"] = call.Service.Context.ClusterId })),
         new("GET", "feature-flags", "Lists the feature flags that frameworks check.", ListFeatureFlagsAsync),
-        ManagementRoute.List("nodes", "Lists the live brokers.", static call => call.WriteListAsync(NodesOf(call), EntityJson.NodeName, View)),
+        ManagementRoute.List("nodes", "Lists the live brokers.",
+            static call => call.WriteListAsync(NodesOf(call), EntityJson.NodeName, View)),
         new("GET", "nodes/{name}", "Returns a live broker.", GetNodeAsync),
-        new("GET", "aliveness-test/{vhost}", "Checks that a virtual host exists.", static call => CheckAsync(call, call.Scope().Count == 1, "")),
+        new("GET", "aliveness-test/{vhost}", "Checks that a virtual host exists.",
+            static call => CheckAsync(call, call.State.HasVirtualHost(call.VirtualHost), "the virtual host does not exist")),
         new("GET", "health/checks/alarms", "Fails while any queue blocks its publishers.", static async call =>
             await CheckAlarmsAsync(call, (await call.Service.ListStatsAsync()).Values)),
         new("GET", "health/checks/local-alarms", "Fails while a queue on this node blocks its publishers.", static call =>
@@ -59,7 +63,8 @@ internal static class NodeApi
             ["exchange_types"] = new JsonArray(
             [
                 .. new[] { Exchanges.Direct, Exchanges.Fanout, Exchanges.Headers, Exchanges.Topic, Exchanges.Delayed }
-                    .Select(static type => new JsonObject { ["name"] = type, ["description"] = $"AMQP {type} exchange", ["enabled"] = true }),
+                    .Select(
+                        static type => new JsonObject { ["name"] = type, ["description"] = $"AMQP {type} exchange", ["enabled"] = true }),
             ]),
             ["message_stats"] = QueueApi.CountersOf(stats),
             ["queue_totals"] = totals,
@@ -72,7 +77,8 @@ internal static class NodeApi
         };
         if (call.AllowsCluster(AclOperation.Describe))
         {
-            totals["messages_delayed"] = StatsOf(call.State.Queues.Values.Where(static queue => queue.Name.VirtualHost == VirtualHostDefinition.Hidden))
+            totals["messages_delayed"] =
+                StatsOf(call.State.Queues.Values.Where(static queue => queue.Name.VirtualHost == VirtualHostDefinition.Hidden))
                 .Sum(static one => one.Ready + one.PendingDeadLetters);
             view["listeners"] = new JsonArray(
             [
@@ -86,14 +92,17 @@ internal static class NodeApi
 
         await call.WriteAsync(call.SelectColumns(view));
 
-        List<QueueStats> StatsOf(IEnumerable<QueueDefinition> some) => [.. some.Select(queue => all.GetValueOrDefault(queue.Id)).OfType<QueueStats>()];
+        List<QueueStats> StatsOf(IEnumerable<QueueDefinition> some) =>
+            [.. some.Select(queue => all.GetValueOrDefault(queue.Id)).OfType<QueueStats>()];
     }
 
     private static Task WhoAmIAsync(ManagementCall call) => call.WriteAsync(new JsonObject
     {
         ["name"] = ManagementCall.UserOf(call.Caller.Principal),
         ["tags"] = new JsonArray(
-            call.AllowsCluster(AclOperation.Alter) ? "administrator" : call.AllowsCluster(AclOperation.Describe) ? "monitoring" : "management"),
+            call.AllowsCluster(AclOperation.Alter) ? "administrator"
+            : call.AllowsCluster(AclOperation.Describe) ? "monitoring"
+            : "management"),
     });
 
     private static Task ListFeatureFlagsAsync(ManagementCall call)
@@ -139,8 +148,11 @@ internal static class NodeApi
     private static IEnumerable<(string Protocol, HostPort Address)> ListenersOf(ServiceContext context)
     {
         var (amqp, failures) = (context.Options.Amqp, context.Health.Read().Where(static finding => finding.Check == "listener").ToList());
-        return from one in new (string Protocol, HostPort? Address)[] { ("amqp", amqp.Listener), ("amqp/ssl", amqp.TlsListener), ("http", amqp.ManagementListener) }
-               where one.Address is not null && !failures.Exists(failure => failure.Text.Contains($" {one.Address} ", StringComparison.Ordinal))
+        (string Protocol, HostPort? Address)[] all =
+            [("amqp", amqp.Listener), ("amqp/ssl", amqp.TlsListener), ("http", amqp.ManagementListener)];
+        return from one in all
+               where one.Address is not null
+                   && !failures.Exists(failure => failure.Text.Contains($" {one.Address} ", StringComparison.Ordinal))
                select (one.Protocol, one.Address!);
     }
 
@@ -153,6 +165,8 @@ internal static class NodeApi
     private static Task CheckAsync(ManagementCall call, bool isHealthy, string reason)
     {
         call.Response.StatusCode = isHealthy ? 200 : 503;
-        return call.WriteAsync(isHealthy ? new JsonObject { ["status"] = "ok" } : new JsonObject { ["status"] = "failed", ["reason"] = reason });
+        return call.WriteAsync(isHealthy
+            ? new JsonObject { ["status"] = "ok" }
+            : new JsonObject { ["status"] = "failed", ["reason"] = reason });
     }
 }

@@ -21,10 +21,12 @@ internal static class PolicyApi
     {
         call.DemandCluster(AclOperation.Describe);
         var scope = call.Scope();
-        return call.State.AllPolicies.Values.Where(policy => scope.Contains(policy.Name.VirtualHost)).OrderByName(static policy => policy.Name);
+        return call.State.AllPolicies.Values.Where(policy => scope.Contains(policy.Name.VirtualHost))
+            .OrderByName(static policy => policy.Name);
     }
 
-    private static Task ListAsync(ManagementCall call) => call.WriteListAsync(Visible(call), static policy => policy.Name.Name, EntityJson.Export);
+    private static Task ListAsync(ManagementCall call) =>
+        call.WriteListAsync(Visible(call), static policy => policy.Name.Name, EntityJson.Export);
 
     private static async Task PutAsync(ManagementCall call)
     {

@@ -75,14 +75,15 @@ internal static class QueueApi
 
         var view = View(call, queue, stats);
         var consumers = stats is { Consumers: > 0 } ? await ConnectionApi.ListConsumersAsync(call) : [];
-        view["consumer_details"] = new JsonArray([.. consumers.Where(one => one.Queue == queue.Name.Name).Select(static one => one.View())]);
+        view["consumer_details"] =
+            new JsonArray([.. consumers.Where(one => one.Queue == queue.Name.Name).Select(static one => one.View())]);
         await call.WriteAsync(call.SelectColumns(view));
     }
 
     private static async Task PutAsync(ManagementCall call)
     {
         call.Permissions.DemandQueue(AclOperation.Create, call.Name());
-        var queue = EntityJson.ReadQueue(call.Name(), await call.ReadBodyAsync());
+        var queue = EntityJson.ReadQueue(call.Name(), await call.ReadBodyAsync(), isDurable: false);
         await call.Session.DeclareQueueAsync(queue.Name.Name, queue.IsDurable, isExclusive: false, queue.IsAutoDelete, queue.Arguments);
         call.RespondToPut(call.State.Queues.ContainsKey(queue.Name));
     }

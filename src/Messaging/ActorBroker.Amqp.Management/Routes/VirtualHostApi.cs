@@ -17,7 +17,8 @@ internal static class VirtualHostApi
         new("DELETE", "vhosts/{vhost}", "Deletes a virtual host with all its queues and messages.", DeleteAsync),
     ];
 
-    public static VirtualHostDefinition DefinitionOf(TopologyState state, string name) => state.VirtualHosts.GetValueOrDefault(name) ?? new(name);
+    public static VirtualHostDefinition DefinitionOf(TopologyState state, string name) =>
+        state.VirtualHosts.GetValueOrDefault(name) ?? new(name);
 
     private static async Task ListAsync(ManagementCall call) =>
         await call.WriteListAsync(await ViewsAsync(call), static host => $"{host["name"]}", static host => host);

@@ -22,12 +22,24 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
         "GET /api/v1/transactions", "POST /api/v1/filter/check", "GET /api/v1/schemas", "GET /api/v1/mirrors",
         "GET /sql", "GET /sql/info", "GET /sql/healthcheck", "GET /sql/v1/metadata", "GET /sql/v1/metadata/id", "GET /sql/status",
         "GET /sql/completions", "GET /api/v1/flow", "GET /api/v1/security",
+        .. Management(
+            "overview", "whoami", "cluster-name", "feature-flags", "queues", "exchanges", "bindings", "connections", "channels", "consumers",
+            "connections/username/{user}", "health/checks/alarms", "health/checks/local-alarms", "health/checks/virtual-hosts",
+            "health/checks/is-in-service"),
     ];
 
-    /// <summary>Routes that first look up a name, or need a WebSocket. The SQL tests check their permissions.</summary>
+    /// <summary>Health checks that every user may call. They fail, because the cluster has no AMQP listener.</summary>
+    private static readonly string[] FailingChecks =
+        Management("health/checks/ready-to-serve-clients", "health/checks/port-listener/{port}", "health/checks/protocol-listener/{protocol}");
+
+    /// <summary>Routes that first look up a name, or need a WebSocket. The services' own tests check their permissions.</summary>
     private static readonly string[] RejectedEarlier =
     [
         "GET /sql/status/{type}/{name}/{action}", "GET /sql/is_valid_property/{name}", "POST /sql/close-query", "GET /sql/ws/query",
+        "POST /rabbitmq/api/definitions/{vhost}",
+        .. Management(
+            "aliveness-test/{vhost}", "queues/{vhost}", "exchanges/{vhost}", "bindings/{vhost}", "consumers/{vhost}", "vhosts/{vhost}/connections",
+            "vhosts/{vhost}/channels"),
     ];
 
     /// <summary>Valid input for the console, which validates a request before the cluster authorizes it.</summary>
@@ -48,6 +60,7 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
         ["POST /api/v1/groups/{group}/reset"] = ("", """{"to":{"earliest":true}}"""),
         ["POST /api/v1/reassignments/plan"] = ("", """{"topics":["classified"]}"""),
         ["POST /api/v1/topics/{topic}/copy"] = ("", """{"to":"audit","selection":{}}"""),
+        ["POST /rabbitmq/api/definitions"] = ("", """{"queues":[{"vhost":"/","name":"new"}]}"""),
         ["POST /sql/ksql"] = ("", """{"ksql":"ASSERT TOPIC classified;"}"""),
         ["POST /sql/query"] = ("", """{"ksql":"PRINT classified;"}"""),
         ["POST /sql/query-stream"] = ("", """{"sql":"SELECT * FROM classified;"}"""),
@@ -72,6 +85,7 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
         Assert.True(
             Filtered.Contains(route) ? response.StartsWith("200 ") && !response.Contains(SecuredCluster.Topic)
                 : RejectedEarlier.Contains(route) ? response[..3] is "400" or "404"
+                : FailingChecks.Contains(route) ? response.StartsWith("503 ") && response.Contains("No active listener")
                 : response.StartsWith("403 "),
             response);
     }
@@ -86,6 +100,8 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
 
         Assert.All(Declared.Keys, route => Assert.Contains(documents, document => document.Contains($"\"{route.Split(' ')[1]}\"")));
     }
+
+    private static string[] Management(params string[] paths) => Array.ConvertAll(paths, static path => $"GET /rabbitmq/api/{path}");
 
     private async Task<string> CallAsync(string name, string? login)
     {
