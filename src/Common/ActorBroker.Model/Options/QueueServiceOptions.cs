@@ -37,7 +37,7 @@ internal sealed record QueueServiceOptions
 
     /// <summary>The memory for the messages of a node's transient queues. At the limit, their publishers are blocked.</summary>
     [NodeSetting("max-transient-memory", Min = 1024)]
-    public long MaxTransientBytes { get; init; } = 256L << 20;
+    public long MaxTransientBytes { get; init; } = 512L << 20;
 
     /// <summary>How long a publish or another operation is retried while its queue has no reachable leader.</summary>
     [NodeSetting("request-timeout", Min = 1000, Max = 3_600_000)]

@@ -70,7 +70,7 @@ internal sealed partial class ActiveQueue
         core.Settings = ReferenceEquals(policies, services.Topology.State.AllPolicies) ? core.Settings : FindSettings();
         durable?.Writer.BeginTurn();
         Pump(nowMs, ref reads);
-        while (intake.Advance(nowMs))
+        for (ReportMemory(); intake.Advance(nowMs); ReportMemory())
         {
             Pump(nowMs, ref reads);
         }
@@ -88,7 +88,7 @@ internal sealed partial class ActiveQueue
         }
 
         durable?.Writer.EndTurn(nowMs);
-        ReportMemory(durable is null ? core.MemoryBytes : 0);
+        ReportMemory();
         var endMs = core.ConsumerCount > 0 ? long.MaxValue : Math.Min(abandonedMs, usedMs + core.Settings.ExpiresMs ?? long.MaxValue);
         IsRetired |= endMs <= nowMs;
 
@@ -184,6 +184,8 @@ internal sealed partial class ActiveQueue
         policies = state.AllPolicies;
         return DelayLevels.LevelOf(queue) is null ? state.SettingsOf(queue) : DelayLevels.Settings;
     }
+
+    private void ReportMemory() => ReportMemory(durable is null ? core.MemoryBytes : 0);
 
     private void ReportMemory(long bytes)
     {
