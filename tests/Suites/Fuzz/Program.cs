@@ -1,4 +1,5 @@
 using ActorBroker.Fuzz;
+using ActorBroker.Fuzz.Amqp;
 using ActorBroker.Fuzz.Logins;
 using ActorBroker.Fuzz.Nodes;
 using ActorBroker.Harness;
@@ -15,7 +16,9 @@ switch (options.Text("target", "broker"))
         return LoginFuzz.Run(options);
     case "http":
         return HttpParserFuzz.Run(options);
+    case "amqp":
+        return await AmqpFuzz.RunAsync(options);
     default:
-        Console.Error.WriteLine("fuzz: the targets are broker, login, cluster, link and http");
+        Console.Error.WriteLine("fuzz: the targets are broker, login, cluster, link, http and amqp");
         return 2;
 }

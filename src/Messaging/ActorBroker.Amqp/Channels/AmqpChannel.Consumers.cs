@@ -18,6 +18,7 @@ internal sealed partial class AmqpChannel
     private readonly HashSet<ChannelConsumer> holders = [];
 
     private readonly List<Task> closingReceivers = [];
+    private readonly List<string> canceledTags = [];
     private ChannelConsumer? getter;
     private ReplyConsumer? replyConsumer;
 
@@ -40,9 +41,24 @@ internal sealed partial class AmqpChannel
 
     private void NotifyCanceled(ChannelConsumer consumer)
     {
-        if (phase == Phase.Open && services.Owner.AcceptsCancels)
+        if (services.Owner.AcceptsCancels)
         {
-            output.Method(number, MethodId.BasicCancel).ShortString(consumer.Subscription!.Tag).Flag(true).End();
+            canceledTags.Add(consumer.Subscription!.Tag);
+            WriteCancels();
+        }
+    }
+
+    /// <summary>A client that deletes the queue of its own consumer expects queue.delete-ok before basic.cancel.</summary>
+    private void WriteCancels()
+    {
+        if (!isBusy && phase == Phase.Open)
+        {
+            foreach (var tag in canceledTags)
+            {
+                output.Method(number, MethodId.BasicCancel).ShortString(tag).Flag(true).End();
+            }
+
+            canceledTags.Clear();
         }
     }
 
@@ -67,6 +83,7 @@ internal sealed partial class AmqpChannel
         var limit = method.IsAutoAck ? 0 : prefetch == 0 && receiver.Queue.IsQuorum ? QuorumPrefetch : prefetch;
         var consumer = new ChannelConsumer(this, receiver, new(tag, name, limit, traits, method.Arguments)) { CheckedMs = services.NowMs };
         consumers.Add(tag, consumer);
+        canceledTags.Remove(tag);
         holders.Add(consumer);
         services.ConsumerCount++;
         await receiver.SubscribeAsync(traits, consumer);
@@ -93,7 +110,8 @@ internal sealed partial class AmqpChannel
         if (services.ConsumerCount >= services.Options.MaxConsumers)
         {
             throw new AmqpException(
-                ReplyCode.NotAllowed, $"reached maximum ({services.Options.MaxConsumers}) of consumers per connection (amqp.max-consumers)");
+                ReplyCode.NotAllowed,
+                $"reached maximum ({services.Options.MaxConsumers}) of consumers per connection (amqp.max-consumers)");
         }
     }
 

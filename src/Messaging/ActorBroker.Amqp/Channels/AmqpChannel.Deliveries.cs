@@ -102,7 +102,8 @@ internal sealed partial class AmqpChannel
         var properties = delivery.Message.Properties;
         if (consumer.IsQuorum && delivery.Note.Returns > 0)
         {
-            properties = properties with { Headers = (properties.Headers ?? FieldTable.Empty).With("x-delivery-count", (long)delivery.Note.Returns) };
+            var headers = properties.Headers ?? FieldTable.Empty;
+            properties = properties with { Headers = headers.With("x-delivery-count", (long)delivery.Note.Returns) };
         }
 
         services.WriteContent(number, properties, delivery.Message.Body.Span);
@@ -111,9 +112,11 @@ internal sealed partial class AmqpChannel
     private void Settle(SettleMethod method)
     {
         var outcome = method.Id == MethodId.BasicAck ? Settlement.Acknowledge : method.Requeues ? Settlement.Requeue : Settlement.Reject;
-        if (transaction is { Settlements: var pending })
+        if (transaction is not null)
         {
-            ledger.Remove(method.DeliveryTag, method.IsMultiple, (pending, outcome), static (state, open) => state.pending.Add((open, state.outcome)));
+            ledger.Remove(
+                method.DeliveryTag, method.IsMultiple, (transaction.Settlements, Outcome: outcome),
+                static (state, open) => state.Settlements.Add((open, state.Outcome)));
         }
         else
         {

@@ -8,7 +8,8 @@ internal sealed partial class AmqpChannel
     private string? lastDeclared;
 
     /// <summary>RabbitMQ removes line breaks from the names in declarations, deletions and bindings.</summary>
-    private static string Clean(string name) => name.Replace("\r", "", StringComparison.Ordinal).Replace("\n", "", StringComparison.Ordinal);
+    private static string Clean(string name) =>
+        name.Replace("\r", "", StringComparison.Ordinal).Replace("\n", "", StringComparison.Ordinal);
 
     /// <summary>An empty name stands for the queue that the channel has declared last.</summary>
     private string ResolveQueue(string name) =>
@@ -19,7 +20,8 @@ internal sealed partial class AmqpChannel
         var name = Clean(method.Exchange);
         await (method.IsPassive
             ? services.Session.GetExchangeAsync(name).AsTask()
-            : services.Session.DeclareExchangeAsync(name, method.Type, method.IsDurable, method.IsAutoDelete, method.IsInternal, method.Arguments));
+            : services.Session.DeclareExchangeAsync(
+                name, method.Type, method.IsDurable, method.IsAutoDelete, method.IsInternal, method.Arguments));
         Reply(method, MethodId.ExchangeDeclareOk)?.End();
     }
 

@@ -83,7 +83,8 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
 
     public void Tick(int elapsedMs, long nowMs)
     {
-        if ((phase != Phase.Open || hasClientClosed || isDetached) && closingMs < CloseTimeoutMs && (closingMs += elapsedMs) >= CloseTimeoutMs)
+        if ((phase != Phase.Open || hasClientClosed || isDetached) && closingMs < CloseTimeoutMs
+            && (closingMs += elapsedMs) >= CloseTimeoutMs)
         {
             closeTimeout.SetResult();
         }
@@ -222,6 +223,7 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
         }
 
         isBusy = false;
+        WriteCancels();
         Advance();
     }
 

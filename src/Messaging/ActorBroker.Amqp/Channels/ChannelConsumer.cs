@@ -108,7 +108,9 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
     /// <param name="sharedCredit">What the channel's global limit leaves.</param>
     public void Grant(long sharedCredit, bool isThrottled)
     {
-        var wanted = IsAutoAck ? Unlimited : Math.Min(sharedCredit, subscription!.Prefetch > 0 ? subscription.Prefetch - Unsettled : Unlimited);
+        var wanted = IsAutoAck
+            ? Unlimited
+            : Math.Min(sharedCredit, subscription!.Prefetch > 0 ? subscription.Prefetch - Unsettled : Unlimited);
         var messages = wanted == Unlimited && credit > Unlimited / 2 ? 0 : wanted - credit;
         var bytes = !isThrottled && (messages > 0 || HasBytesToGrant) ? returnedBytes : 0;
         (credit, returnedBytes) = (credit + messages, returnedBytes - bytes);
@@ -128,5 +130,6 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
     void IDeliveryObserver.OnDeliveries(QueueReceiver from, QueueDelivery[] deliveries) =>
         channel.Services.Owner.Mailbox.Post(() => channel.OnDeliveries(this, deliveries));
 
-    void IDeliveryObserver.OnCanceled(QueueReceiver from, string reason) => channel.Services.Owner.Mailbox.Post(() => channel.OnCanceled(this));
+    void IDeliveryObserver.OnCanceled(QueueReceiver from, string reason) =>
+        channel.Services.Owner.Mailbox.Post(() => channel.OnCanceled(this));
 }

@@ -74,7 +74,8 @@ internal sealed class CommandAssembler(ChannelServices services)
         (var classId, _, size, received) = (reader.ReadUInt16(), reader.ReadUInt16(), reader.ReadUInt64(), 0);
         if (classId != AmqpFrame.BasicClass)
         {
-            throw new AmqpException(ReplyCode.UnexpectedFrame, $"expected content header for class 60, got one for class {classId} instead");
+            throw new AmqpException(
+                ReplyCode.UnexpectedFrame, $"expected content header for class 60, got one for class {classId} instead");
         }
 
         (properties, expected) = ((cache ??= new()).Decode(reader.Rest), AmqpFrameType.Body);

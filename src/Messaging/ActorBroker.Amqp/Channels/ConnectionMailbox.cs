@@ -1,7 +1,10 @@
 namespace ActorBroker.Amqp.Channels;
 
 /// <summary>Runs a connection's work one item at a time, on the thread pool.</summary>
-/// <remarks>An <c>await</c> without <c>ConfigureAwait(false)</c> continues in the mailbox, so connections and channels need no locks.</remarks>
+/// <remarks>
+/// An <c>await</c> without <c>ConfigureAwait(false)</c> continues in the mailbox, so connections and channels need no
+/// locks.
+/// </remarks>
 /// <param name="endTurn">Runs after the items that were waiting together, so that their effects are batched.</param>
 /// <param name="fail">Gets the exception of an item or of the turn's end.</param>
 internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) : SynchronizationContext, IThreadPoolWorkItem

@@ -18,12 +18,16 @@ internal sealed partial class AmqpConnection
     private bool hasLostFraming;
     private bool hasClientClosed;
     private bool awaitsCloseOk;
+    private bool hasInputEnded;
     private bool hasOutputFailed;
     private int endingMs;
     private int lingeringMs;
 
     /// <summary>Gets whether the transport can be closed.</summary>
-    public bool IsFinished => hasEnded && (lingeringMs >= LingerMs || (!awaitsCloseOk && !HasUnsentOutput));
+    /// <remarks>Some clients send frames after connection.close. Closing the socket first would reset it, and lose the response.</remarks>
+    public bool IsFinished => hasEnded && (lingeringMs >= LingerMs || (!AwaitsClient && !HasUnsentOutput));
+
+    private bool AwaitsClient => !hasInputEnded && (awaitsCloseOk || hasClientClosed);
 
     private static AmqpException Shutdown => new(ReplyCode.ConnectionForced, "broker forced connection closure with reason 'shutdown'");
 
@@ -61,7 +65,7 @@ internal sealed partial class AmqpConnection
     {
         // A client may shut down its side directly after connection.close, and still read the response.
         Output.IsMuted |= !hasClientClosed;
-        awaitsCloseOk = false;
+        hasInputEnded = true;
         End();
     }
 
@@ -131,9 +135,9 @@ internal sealed partial class AmqpConnection
             await Task.WhenAny(Task.WhenAll(open.ConvertAll(static channel => channel.DetachAsync())), endTimeout.Task);
             await Task.WhenAny(services.Session.DisposeAsync().AsTask(), endTimeout.Task);
             queuesStopping.Unregister();
-            if (services.UnreportedPublishes > 0)
+            if (services.UnreportedPublishes is > 0 and var count)
             {
-                Fail(new AmqpException(ReplyCode.InternalError, $"{services.UnreportedPublishes} messages are not yet stored, and may be lost"));
+                Fail(new AmqpException(ReplyCode.InternalError, $"{count} messages are not yet stored, and may be lost"));
             }
         }
 

@@ -45,13 +45,14 @@ internal sealed partial class AmqpConnection
         Output.Method(0, MethodId.ConnectionStart).Byte(0).Byte(9).Table(properties).LongString(login.Mechanisms).LongString("en_US").End();
     }
 
-    private static int Negotiate(string name, long wanted, int min, int max) =>
-        wanted == 0 || wanted > max
-            ? throw new AmqpException(
-                ReplyCode.NotAllowed, $"negotiated {name} = {wanted}{(wanted == 0 ? " (no limit)" : "")} is higher than the maximum allowed value ({max})")
-            : wanted < min
-                ? throw new AmqpException(ReplyCode.NotAllowed, $"negotiated {name} = {wanted} is lower than the minimum allowed value ({min})")
-                : (int)wanted;
+    /// <summary>The value 0 asks for no limit.</summary>
+    private static int Negotiate(string name, long wanted, int min, int max)
+    {
+        var problem = wanted == 0 || wanted > max ? $"higher than the maximum allowed value ({max})"
+            : wanted < min ? $"lower than the minimum allowed value ({min})"
+            : null;
+        return problem is null ? (int)wanted : throw new AmqpException(ReplyCode.NotAllowed, $"negotiated {name} = {wanted} is {problem}");
+    }
 
     private bool HasCapability(string name) => (clientProperties["capabilities"] as FieldTable)?[name] is true;
 

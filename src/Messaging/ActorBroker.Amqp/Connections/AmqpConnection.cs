@@ -9,7 +9,8 @@ namespace ActorBroker.Amqp.Connections;
 
 /// <summary>The state machine of a connection. It takes bytes and ticks, and produces bytes. It runs in its mailbox.</summary>
 /// <remarks>Timeouts count ticks instead of comparing times, so that a jump of the clock closes no connection.</remarks>
-internal sealed partial class AmqpConnection(ClientEndpoint endpoint, ConnectionMailbox mailbox, ILogger logger) : IChannelOwner, IMessagingClient
+internal sealed partial class AmqpConnection(ClientEndpoint endpoint, ConnectionMailbox mailbox, ILogger logger)
+    : IChannelOwner, IMessagingClient
 {
     /// <summary>The size of unsent responses at which the connection stops reading. Deliveries have their own limits.</summary>
     private const int MaxUnsentResponseBytes = 4 << 20;
@@ -47,7 +48,8 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, Connection
 
     private bool IsFull => services?.PendingBytes >= options.MaxUnconfirmedBytes;
 
-    private bool IsOutputFull => !Output.IsMuted && Output.Position - sentBytes - (services?.UnsentDeliveryBytes ?? 0) >= MaxUnsentResponseBytes;
+    private bool IsOutputFull =>
+        !Output.IsMuted && Output.Position - sentBytes - (services?.UnsentDeliveryBytes ?? 0) >= MaxUnsentResponseBytes;
 
     private bool IsBlocked => fullMs > BlockedAfterMs;
 
@@ -79,6 +81,9 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, Connection
     {
         (sentBytes, writeIdleMs) = (sentBytes + count, 0);
         services?.OnSent(sentBytes);
+
+        // A slow client that is still reading gets the last frames.
+        lingeringMs = hasOutputFailed || lingeringMs >= LingerMs ? lingeringMs : 0;
     }
 
     /// <summary>Publishes, settles and confirms in batches what the turn has brought.</summary>
@@ -143,9 +148,10 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, Connection
     {
         var remote = ClientEndpoint.Unmap(endpoint.Remote);
         return new(
-            Name, endpoint.Context.NodeId, "AMQP 0-9-1", caller!.Principal, open.Session.VirtualHost, remote.Address.ToString(), remote.Port,
-            endpoint.IsTls, connectedMs, IsBlocked ? "blocked" : WantsInput ? "running" : "flow", heartbeatMs / 1000, receivedBytes, sentBytes,
-            clientProperties, [.. channels.Values.OrderBy(static channel => channel.Number).Select(static channel => channel.Describe())]);
+            Name, endpoint.Context.NodeId, "AMQP 0-9-1", caller!.Principal, open.Session.VirtualHost, remote.Address.ToString(),
+            remote.Port, endpoint.IsTls, connectedMs, IsBlocked ? "blocked" : WantsInput ? "running" : "flow", heartbeatMs / 1000,
+            receivedBytes, sentBytes, clientProperties,
+            [.. channels.Values.OrderBy(static channel => channel.Number).Select(static channel => channel.Describe())]);
     }
 
     private bool TryReadFrame(ReadOnlySpan<byte> bytes, out AmqpFrame frame)
@@ -231,7 +237,8 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, Connection
             AmqpTrace.Blocked(logger, Name);
             if (HasCapability("connection.blocked"))
             {
-                Output.Method(0, MethodId.ConnectionBlocked).ShortString("unconfirmed messages have reached amqp.max-unconfirmed-size").End();
+                Output.Method(0, MethodId.ConnectionBlocked)
+                    .ShortString("unconfirmed messages have reached amqp.max-unconfirmed-size").End();
             }
         }
     }

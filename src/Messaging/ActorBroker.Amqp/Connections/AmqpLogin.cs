@@ -31,8 +31,8 @@ internal sealed class AmqpLogin(ClientEndpoint endpoint)
         (loginName, var password) = mechanism switch
         {
             "PLAIN" => Encoding.UTF8.GetString(response).Split('\0') is [_, var user, var secret] ? (user, secret) : throw Malformed(),
-            "AMQPLAIN" => AmqpReader.ReadFields(response) is var fields && (fields["LOGIN"], fields["PASSWORD"]) is (string user, string secret)
-                ? (user, secret)
+            "AMQPLAIN" => AmqpReader.ReadFields(response) is var table && (table["LOGIN"], table["PASSWORD"]) is (string user, string pass)
+                ? (user, pass)
                 : throw Malformed(),
             _ => (null, ""),
         };
@@ -73,8 +73,9 @@ internal sealed class AmqpLogin(ClientEndpoint endpoint)
     /// <summary>Clients pass an OAuth token as the password, with any user name.</summary>
     private ServiceLogin LoginOf(string secret)
     {
+        var isJwt = secret.StartsWith("eyJ", StringComparison.Ordinal) && secret.AsSpan().Count('.') == 2;
         var isToken = endpoint.Context.Node.ClientListener.Sasl?.EnabledMechanisms is { } enabled && enabled.Contains("OAUTHBEARER")
-            && (loginName is null or "" || enabled.Count == 1 || (secret.StartsWith("eyJ", StringComparison.Ordinal) && secret.AsSpan().Count('.') == 2));
+            && (loginName is null or "" || enabled.Count == 1 || isJwt);
         return new(isToken ? null : loginName ?? "", secret);
     }
 }

@@ -29,10 +29,13 @@ internal readonly ref struct AmqpFrame(AmqpFrameType type, ushort channel, ReadO
     public int Length => Payload.Length + OverheadBytes;
 
     /// <summary>Gets the id of a method frame; 0 for any other frame.</summary>
-    public MethodId Method => type == AmqpFrameType.Method && BinaryPrimitives.TryReadUInt32BigEndian(Payload, out var id) ? (MethodId)id : 0;
+    public MethodId Method =>
+        type == AmqpFrameType.Method && BinaryPrimitives.TryReadUInt32BigEndian(Payload, out var id) ? (MethodId)id : 0;
 
     /// <summary>Reads the first frame, or returns false if it is incomplete.</summary>
-    /// <param name="maxBytes">The negotiated size. As in RabbitMQ, the payload may use all of it, because some clients count that way.</param>
+    /// <param name="maxBytes">
+    /// The negotiated size. As in RabbitMQ, the payload may use all of it, because some clients count that way.
+    /// </param>
     /// <exception cref="AmqpException">The bytes are not a valid frame, so that no later frame can be found either.</exception>
     public static bool TryRead(ReadOnlySpan<byte> bytes, int maxBytes, out AmqpFrame frame)
     {

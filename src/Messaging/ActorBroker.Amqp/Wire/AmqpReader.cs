@@ -105,5 +105,6 @@ internal ref struct AmqpReader(ReadOnlySpan<byte> bytes)
         return taken;
     }
 
-    private static void ThrowTruncated() => throw new AmqpException(ReplyCode.FrameError, "cannot decode the frame: it ends within a field");
+    private static void ThrowTruncated() =>
+        throw new AmqpException(ReplyCode.FrameError, "cannot decode the frame: it ends within a field");
 }

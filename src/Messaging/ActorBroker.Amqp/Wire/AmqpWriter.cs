@@ -48,8 +48,9 @@ internal sealed class AmqpWriter
     public AmqpWriter Method(ushort channel, MethodId method) => Begin(AmqpFrameType.Method, channel).UInt32((uint)method);
 
     /// <summary>Writes connection.close on channel 0, and channel.close on any other.</summary>
-    public void Close(ushort channel, AmqpException error) => Method(channel, channel == 0 ? MethodId.ConnectionClose : MethodId.ChannelClose)
-        .UInt16((ushort)error.Code).ShortString(error.Message).UInt32((uint)error.Method).End();
+    public void Close(ushort channel, AmqpException error) =>
+        Method(channel, channel == 0 ? MethodId.ConnectionClose : MethodId.ChannelClose)
+            .UInt16((ushort)error.Code).ShortString(error.Message).UInt32((uint)error.Method).End();
 
     public void End()
     {

@@ -9,7 +9,8 @@ internal record ClientMethod(MethodId Id)
     public bool NoWait { get; init; }
 }
 
-internal sealed record ConnectionStartOk(FieldTable Properties, string Mechanism, byte[] Response) : ClientMethod(MethodId.ConnectionStartOk);
+internal sealed record ConnectionStartOk(FieldTable Properties, string Mechanism, byte[] Response)
+    : ClientMethod(MethodId.ConnectionStartOk);
 
 internal sealed record ConnectionTuneOk(ushort MaxChannels, uint MaxFrameBytes, ushort HeartbeatSeconds)
     : ClientMethod(MethodId.ConnectionTuneOk);
@@ -27,7 +28,8 @@ internal sealed record ExchangeDeclare(
 internal sealed record ExchangeDelete(string Exchange, bool IfUnused) : ClientMethod(MethodId.ExchangeDelete);
 
 /// <summary>One of exchange.bind, exchange.unbind, queue.bind and queue.unbind.</summary>
-internal sealed record BindingMethod(MethodId Id, string Destination, string Source, string RoutingKey, FieldTable Arguments) : ClientMethod(Id);
+internal sealed record BindingMethod(MethodId Id, string Destination, string Source, string RoutingKey, FieldTable Arguments)
+    : ClientMethod(Id);
 
 internal sealed record QueueDeclare(string Queue, bool IsPassive, bool IsDurable, bool IsExclusive, bool IsAutoDelete, FieldTable Arguments)
     : ClientMethod(MethodId.QueueDeclare);
@@ -43,7 +45,8 @@ internal sealed record BasicConsume(string Queue, string Tag, bool IsAutoAck, bo
 
 internal sealed record BasicCancel(string Tag) : ClientMethod(MethodId.BasicCancel);
 
-internal sealed record BasicPublish(string Exchange, string RoutingKey, bool IsMandatory, bool IsImmediate) : ClientMethod(MethodId.BasicPublish);
+internal sealed record BasicPublish(string Exchange, string RoutingKey, bool IsMandatory, bool IsImmediate)
+    : ClientMethod(MethodId.BasicPublish);
 
 internal sealed record BasicGet(string Queue, bool IsAutoAck) : ClientMethod(MethodId.BasicGet);
 

@@ -77,7 +77,10 @@ internal static class MethodDecoder
                 return new BindingMethod(id, destination, source, key, reader.ReadTable()) { NoWait = noWait };
             case MethodId.QueueDeclare:
                 (var queue, bits) = (ReadName(ref reader), reader.ReadByte());
-                return new QueueDeclare(queue, Bit(bits, 0), Bit(bits, 1), Bit(bits, 2), Bit(bits, 3), reader.ReadTable()) { NoWait = Bit(bits, 4) };
+                return new QueueDeclare(queue, Bit(bits, 0), Bit(bits, 1), Bit(bits, 2), Bit(bits, 3), reader.ReadTable())
+                {
+                    NoWait = Bit(bits, 4),
+                };
             case MethodId.QueuePurge:
                 return new QueuePurge(ReadName(ref reader)) { NoWait = Bit(reader.ReadByte(), 0) };
             case MethodId.QueueDelete:
@@ -120,8 +123,9 @@ internal static class MethodDecoder
         var (exchange, key) = (ReadName(ref reader, previous?.Exchange), reader.ReadShortString(previous?.RoutingKey));
         var bits = reader.ReadByte();
         var (isMandatory, isImmediate) = (Bit(bits, 0), Bit(bits, 1));
-        return (previous?.Exchange, previous?.RoutingKey, previous?.IsMandatory, previous?.IsImmediate) == (exchange, key, isMandatory, isImmediate)
-            ? previous!
+        return previous?.Exchange == exchange && previous.RoutingKey == key
+            && (previous.IsMandatory, previous.IsImmediate) == (isMandatory, isImmediate)
+            ? previous
             : new(exchange, key, isMandatory, isImmediate);
     }
 
