@@ -99,7 +99,10 @@ public sealed class AmqpClusters : IAsyncLifetime
     /// <summary>Gets three nodes without security.</summary>
     public AmqpCluster Three { get; private set; } = null!;
 
-    /// <summary>Gets one node with TLS and ACLs, the super user admin, and the user alice, who starts without permissions on queues.</summary>
+    /// <summary>
+    /// Gets one node with TLS and ACLs, the super user admin, and the user alice, who starts without permissions on
+    /// queues.
+    /// </summary>
     public AmqpCluster Secured { get; private set; } = null!;
 
     public async Task InitializeAsync()
@@ -118,7 +121,8 @@ public sealed class AmqpClusters : IAsyncLifetime
         (Single, Three, Secured) = (started[0], started[1], started[2]);
     }
 
-    public Task DisposeAsync() => Task.WhenAll(Single.DisposeAsync().AsTask(), Three.DisposeAsync().AsTask(), Secured.DisposeAsync().AsTask());
+    public Task DisposeAsync() =>
+        Task.WhenAll(Single.DisposeAsync().AsTask(), Three.DisposeAsync().AsTask(), Secured.DisposeAsync().AsTask());
 }
 
 [CollectionDefinition(nameof(AmqpClusters))]

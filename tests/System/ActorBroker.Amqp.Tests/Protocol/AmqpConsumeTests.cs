@@ -86,7 +86,8 @@ public sealed class AmqpConsumeTests(AmqpClusters clusters) : IAsyncLifetime
             await channel.BasicRejectAsync((await inbox.NextAsync()).Tag, requeue: true);
         }
 
-        Assert.Equal("delivery_limit", TextOf((await (await channel.ConsumeAsync(dead)).NextAsync()).Properties.Headers!["x-first-death-reason"]));
+        Assert.Equal(
+            "delivery_limit", TextOf((await (await channel.ConsumeAsync(dead)).NextAsync()).Properties.Headers!["x-first-death-reason"]));
         Assert.Equal(5u, await channel.MessageCountAsync(backlog));
     }
 

@@ -1,5 +1,5 @@
+using ActorBroker.Amqp.Wire;
 using RabbitMQ.Client;
-using RabbitMQ.Client.Exceptions;
 using static ActorBroker.Amqp.Tests.Protocol.ClientCalls;
 
 namespace ActorBroker.Amqp.Tests.Protocol;
@@ -7,8 +7,12 @@ namespace ActorBroker.Amqp.Tests.Protocol;
 [Collection(nameof(AmqpClusters))]
 public sealed class AmqpErrorTests(AmqpClusters clusters)
 {
-    /// <summary>Each action gets a channel and a transient queue. A text is the start of the reply, with the queue's name for {q}.</summary>
-    private static readonly Dictionary<string, (int Code, int Class, int Method, string Text, Func<IChannel, string, Task> Act)> Errors = new()
+    /// <summary>
+    /// Each action gets a channel and a transient queue. A text is the start of the reply, with the queue's name for
+    /// {q}.
+    /// </summary>
+    private static readonly Dictionary<string, (int Code, int Class, int Method, string Text, Func<IChannel, string, Task> Act)> Errors =
+        new()
     {
         ["missing queue"] = (404, 50, 10, "NOT_FOUND - no queue 'none' in vhost '/'", (c, _) => c.QueueDeclarePassiveAsync("none")),
         ["missing exchange"] = (404, 60, 40, "NOT_FOUND - no exchange 'none' in vhost '/'", (c, q) => c.SendAsync(q, "", exchange: "none")),
@@ -19,7 +23,8 @@ public sealed class AmqpErrorTests(AmqpClusters clusters)
             (c, q) => c.QueueDeclareAsync(q, false, false, false, Table(("x-message-ttl", 5)))),
         ["unknown tag"] = (406, 60, 80, "PRECONDITION_FAILED - unknown delivery tag 7", (c, _) => c.BasicAckAsync(7, true).AsTask()),
         ["unknown type"] = (406, 40, 10, "PRECONDITION_FAILED - unknown exchange type 'odd'", (c, _) => c.ExchangeAsync("odd")),
-        ["expiration"] = (406, 60, 40, "PRECONDITION_FAILED - invalid expiration 'soon'", (c, q) => c.SendAsync(q, "", new() { Expiration = "soon" })),
+        ["expiration"] = (406, 60, 40, "PRECONDITION_FAILED - invalid expiration 'soon'",
+            (c, q) => c.SendAsync(q, "", new() { Expiration = "soon" })),
         ["foreign user"] = (406, 60, 40, "PRECONDITION_FAILED - user_id property set to 'bob' but authenticated user was 'guest'",
             (c, q) => c.SendAsync(q, "", new() { UserId = "bob" })),
         ["too large"] = (406, 60, 40, "PRECONDITION_FAILED - message size 16777217 is larger than configured max size 16777216",
@@ -27,15 +32,21 @@ public sealed class AmqpErrorTests(AmqpClusters clusters)
         ["not empty"] = (406, 50, 40, "PRECONDITION_FAILED - queue '{q}' in vhost '/' not empty",
             (c, q) => Then(c.SendAsync(q, ""), () => c.QueueDeleteAsync(q, ifEmpty: true))),
         ["no transaction"] = (406, 90, 20, "PRECONDITION_FAILED - channel is not transactional", (c, _) => c.TxCommitAsync()),
-        ["quorum priority"] = (406, 50, 10, "PRECONDITION_FAILED - invalid arg 'x-max-priority'", (c, _) => c.DurableAsync(Quorum, ("x-max-priority", 3))),
+        ["quorum priority"] = (406, 50, 10, "PRECONDITION_FAILED - invalid arg 'x-max-priority'",
+            (c, _) => c.DurableAsync(Quorum, ("x-max-priority", 3))),
         ["transient quorum"] = (406, 50, 10, "PRECONDITION_FAILED - invalid property 'non-durable'", (c, _) => c.TransientAsync(Quorum)),
-        ["stream offset"] = (406, 60, 20, "PRECONDITION_FAILED - invalid arg 'x-stream-offset'", (c, q) => c.ConsumeAsync(q, false, ("x-stream-offset", 0))),
-        ["text priority"] = (406, 60, 20, "PRECONDITION_FAILED - invalid arg 'x-priority'", (c, q) => c.ConsumeAsync(q, false, ("x-priority", "high"))),
-        ["reply with acks"] = (406, 60, 20, "PRECONDITION_FAILED - reply consumer cannot acknowledge", (c, _) => c.ConsumeAsync("amq.rabbitmq.reply-to")),
+        ["stream offset"] = (406, 60, 20, "PRECONDITION_FAILED - invalid arg 'x-stream-offset'",
+            (c, q) => c.ConsumeAsync(q, false, ("x-stream-offset", 0))),
+        ["text priority"] = (406, 60, 20, "PRECONDITION_FAILED - invalid arg 'x-priority'",
+            (c, q) => c.ConsumeAsync(q, false, ("x-priority", "high"))),
+        ["reply with acks"] = (406, 60, 20, "PRECONDITION_FAILED - reply consumer cannot acknowledge",
+            (c, _) => c.ConsumeAsync("amq.rabbitmq.reply-to")),
         ["no reply consumer"] = (406, 60, 40, "PRECONDITION_FAILED - fast reply consumer does not exist",
             (c, q) => c.SendAsync(q, "", new() { ReplyTo = "amq.rabbitmq.reply-to" })),
-        ["reserved name"] = (403, 50, 10, "ACCESS_REFUSED - queue name 'amq.mine' contains reserved prefix", (c, _) => c.QueueDeclareAsync("amq.mine")),
-        ["default exchange"] = (403, 50, 20, "ACCESS_REFUSED - operation not permitted on the default exchange", (c, q) => c.QueueBindAsync(q, "", q)),
+        ["reserved name"] = (403, 50, 10, "ACCESS_REFUSED - queue name 'amq.mine' contains reserved prefix",
+            (c, _) => c.QueueDeclareAsync("amq.mine")),
+        ["default exchange"] = (403, 50, 20, "ACCESS_REFUSED - operation not permitted on the default exchange",
+            (c, q) => c.QueueBindAsync(q, "", q)),
         ["in use"] = (403, 60, 20, "ACCESS_REFUSED - queue '{q}' in vhost '/' in exclusive use",
             (c, q) => Then(c.ConsumeAsync(q), () => c.BasicConsumeAsync(q, false, "", false, true, null, new Inbox(c)))),
         ["same tag"] = (530, 60, 20, "NOT_ALLOWED - attempt to reuse consumer tag 't'",
@@ -101,12 +112,13 @@ public sealed class AmqpErrorTests(AmqpClusters clusters)
     [Fact]
     public async Task An_unknown_virtual_host_is_not_allowed()
     {
-        var factory = clusters.Single.CreateFactory();
-        factory.VirtualHost = "none";
+        using var client = await RawAmqpClient.DialAsync(clusters.Single.Kafka.AmqpAddress.Port);
+        await client.LoginAsync("PLAIN", "\0guest\0guest"u8.ToArray());
+        client.Output.Method(0, MethodId.ConnectionTuneOk).UInt16(1).UInt32(8192).UInt16(0).End();
+        client.Output.Method(0, MethodId.ConnectionOpen).ShortString("none").ShortString("").Byte(0).End();
 
-        var error = await Assert.ThrowsAsync<BrokerUnreachableException>(() => factory.CreateConnectionAsync());
-
-        Assert.Contains("code=530, text='NOT_ALLOWED - vhost none not found'", error.InnerException!.Message);
+        await client.ExpectAsync(MethodId.ConnectionTune);
+        Assert.Equal((530, "NOT_ALLOWED - vhost none not found"), await client.ExpectCloseAsync());
     }
 
     [Fact]
@@ -114,11 +126,13 @@ public sealed class AmqpErrorTests(AmqpClusters clusters)
     {
         await using var connection = await clusters.Single.ConnectAsync();
         var channel = await connection.CreateChannelAsync();
-        var queue = await channel.TransientAsync(("x-message-ttl", (short)900), ("x-queue-mode", "lazy"), ("x-queue-leader-locator", "balanced"));
+        var queue =
+            await channel.TransientAsync(("x-message-ttl", (short)900), ("x-queue-mode", "lazy"), ("x-queue-leader-locator", "balanced"));
 
         await channel.ExchangeDeleteAsync("none");
         await channel.ExchangeDeclareAsync("amq.direct", "direct", durable: true);
-        await channel.QueueDeclareAsync(queue, false, false, false, Table(("x-message-ttl", 900L), ("x-queue-type", "classic"), ("mine", 1)));
+        await channel.QueueDeclareAsync(
+            queue, false, false, false, Table(("x-message-ttl", 900L), ("x-queue-type", "classic"), ("mine", 1)));
         await channel.ConsumeAsync(queue, false, ("x-cancel-on-ha-failover", true), ("mine", 1));
 
         Assert.Equal(0u, await channel.QueueDeleteAsync("none"));

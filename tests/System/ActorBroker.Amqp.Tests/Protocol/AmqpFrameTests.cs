@@ -89,7 +89,8 @@ public sealed class AmqpFrameTests(AmqpClusters clusters)
         client.Output.Method(1, MethodId.ChannelClose).UInt16(200).ShortString("").UInt32(0).End();
 
         await client.ExpectAsync(MethodId.TxSelectOk);
-        Assert.Equal((406, "PRECONDITION_FAILED - cannot switch from tx to confirm mode"), await client.ExpectCloseAsync(MethodId.ChannelClose));
+        Assert.Equal(
+            (406, "PRECONDITION_FAILED - cannot switch from tx to confirm mode"), await client.ExpectCloseAsync(MethodId.ChannelClose));
         await client.ExpectAsync(MethodId.ChannelCloseOk);
         client.Output.Method(1, MethodId.ChannelCloseOk).End();
         client.OpenChannel(1);

@@ -121,8 +121,26 @@ public sealed class AmqpLimitTests(LimitedNode node) : IClassFixture<LimitedNode
         cluster.Kafka.Advance(TimeSpan.FromMilliseconds(timeoutMs + 1000));
 
         var reason = await channel.FailureOfAsync(static () => Task.CompletedTask);
-        Assert.StartsWith($"PRECONDITION_FAILED - delivery acknowledgement on channel 1 timed out. Timeout value used: {timeoutMs} ms", reason.ReplyText);
+        Assert.StartsWith(
+            $"PRECONDITION_FAILED - delivery acknowledgement on channel 1 timed out. Timeout value used: {timeoutMs} ms", reason.ReplyText);
         Assert.True((await (await connection.CreateChannelAsync()).GetAsync(queue))!.IsRedelivered);
+    }
+
+    [Fact]
+    public async Task A_message_expires_only_at_the_head_and_an_unused_queue_is_deleted()
+    {
+        await using var connection = await cluster.ConnectAsync();
+        var channel = await connection.ConfirmingAsync();
+        var queue = await channel.DurableAsync(("x-expires", 86_400_000));
+        await channel.SendAsync(queue, "long", new() { Expiration = "3600000" });
+        await channel.SendAsync(queue, "short", new() { Expiration = "100" });
+
+        cluster.Kafka.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal(2u, await channel.MessageCountAsync(queue));
+        Assert.Equal("long", await channel.DrainAsync(queue));
+        cluster.Kafka.Advance(TimeSpan.FromDays(2));
+
+        await Eventually.Holds(() => !cluster.QueuesOf().Topology.State.Queues.ContainsKey(new("/", queue)));
     }
 
     [Fact]
@@ -139,7 +157,8 @@ public sealed class AmqpLimitTests(LimitedNode node) : IClassFixture<LimitedNode
         var clients = cluster.QueuesOf().Clients;
         var client = (await clients.ListAsync()).Clients!.Single(static one => one.Properties["connection_name"] is "inspected");
         Assert.Equal($"127.0.0.1:{connection.LocalPort} -> 127.0.0.1:{connection.RemotePort}", client.Name);
-        Assert.True(client.Channels is [{ Prefetch: 9, Unacknowledged: 1, Confirms: true, Consumers: [var consumer] }] && consumer.Queue == queue);
+        Assert.True(
+            client.Channels is [{ Prefetch: 9, Unacknowledged: 1, Confirms: true, Consumers: [var consumer] }] && consumer.Queue == queue);
         var reason = await channel.FailureOfAsync(() => Task.FromResult(clients.Disconnect(new(client.Name, "maintenance"))));
         Assert.Equal((320, "CONNECTION_FORCED - maintenance"), (reason.ReplyCode, reason.ReplyText));
     }

@@ -13,7 +13,8 @@ public sealed class AmqpPublishTests(AmqpClusters clusters)
     public async Task Properties_header_types_and_a_large_body_survive_a_durable_queue_on_every_node()
     {
         var headers = Table(
-            ("t", true), ("b", (sbyte)-1), ("B", (byte)200), ("s", (short)-2), ("u", (ushort)60_000), ("I", -3), ("i", 4_000_000_000u), ("l", -4L),
+            ("t", true), ("b", (sbyte)-1), ("B", (byte)200), ("s", (short)-2), ("u", (ushort)60_000), ("I", -3), ("i", 4_000_000_000u),
+            ("l", -4L),
             ("f", 1.5f), ("d", 2.5), ("D", 1.25m), ("T", new AmqpTimestamp(5)), ("V", null), ("S", new byte[] { 0xFF, 0, 0xC3 }),
             ("A", new List<object?> { 1, true }), ("F", Table(("n", 1L))));
         var sent = new BasicProperties
@@ -57,7 +58,8 @@ public sealed class AmqpPublishTests(AmqpClusters clusters)
         await using var connection = await clusters.Single.ConnectAsync();
         var channel = await connection.CreateChannelAsync();
         var fallback = await channel.ExchangeAsync("fanout");
-        var (topic, headers) = (await channel.ExchangeAsync("topic", ("alternate-exchange", fallback)), await channel.ExchangeAsync("headers"));
+        var (topic, headers) =
+            (await channel.ExchangeAsync("topic", ("alternate-exchange", fallback)), await channel.ExchangeAsync("headers"));
         var (words, tagged, rest) = (await channel.TransientAsync(), await channel.TransientAsync(), await channel.TransientAsync());
         await channel.QueueBindAsync(words, topic, "a.#");
         await channel.QueueBindAsync(words, topic, "*.b");
@@ -75,7 +77,8 @@ public sealed class AmqpPublishTests(AmqpClusters clusters)
         await channel.SendAsync("h", "h", exchange: topic);
         await channel.SendAsync("a", "a", exchange: topic);
 
-        Assert.Equal(("a a.b", "h", "z h a"), (await channel.DrainAsync(words), await channel.DrainAsync(tagged), await channel.DrainAsync(rest)));
+        Assert.Equal(
+            ("a a.b", "h", "z h a"), (await channel.DrainAsync(words), await channel.DrainAsync(tagged), await channel.DrainAsync(rest)));
     }
 
     [Fact]
@@ -99,10 +102,12 @@ public sealed class AmqpPublishTests(AmqpClusters clusters)
         var queue = await channel.DurableAsync(("x-max-length", 1), ("x-overflow", "reject-publish"));
         await channel.SendAsync(queue, "first");
 
-        var returned = await Assert.ThrowsAnyAsync<PublishException>(() => channel.BasicPublishAsync("", "none", true, new byte[1]).AsTask());
+        var returned =
+            await Assert.ThrowsAnyAsync<PublishException>(() => channel.BasicPublishAsync("", "none", true, new byte[1]).AsTask());
         var nacked = await Assert.ThrowsAnyAsync<PublishException>(() => channel.SendAsync(queue, "second"));
 
-        Assert.Equal((true, 2UL, false, 3UL), (returned.IsReturn, returned.PublishSequenceNumber, nacked.IsReturn, nacked.PublishSequenceNumber));
+        Assert.Equal(
+            (true, 2UL, false, 3UL), (returned.IsReturn, returned.PublishSequenceNumber, nacked.IsReturn, nacked.PublishSequenceNumber));
         Assert.Equal("first", await channel.DrainAsync(queue));
     }
 
@@ -112,7 +117,8 @@ public sealed class AmqpPublishTests(AmqpClusters clusters)
         const int count = 3000;
         await using var connection = await clusters.Single.ConnectAsync();
         var channel = await connection.CreateChannelAsync();
-        string[] queues = [await channel.DurableAsync(), await channel.TransientAsync(("x-max-length", 0), ("x-overflow", "reject-publish"))];
+        string[] queues =
+            [await channel.DurableAsync(), await channel.TransientAsync(("x-max-length", 0), ("x-overflow", "reject-publish"))];
         using var raw = await RawAmqpClient.OpenAsync(clusters.Single);
         raw.Output.Method(1, MethodId.ConfirmSelect).Flag(true).End();
         var open = new SortedSet<ulong>(Enumerable.Range(1, count).Select(static sequence => (ulong)sequence));

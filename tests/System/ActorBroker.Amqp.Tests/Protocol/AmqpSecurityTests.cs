@@ -27,7 +27,8 @@ public sealed class AmqpSecurityTests(AmqpClusters clusters)
 
         var error = await Assert.ThrowsAsync<BrokerUnreachableException>(() => cluster.ConnectAsync(0, user, password));
 
-        Assert.StartsWith("ACCESS_REFUSED - Login was refused", Assert.IsType<AuthenticationFailureException>(error.InnerException).Message);
+        Assert.StartsWith(
+            "ACCESS_REFUSED - Login was refused", Assert.IsType<AuthenticationFailureException>(error.InnerException).Message);
     }
 
     [Fact]
@@ -190,7 +191,7 @@ public sealed class AmqpTokenAndQuotaTests(TokenNode node) : IClassFixture<Token
     private string TokenOf(string user, int hours)
     {
         var now = cluster.Kafka.Now.ToUnixTimeSeconds();
-        string[] parts = ["""{"alg":"none"}""", $$"""{"sub":"{{user}}","iat":{{now - 60}},"exp":{{now + (hours * 3600)}}}""", ""];
+        string[] parts = ["""{"alg":"none"}""", $$"""{"sub":"{{user}}","iat":1,"exp":{{now + (hours * 3600)}}}""", ""];
         return string.Join('.', parts.Select(static part => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(part))));
     }
 }

@@ -34,7 +34,8 @@ internal sealed class Inbox(IChannel channel) : AsyncDefaultBasicConsumer(channe
     public override Task HandleBasicDeliverAsync(
         string consumerTag, ulong deliveryTag, bool redelivered, string exchange, string routingKey, IReadOnlyBasicProperties properties,
         ReadOnlyMemory<byte> body, CancellationToken cancellationToken = default) =>
-        messages.Writer.WriteAsync(new(Encoding.UTF8.GetString(body.Span), deliveryTag, redelivered, properties), cancellationToken).AsTask();
+        messages.Writer.WriteAsync(new(Encoding.UTF8.GetString(body.Span), deliveryTag, redelivered, properties), cancellationToken)
+            .AsTask();
 
     public override Task HandleBasicCancelAsync(string consumerTag, CancellationToken cancellationToken = default) =>
         Task.FromResult(Canceled.TrySetResult());
@@ -66,7 +67,8 @@ internal static class ClientCalls
         return name;
     }
 
-    public static Task SendAsync(this IChannel channel, string key, string text, BasicProperties? properties = null, string exchange = "") =>
+    public static Task SendAsync(
+        this IChannel channel, string key, string text, BasicProperties? properties = null, string exchange = "") =>
         channel.BasicPublishAsync(exchange, key, false, properties ?? new(), Encoding.UTF8.GetBytes(text)).AsTask();
 
     /// <summary>Sends the messages 0, 1 and so on.</summary>
@@ -95,7 +97,8 @@ internal static class ClientCalls
         return string.Join(' ', texts);
     }
 
-    public static async Task<Inbox> ConsumeAsync(this IChannel channel, string queue, bool autoAck = false, params (string, object?)[] arguments)
+    public static async Task<Inbox> ConsumeAsync(
+        this IChannel channel, string queue, bool autoAck = false, params (string, object?)[] arguments)
     {
         var inbox = new Inbox(channel);
         inbox.Tag = await channel.BasicConsumeAsync(queue, autoAck, "", Table(arguments), inbox);
