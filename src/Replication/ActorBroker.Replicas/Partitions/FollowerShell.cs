@@ -150,7 +150,10 @@ internal sealed class FollowerShell(ReplicaContext replica, AppendWriter writer)
     protected override void SetLogStart(Offset logStart)
     {
         replica.Log.SetLogStartOffset(logStart);
-        _ = LogStartCheckpoint.TryWrite(replica);
+        if (LogStartCheckpoint.TryWrite(replica))
+        {
+            DeletedSegments.Free(replica);
+        }
     }
 
     protected override void ReportDivergence(Offset at)

@@ -44,6 +44,8 @@ internal sealed class LogUpkeep(ReplicaContext replica, ReplicaTiering tiering)
             {
                 return new DeletedRecords(ReplicaError.DiskFull, Offset.Unknown);
             }
+
+            DeletedSegments.Free(replica);
         }
         catch (IOException e)
         {
