@@ -4,7 +4,7 @@ using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Diagnosis;
 
-/// <summary>Reports services that have failed or could not open their port, and failing queries.</summary>
+/// <summary>Reports services that have failed or could not open their port, failing queries, and queues with problems.</summary>
 internal static partial class ServiceChecks
 {
     private const string EntryName = Model.Configs.ServiceProblemsEntry.Name;
@@ -37,6 +37,11 @@ internal static partial class ServiceChecks
     private static Finding Of(string problem, int[] nodes)
     {
         var logs = nodes is [var only] ? $"the log of node {only}" : $"the logs of nodes {string.Join(", ", nodes)}";
+        if (QueueProblem().Match(problem) is { Success: true, Groups: [_, { Value: var text }] })
+        {
+            return Finding.Problem(text, $"Check the queue with actorbroker queues --describe, and see {logs}") with { Reporters = nodes };
+        }
+
         return FailingQuery().Match(problem) is { Success: true, Groups: [_, { Value: var id }] }
             ? Finding.Problem($"persistent query {id} is failing", $"Run the SQL statement EXPLAIN {id} to see its errors, or check {logs}")
                 with { Reporters = nodes, Subject = new(InventoryObject.Query, id) }
@@ -49,4 +54,7 @@ internal static partial class ServiceChecks
 
     [GeneratedRegex(@"^the sql service is unhealthy: persistent query (\S+) is failing$")]
     private static partial Regex FailingQuery();
+
+    [GeneratedRegex(@"^the queues service is unhealthy: (queue '.*)$")]
+    private static partial Regex QueueProblem();
 }

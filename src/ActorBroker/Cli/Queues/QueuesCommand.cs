@@ -1,0 +1,246 @@
+using System.CommandLine;
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using ActorBroker.Cli.Options;
+using ActorBroker.Model.Text;
+using static ActorBroker.Cli.Queues.ManagementClient;
+
+namespace ActorBroker.Cli.Queues;
+
+/// <summary><c>queues</c>: operates queues and their routing through the management API.</summary>
+internal sealed partial class QueuesCommand
+{
+    private readonly CommandContext context;
+    private readonly ClusterAccess access = new();
+    private readonly Option<string?> url = CommonOptions.Text(
+        UrlOption, "url", "The management API. Default: http://HOST:8080/rabbitmq on the bootstrap servers.");
+    private readonly Option<bool> json = CommonOptions.Json();
+    private readonly Option<string?> vhost = CommonOptions.Text(
+        "--vhost", "name", "The virtual host. Default: all for lists, --import and --export, and otherwise /.");
+    private readonly Option<string?> queue = CommonOptions.Text("--queue", "name", "The queue.");
+    private readonly Option<string?> exchange = CommonOptions.Text("--exchange", "name", "The exchange. In a binding, it is the source.");
+    private readonly Option<string?> toExchange =
+        CommonOptions.Text("--to-exchange", "name", "A binding's destination, instead of --queue.");
+    private readonly Option<string?> routingKey = CommonOptions.Text("--routing-key", "key", "A binding's routing key. Default: empty.");
+    private readonly Option<string?> type = CommonOptions.Text(
+        "--type", "type", "classic or quorum for a queue; direct, fanout, topic, headers or x-delayed-message for an exchange.");
+    private readonly Option<bool> transient = CommonOptions.Flag("--transient", "With --create: keep the messages in one node's memory.");
+    private readonly Option<string[]> arguments = CommonOptions.Texts(
+        "--argument", "key=value", "An argument, or a key of a policy. Numbers, true, false and quoted strings are read as JSON.");
+    private readonly Option<bool> ifEmpty = CommonOptions.Flag("--if-empty", "With --delete: fail if the queue has ready messages.");
+    private readonly Option<bool> ifUnused =
+        CommonOptions.Flag("--if-unused", "Fail if the queue has consumers, or the exchange has bindings.");
+    private readonly Option<int?> count =
+        CommonOptions.Number("--max-messages", "The number of messages. Default: 10 to peek, and all to replay.");
+    private readonly Option<string?> toQueue = CommonOptions.Text("--to-queue", "name", "With --replay: move all messages to this queue.");
+    private readonly Option<string?> policy = CommonOptions.Text("--policy", "name", "The policy.");
+    private readonly Option<string?> pattern = CommonOptions.Text("--pattern", "regex", "The names that the policy applies to.");
+    private readonly Option<string?> applyTo = CommonOptions.Word(
+        "--apply-to", "What the policy applies to. Default: all.", "all", "queues", "classic_queues", "quorum_queues", "exchanges");
+    private readonly Option<int?> priority =
+        CommonOptions.Number("--priority", "Only the matching policy with the highest priority applies.");
+    private readonly Option<string?> connection = CommonOptions.Text("--connection", "name", "The connection, as --connections names it.");
+    private readonly Option<string?> file = CommonOptions.Text("--file", "file", "With --import: the definitions file.");
+    private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "With --import: check the file, and change nothing.");
+    private readonly Option<bool> yes = CommonOptions.Yes();
+    private readonly Dictionary<Option<bool>, (Func<QueuesCall, Task> Run, Option[] Options)> actions = [];
+
+    private QueuesCommand(CommandContext context)
+    {
+        this.context = context;
+        Add("--list", "List the queues with their messages and consumers.", ListAsync);
+        Add("--describe", "Show a queue's counts, settings, bindings and consumers.", DescribeAsync, queue);
+        Add("--create", "Create a queue.", CreateAsync, queue, type, transient, arguments);
+        Add("--delete", "Delete a queue with its messages.", DeleteAsync, queue, ifEmpty, ifUnused, yes);
+        Add("--purge", "Delete a queue's ready messages.", PurgeAsync, queue, yes);
+        Add("--peek", "Show a queue's oldest ready messages without consuming them.", PeekAsync, queue, count);
+        Add("--replay", "Move dead letters back to their queues. Exit with 1 if any stay.", ReplayAsync, queue, count, toQueue, yes);
+        Add("--exchanges", "List the exchanges.", ListExchangesAsync);
+        Add("--create-exchange", "Create a durable exchange.", CreateExchangeAsync, exchange, type, arguments);
+        Add("--delete-exchange", "Delete an exchange with its bindings.", DeleteExchangeAsync, exchange, ifUnused, yes);
+        Add("--bindings", "List the bindings.", ListBindingsAsync);
+        Add("--bind", "Bind an exchange to a queue or another exchange.", BindAsync, exchange, queue, toExchange, routingKey, arguments);
+        Add("--unbind", "Delete a binding.", UnbindAsync, exchange, queue, toExchange, routingKey, arguments);
+        Add("--policies", "List the policies.", ListPoliciesAsync);
+        Add("--set-policy", "Create or replace a policy.", SetPolicyAsync, policy, pattern, applyTo, priority, arguments);
+        Add("--delete-policy", "Delete a policy.", DeletePolicyAsync, policy, yes);
+        Add("--vhosts", "List the virtual hosts.", ListVirtualHostsAsync);
+        Add("--create-vhost", "Create a virtual host.", CreateVirtualHostAsync);
+        Add("--delete-vhost", "Delete a virtual host with its queues and messages.", DeleteVirtualHostAsync, yes);
+        Add("--connections", "List the clients' connections.", ListConnectionsAsync);
+        Add("--disconnect", "Close a connection.", DisconnectAsync, connection, yes);
+        Add("--import", "Import RabbitMQ's definitions file, and list what was skipped.", ImportAsync, file, dryRun);
+        Add("--export", "Print the definitions in RabbitMQ's format.", ExportAsync);
+
+        void Add(string flag, string description, Func<QueuesCall, Task> run, params Option[] options) =>
+            actions.Add(CommonOptions.Flag(flag, description), (run, options));
+    }
+
+    private IEnumerable<Option> ActionOptions => actions.Values.SelectMany(static action => action.Options).Distinct();
+
+    public static Command Build(CommandContext context)
+    {
+        var self = new QueuesCommand(context);
+        var command = new Command("queues", "Operate queues, exchanges, bindings, policies and AMQP connections.");
+        foreach (var option in (Option[])[.. self.actions.Keys, self.vhost, .. self.ActionOptions, self.url])
+        {
+            command.Add(option);
+        }
+
+        command.Add(self.access);
+        command.Add(self.json);
+        command.SetAction(self.RunAsync);
+        return command;
+    }
+
+    private static async Task ListAsync(QueuesCall call)
+    {
+        var queues = await call.GetAsync<JsonArray>(call.Scoped("queues"));
+        call.Print.Table(
+            queues, ("VHOST", "vhost"), ("NAME", "name"), ("TYPE", "type"), ("DURABLE", "durable"), ("STATE", "state"),
+            ("#READY", "messages_ready"), ("#UNACKED", "messages_unacknowledged"), ("#CONSUMERS", "consumers"), ("POLICY", "policy"));
+        foreach (var queue in QueuePrinter.Items(queues).Where(static queue => queue["problem"] is not null))
+        {
+            call.Context.Warn($"queue {QueuePrinter.Cell(queue["name"])}: {QueuePrinter.Cell(queue["problem"])}.");
+        }
+    }
+
+    private static void ReportCreation(QueuesCall call, ManagementResponse response, string kind, string name) => call.Print.Lines(
+        new { Name = name, Created = response.Status == HttpStatusCode.Created },
+        response.Status == HttpStatusCode.Created ? $"Created {kind} {name}." : $"The {kind} {name} already exists.");
+
+    private static async Task ExportAsync(QueuesCall call)
+    {
+        var definitions = await call.GetAsync<JsonObject>(call.Scoped("definitions"));
+        call.Context.Json(definitions);
+        if ((long?)definitions["omitted"] is > 0 and var omitted)
+        {
+            throw new CommandException($"the export is incomplete: you are not authorized to describe {omitted} definition(s).");
+        }
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        var action = CommonOptions.Single(parsed, [.. actions.Keys]);
+        var (run, allowed) = actions[action];
+        if (ActionOptions.Except(allowed).FirstOrDefault(option => parsed.GetResult(option) is { Implicit: false }) is { } extra)
+        {
+            throw CommandException.Usage($"{extra.Name} cannot be used with {action.Name}.");
+        }
+
+        if (parsed.GetValue(count) < 1)
+        {
+            throw CommandException.Usage($"{count.Name} must be at least 1.");
+        }
+
+        using var client = await OpenAsync(parsed.GetValue(url), access.Settings(parsed).Admin(), cancellation);
+        await run(new(context, client, parsed, new(context, parsed.GetValue(json)), parsed.GetValue(vhost), cancellation));
+        return ExitCode.Ok;
+    }
+
+    private async Task DescribeAsync(QueuesCall call)
+    {
+        var found = await call.GetAsync<JsonObject>(QueuePath(call));
+        found["bindings"] = await call.GetAsync<JsonArray>($"{QueuePath(call)}/bindings");
+        call.Print.Describe(found);
+    }
+
+    private async Task CreateAsync(QueuesCall call)
+    {
+        var table = ReadArguments(call);
+        if (call.Parsed.GetValue(type) is { } chosen)
+        {
+            table["x-queue-type"] = chosen;
+        }
+
+        var body = new JsonObject { ["durable"] = !call.Parsed.GetValue(transient), ["arguments"] = table };
+        ReportCreation(call, await call.SendAsync(HttpMethod.Put, QueuePath(call), body), "queue", call.Required(queue));
+    }
+
+    private async Task DeleteAsync(QueuesCall call)
+    {
+        var found = await call.GetAsync<JsonObject>(QueuePath(call));
+        await ConfirmAsync(call, $"Delete queue {call.Required(queue)} with its {found["messages"] ?? "unavailable"} message(s)?");
+        await call.SendAsync(HttpMethod.Delete, $"{QueuePath(call)}?if-empty={Flag(call, ifEmpty)}&if-unused={Flag(call, ifUnused)}");
+        call.Report(call.Required(queue), $"Deleted queue {call.Required(queue)}.");
+    }
+
+    private async Task PurgeAsync(QueuesCall call)
+    {
+        await ConfirmAsync(call, $"Delete all ready messages of queue {call.Required(queue)}?");
+        var response = await call.SendAsync(HttpMethod.Delete, $"{QueuePath(call)}/contents");
+        var purged = long.TryParse(response.Headers.GetValueOrDefault("X-Message-Count"), out var number) ? number : (long?)null;
+        call.Print.Lines(new { Name = call.Required(queue), Purged = purged },
+            $"Purged {purged} message(s) from queue {call.Required(queue)}.");
+    }
+
+    private async Task PeekAsync(QueuesCall call)
+    {
+        var wanted = call.Parsed.GetValue(count) ?? 10;
+        var messages = await call.GetAsync<JsonArray>($"{QueuePath(call)}/peek?count={wanted}");
+        call.Print.Messages(messages);
+        if (messages.Count < wanted && (long?)messages.LastOrDefault()?["message_count"] is > 0 and var rest)
+        {
+            context.Warn($"the response has reached its size limit, so {rest} more message(s) are not shown.");
+        }
+    }
+
+    private async Task ReplayAsync(QueuesCall call)
+    {
+        var destination = call.Parsed.GetValue(toQueue);
+        await ConfirmAsync(call, $"Move the messages of {call.Required(queue)} to {destination ?? "the queues that they came from"}?");
+        var body = new JsonObject { ["count"] = call.Parsed.GetValue(count), ["destination"] = destination };
+        var report = await call.FollowAsync($"{QueuePath(call)}/replay?progress=true", body, "messages");
+        call.Print.Replay(report);
+        if (report["failure"] is not null || (long?)report["skipped"] > 0)
+        {
+            throw new CommandException(report["failure"] is { } failure
+                ? $"the replay stopped: {QueuePrinter.Cell(failure)}."
+                : $"{report["skipped"]} message(s) were not replayed.");
+        }
+    }
+
+    private async Task ImportAsync(QueuesCall call)
+    {
+        var path = call.Required(file);
+        var definitions =
+            JsonInput.Parse(TextInput.ReadText(path, TextInput.MaxDataBytes), path) is { ValueKind: JsonValueKind.Object } root
+            ? JsonObject.Create(root)!
+            : throw CommandException.Usage($"{path}: expected a JSON object, as rabbitmqctl export_definitions writes it.");
+        var report =
+            await call.FollowAsync($"{call.Scoped("definitions")}?progress=true&dry_run={Flag(call, dryRun)}", definitions, "changes");
+        call.Print.Import(report);
+        if (report["failure"] is { } failure)
+        {
+            throw new CommandException($"the import stopped, and continues if you repeat it: {QueuePrinter.Cell(failure)}.");
+        }
+    }
+
+    private static string Flag(QueuesCall call, Option<bool> option) => call.Parsed.GetValue(option) ? "true" : "false";
+
+    private string QueuePath(QueuesCall call) => PathOf("queues", call.VirtualHost, call.Required(queue));
+
+    private Task ConfirmAsync(QueuesCall call, string question) =>
+        context.ConfirmAsync(question, call.Parsed.GetValue(yes), call.Cancellation);
+
+    private JsonObject ReadArguments(QueuesCall call)
+    {
+        JsonObject table = [];
+        foreach (var (key, text) in call.Parsed.GetRequiredValue(arguments).Select(one => CommonOptions.Assignment(one, arguments.Name)))
+        {
+            try
+            {
+                // These name an exchange or a routing key, which can look like a number.
+                var isName = key.EndsWith("-exchange", StringComparison.Ordinal) || key.EndsWith("-routing-key", StringComparison.Ordinal);
+                table[key] = isName && text is not ['"', ..] ? text : JsonNode.Parse(text);
+            }
+            catch (JsonException)
+            {
+                table[key] = text;
+            }
+        }
+
+        return table;
+    }
+}
