@@ -40,6 +40,8 @@ const all: readonly View[] = [
     { name: "Overview", path: "", key: "o", needs: "/overview", page: later(async () => (await import("./views/Overview")).Overview) },
     { name: "Flow", path: "flow", key: "f", needs: "/flow", page: later(async () => (await import("./views/Flow")).Flow) },
     { name: "Topics", path: "topics", key: "t", needs: "/topics", apart: true, page: later(async () => (await import("./views/Topics")).Topics) },
+    { name: "Queues", path: "queues", key: "u", needs: () => session.value?.queues === true,
+        page: later(async () => (await import("./views/Queues")).Queues) },
     { name: "Schemas", path: "schemas", key: "h", needs: "/schemas", page: later(async () => (await import("./views/Schemas")).Schemas) },
     { name: "Connectors", path: "connectors", key: "k", needs: () => session.value?.connect === true,
         page: later(async () => (await import("./views/Connectors")).Connectors) },

@@ -11,6 +11,7 @@ import { flow } from "./flow.mjs";
 import { links } from "./links.mjs";
 import { logins } from "./logins.mjs";
 import { connectors } from "./connectors.mjs";
+import { queues } from "./queues.mjs";
 import { schemas } from "./schemas.mjs";
 import { sql } from "./sql.mjs";
 import { hostileValues, losesNode, newcomer, tail } from "./stories.mjs";
@@ -188,6 +189,7 @@ const base = cluster.console();
 const browser = await launch();
 
 const flowOnItsOwnNode = () => part("the flow diagram", () => flow({ browser, work, check, eventually }));
+const theQueues = () => part("queues are inspected, replayed and purged", () => queues({ browser, work, check, eventually }));
 const theDemo = (picturePath) => part("the demo", () => demo({ browser, check, picturePath }));
 
 async function everything() {
@@ -208,6 +210,7 @@ async function everything() {
     await part("a cluster is rebalanced and shrunk", () => balancing(stories));
     await part("a group shows uncommitted partitions", () => uncommitted(stories));
     await flowOnItsOwnNode();
+    await theQueues();
     await theDemo(short ? null : join(pictures, "demo.png"));
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));
@@ -240,6 +243,7 @@ async function onThreeNodes() {
 try {
     const only = {
         "--flow": flowOnItsOwnNode,
+        "--queues": theQueues,
         "--demo": () => theDemo(join(pictures, "demo.png")),
         "--logins": () => part("logins", () => logins({ browser, work, check, eventually, get, picture: () => {} })),
     };

@@ -20,6 +20,9 @@ export const connectRoot = "/connect";
 /** Paths with this prefix go to the SQL service. */
 export const sqlRoot = "/sql";
 
+/** Paths with this prefix go to RabbitMQ's management API. */
+export const queuesRoot = "/rabbitmq";
+
 /** Who is logged in here, and what this node allows; null until it has answered. */
 export const session = signal<Session | null>(null);
 
@@ -42,7 +45,8 @@ export async function request<T>(method: string, path: string, body?: unknown, a
     }
 
     const text = await response.text();
-    return (text === "" ? undefined : JSON.parse(text, path.startsWith(`${connectRoot}/`) ? keepDigits : undefined)) as T;
+    const hasLongs = path.startsWith(`${connectRoot}/`) || path.startsWith(`${queuesRoot}/`);
+    return (text === "" ? undefined : JSON.parse(text, hasLongs ? keepDigits : undefined)) as T;
 }
 
 /** Sends a request and returns the successful response, with its body unread. Throws an ApiError. */
@@ -105,7 +109,7 @@ async function send(method: string, path: string, body: unknown, abort: AbortSig
     return answer;
 }
 
-/** Preserves integers beyond 2^53, such as a source connector's offsets, for JSON.stringify. */
+/** Preserves integers beyond 2^53, such as a source connector's offsets or a message's headers, for JSON.stringify. */
 function keepDigits(_: string, value: unknown, context?: { source?: string }): unknown {
     return Number.isInteger(value) && !Number.isSafeInteger(value) && context?.source
         ? (JSON as JSON & { rawJSON(text: string): unknown }).rawJSON(context.source)
@@ -135,7 +139,7 @@ export async function begin(): Promise<void> {
 
 /** The address of a stream or a download. */
 export const address = (path: string): string =>
-    ([registryRoot, connectRoot, sqlRoot].some((one) => path.startsWith(`${one}/`)) ? path : root + path);
+    ([registryRoot, connectRoot, sqlRoot, queuesRoot].some((one) => path.startsWith(`${one}/`)) ? path : root + path);
 
 /** A query without what is empty. */
 export function query(values: Record<string, string | number | boolean | null | undefined>): string {

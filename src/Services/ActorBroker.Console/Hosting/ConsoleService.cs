@@ -52,6 +52,7 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
             Inventory = context.Inventory,
             Time = context.Time,
             HasConfiguredMasks = context.Options.Console.Masking.Count > 0,
+            HasQueues = context.Node is not ExternalNode,
             HasSql = context.Options.Sql.Enabled && context.Node is not ExternalNode,
             HasConnect = context.Options.Connect.Enabled && context.Node is not ExternalNode,
         };

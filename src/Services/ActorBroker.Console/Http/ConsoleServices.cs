@@ -31,6 +31,8 @@ internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node
 
     public bool HasSql { get; init; }
 
+    public bool HasQueues { get; init; }
+
     /// <summary>Returns whether a topic belongs to the broker or to a service, and not to a user.</summary>
     public bool IsInternal(TopicDescription topic) => topic.IsInternal || Inventory.IsInternal(topic.Name);
 }

@@ -83,6 +83,9 @@ public sealed record SessionInfo(string? Principal, IReadOnlyList<string> MayLog
     /// <summary>Gets whether this node serves the SQL REST API.</summary>
     public bool Sql { get; init; }
 
+    /// <summary>Gets whether this node serves RabbitMQ's management API.</summary>
+    public bool Queues { get; init; }
+
     /// <summary>Gets the user's groups, for which ACLs name <c>Group:NAME</c>.</summary>
     public IReadOnlyList<string> Groups { get; init; } = [];
 

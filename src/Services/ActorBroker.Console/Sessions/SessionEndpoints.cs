@@ -58,7 +58,7 @@ internal static class SessionEndpoints
             info with
             {
                 ExternalSchemaRegistry = services.Options.SchemaRegistry is not null, Connect = services.HasConnect, Sql = services.HasSql,
-                MayLogIn = services.Sso is null ? info.MayLogIn : [.. info.MayLogIn, "sso"],
+                Queues = services.HasQueues, MayLogIn = services.Sso is null ? info.MayLogIn : [.. info.MayLogIn, "sso"],
                 SsoUrl = services.Sso?.LoginUrl, SsoError = services.Sso?.TakeFailure(request.Http), LogoutUrl = logoutUrl,
             },
             FrameJson.Default.SessionInfo);

@@ -51,6 +51,18 @@ public sealed partial class UnusedServicesTests
                     () => ListeningPorts(process.Id).Order().SequenceEqual(offsets.Select(offset => port + index + offset)),
                     details: () => string.Join(", ", ListeningPorts(process.Id)));
             }
+
+            // The console loads the queues only when one of their pages calls the management API.
+            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://127.0.0.1:{port + ConsolePort}") };
+            foreach (var path in (string[])["/queues", "/api/v1/session", "/api/v1/overview", "/api/v1/topics", "/api/v1/flow"])
+            {
+                await http.GetStringAsync(path);
+            }
+
+            var maps = $"/proc/{cluster.Processes.First().Id}/maps";
+            Assert.DoesNotMatch(@"ActorBroker\.(Amqp|Queues)", await File.ReadAllTextAsync(maps));
+            Assert.Equal("[]", await http.GetStringAsync("/rabbitmq/api/queues"));
+            Assert.Contains("ActorBroker.Queues.dll", await File.ReadAllTextAsync(maps));
         }
         finally
         {
@@ -72,6 +84,6 @@ public sealed partial class UnusedServicesTests
     }
 
     [GeneratedRegex(@"/(ActorBroker\.(Backup|Balancing|Client|Connect|Console|Http|Mirroring|Rest|Schema|Sql|Streams|Tiering)"
-        + @"|ActorBroker\.Services\.Runtime|AWSSDK|Microsoft\.AspNetCore)[\w.]*\.dll")]
+        + @"|ActorBroker\.(Amqp|Queues|Services\.Runtime)|AWSSDK|Microsoft\.AspNetCore)[\w.]*\.dll")]
     private static partial Regex ServiceAssembly();
 }

@@ -1,0 +1,105 @@
+import { mkdirSync } from "node:fs";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { barriers, open, overflow } from "./browser.mjs";
+import { Cluster, root } from "./cluster.mjs";
+
+const hostile = "<img src=x onerror=alert(1)> a/b";
+
+/** Peeks at dead letters, replays and purges them, follows a binding and closes a connection, on a dedicated node. */
+export async function queues({ browser, work, check, eventually }) {
+    mkdirSync(join(work, "queues"));
+    const node = new Cluster(join(work, "queues"), 1);
+    node.start("amqp.listener=127.0.0.1:{port+400}", "offsets.topic.num.partitions=1", "share.coordinator.state.topic.num.partitions=1");
+    const api = async (path, body) => (await eventually(
+        () => fetch(`${node.console()}/rabbitmq/api/${path}`,
+            body && { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) }),
+        (response) => response.ok)).text().then((text) => text && JSON.parse(text));
+    const ready = (queue, count) => eventually(() => api(`queues/%2F/${encodeURIComponent(queue)}`), (one) => one.messages_ready === count);
+    const { page, complaints, close } = await open(browser, node.console());
+    const dialog = page.getByRole("dialog");
+    const click = (name, within = page) => within.getByRole("button", { name, exact: true }).click();
+    const inspect = async (view, schemes = ["light"]) => {
+        for (const colorScheme of schemes) {
+            await page.emulateMedia({ colorScheme });
+            complaints.push(...await barriers(page));
+            await page.screenshot({ path: join(root, `artifacts/console/queues-${view}-${colorScheme}.png`), fullPage: true });
+        }
+
+        await page.setViewportSize({ width: 390, height: 844 });
+        complaints.push(...await overflow(page) > 0 ? [`${view} is too wide`] : []);
+        await page.setViewportSize({ width: 1280, height: 800 });
+    };
+    let client;
+    try {
+        await fill(api);
+        await ready("orders.dead", 2);
+        await page.goto("/queues");
+        await page.getByRole("link", { name: hostile }).waitFor();
+        await inspect("list");
+        await page.getByRole("link", { name: "orders.dead" }).click();
+        await click("Peek");
+        await page.getByText(`${hostile} (rejected)`).first().waitFor();
+        await inspect("queue", ["dark", "light"]);
+        await click("Show message 1");
+        await dialog.getByText("x-death", { exact: true }).waitFor();
+        await inspect("message");
+        await click("Close", dialog);
+        check("a peek consumes nothing", (await api("queues/%2F/orders.dead")).message_stats.deliver_get === 0);
+
+        await click("Replay dead letters");
+        await click("Replay", dialog);
+        await dialog.getByText("Replayed 2 messages").waitFor();
+        await inspect("replay");
+        await ready(hostile, 2);
+
+        await page.goto("/queues/exchanges");
+        await page.getByRole("link", { name: "orders", exact: true }).click();
+        await page.getByText("order.#").waitFor();
+        await inspect("exchange");
+        await page.getByRole("link", { name: hostile }).click();
+        await click("Purge");
+        await click("Purge", dialog);
+        await ready(hostile, 0);
+
+        client = logIn(node.port + 400);
+        await page.goto("/queues/connections");
+        await page.getByRole("button", { name: /^Disconnect/ }).waitFor();
+        await inspect("connections");
+        await page.getByRole("button", { name: /^Disconnect/ }).click();
+        await click("Disconnect", dialog);
+        await page.getByText("No AMQP clients are connected.").waitFor();
+        check("the queue pages work without browser errors or barriers", complaints.length === 0, complaints.join("; "));
+    } finally {
+        client?.destroy();
+        await close();
+        node.end();
+    }
+}
+
+async function fill(api) {
+    const deadLetters = { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": "orders.dead" };
+    await api("definitions/%2F", {
+        exchanges: [{ name: "orders", type: "topic" }],
+        queues: [{ name: hostile, arguments: deadLetters }, { name: "orders.dead" }],
+        bindings: [{ source: "orders", destination: hostile, destination_type: "queue", routing_key: "order.#" }],
+    });
+    for (const payload of [hostile, '{"item":"pear"}']) {
+        await api("exchanges/%2F/orders/publish", { routing_key: "order.paid", payload, properties: { headers: { [hostile]: hostile } } });
+    }
+
+    await api(`queues/%2F/${encodeURIComponent(hostile)}/get`, { count: 2, ackmode: "reject_requeue_false" });
+}
+
+/** Opens an AMQP connection as guest, and hangs up when the broker closes it. */
+function logIn(port) {
+    const method = (id, hex) => Buffer.from(`010000${(4 + hex.length / 2).toString(16).padStart(8, "0")}000a00${id}${hex}ce`, "hex");
+    const text = (value) => Buffer.from(value).toString("hex");
+    const replies = {
+        10: [method("0b", `0000000005${text("PLAIN")}0000000c${text("\0guest\0guest")}05${text("en_US")}`)], // start
+        30: [method("1f", "0010000200000000"), method("28", `01${text("/")}0000`)], // tune
+    };
+    const socket = connect(port, "127.0.0.1", () => socket.write("AMQP\0\0\x09\x01"));
+    socket.on("data", (frame) => (frame[10] === 50 ? socket.destroy() : replies[frame[10]]?.forEach((reply) => socket.write(reply))));
+    return socket.on("error", () => socket.destroy());
+}

@@ -1,0 +1,54 @@
+// The node's RabbitMQ management API, which accepts the console's session.
+import { route } from "../router";
+import { queuesRoot, session } from "./client";
+
+export type Fields = Record<string, unknown>;
+export interface Named { vhost: string; name: string }
+export interface Consumer { consumer_tag: string; prefetch_count: number; ack_required: boolean;
+    channel_details: { name: string; user: string } }
+/** A queue whose node is unavailable has no counts. */
+export interface Queue extends Named {
+    type: string; durable: boolean; exclusive: boolean; auto_delete: boolean; state: string; arguments: Fields; topic: string | null;
+    policy: string | null; effective_policy_definition: Fields; node?: string; problem?: string | null; consumers?: number;
+    messages?: number; messages_ready?: number; messages_unacknowledged?: number; message_bytes_ready?: number;
+    head_message_enqueued_at?: number | null; consumer_details?: Consumer[];
+    message_stats?: Record<"publish" | "ack" | "dead_letter" | "drop" | "reject_publish", number>;
+}
+export interface Exchange extends Named { type: string; durable: boolean; auto_delete: boolean; internal: boolean; arguments: Fields;
+    policy: string | null; topic: string | null }
+export interface Binding { vhost: string; source: string; destination: string; destination_type: "queue" | "exchange";
+    routing_key: string; arguments: Fields; properties_key: string }
+export interface Connection extends Named { user: string; node: string; state: string; channels: number; connected_at: number;
+    user_provided_name: string | null; client_properties: Fields }
+export interface QueueMessage { exchange: string; routing_key: string; redelivered: boolean; payload: string; payload_bytes: number;
+    payload_encoding: string; properties: Fields & { headers?: Fields } }
+export interface Replay { replayed: number; skipped: number; failure: string | null; queues: { name: string; messages: number }[];
+    reasons: { reason: string; messages: number }[] }
+
+export const managementPath = (...names: string[]): string => `${queuesRoot}/api${route(...names)}`;
+
+export const mayChangeQueues = (): boolean => !session.value?.readOnly;
+
+/** The default exchange has an empty name, which a path cannot contain. */
+export const exchangeId = (name: string): string => (name === "" ? "amq.default" : name);
+
+export const queueLink = (vhost: string, name: string): string => route("queues", "queue", vhost, name);
+
+export const exchangeLink = (vhost: string, name: string): string => route("queues", "exchange", vhost, exchangeId(name));
+
+export const keyOf = ({ vhost, name }: Named): string => JSON.stringify([vhost, name]);
+
+export const fieldText = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
+
+export const fieldsText = (fields: Fields): string =>
+    Object.entries(fields).map(([name, value]) => `${name}=${fieldText(value)}`).join(", ");
+
+export const lifetimeOf = (queue: Queue): string =>
+    (queue.exclusive ? "exclusive" : queue.durable ? "durable" : "transient") + (queue.auto_delete ? ", auto-delete" : "");
+
+/** Returns the latest entry of a message's x-death header. Any publisher can set that header, so its shape is checked. */
+export function deathOf(message: QueueMessage): { queue: string; reason: string } | null {
+    const deaths = message.properties.headers?.["x-death"];
+    const { queue, reason } = (Array.isArray(deaths) ? deaths[0] as Fields | null : null) ?? {};
+    return typeof queue === "string" ? { queue, reason: fieldText(reason ?? "unknown") } : null;
+}

@@ -1,0 +1,83 @@
+import type { JSX } from "preact";
+import { useApi } from "../api/hooks";
+import { keyOf, lifetimeOf, managementPath, type Queue, queueLink } from "../api/queues";
+import { parts, useParam } from "../router";
+import { count, visible } from "../ui/format";
+import { Facts, Page, Show, Tabs } from "../ui/parts";
+import { type Column, matcher, Search, Table } from "../ui/Table";
+import { QueuePage, QueueState } from "./Queue";
+import { Connections } from "./QueueConnections";
+import { ExchangePage, Exchanges } from "./QueueExchanges";
+
+interface Totals { queue_totals: { messages_ready: number; messages_unacknowledged: number; messages_delayed?: number };
+    object_totals: { consumers: number; connections: number } }
+
+const tabs = [
+    { id: "queues", name: "Queues", link: "/queues" },
+    { id: "exchanges", name: "Exchanges", link: "/queues/exchanges" },
+    { id: "connections", name: "Connections", link: "/queues/connections" },
+];
+
+/** The lists of queues, exchanges and connections, or one queue or exchange. */
+export function Queues(): JSX.Element {
+    const [, section = "queues", vhost, name] = parts.value;
+    if (vhost !== undefined && name !== undefined) {
+        const Detail = section === "exchange" ? ExchangePage : QueuePage;
+        return <Detail key={keyOf({ vhost, name })} vhost={vhost} name={name} />;
+    }
+
+    return (
+        <Page title="Queues">
+            <Tabs label="Queue sections" tabs={tabs} now={section} />
+            {section === "exchanges" ? <Exchanges /> : section === "connections" ? <Connections /> : <List />}
+        </Page>
+    );
+}
+
+function List(): JSX.Element {
+    const loaded = useApi<Queue[]>(managementPath("queues"), 3000);
+    const totals = useApi<Totals>(managementPath("overview"), 5000).data;
+    const [search] = useParam("q");
+    const [all, matches] = [loaded.data ?? [], matcher(search)];
+    const rows = all.filter((queue) => matches(`${queue.vhost} ${queue.name}`));
+    const empty = all.length > 0 ? <p>No matching queues.</p> : (
+        <>
+            <p><strong>There are no queues yet.</strong></p>
+            <p>
+                Set <code>amqp.listener</code> and connect a RabbitMQ client, or import your definitions
+                with <code>actorbroker queues --import</code>.
+            </p>
+        </>
+    );
+    const facts = [
+        { name: "Ready", value: count(totals?.queue_totals.messages_ready) },
+        { name: "Unacknowledged", value: count(totals?.queue_totals.messages_unacknowledged) },
+        { name: "Delayed", value: count(totals?.queue_totals.messages_delayed) },
+        { name: "Consumers", value: count(totals?.object_totals.consumers) },
+        { name: "Connections", value: count(totals?.object_totals.connections), link: "/queues/connections" },
+    ];
+    return (
+        <>
+            <Facts facts={facts} />
+            <Search label="Search queues" of="queue" total={all.length} found={rows.length} />
+            <Show of={loaded}>{() => <Table label="Queues" rows={rows} columns={columns} rowKey={keyOf} sort="name" empty={empty} />}</Show>
+        </>
+    );
+}
+
+const columns: Column<Queue>[] = [
+    { id: "name", head: "Name", value: (queue) => queue.name, title: (queue) => queue.name,
+        cell: (queue) => <a href={queueLink(queue.vhost, queue.name)}>{visible(queue.name)}</a> },
+    { id: "vhost", head: "Virtual host", width: 8, from: "medium", value: (queue) => queue.vhost, title: (queue) => queue.vhost,
+        cell: (queue) => visible(queue.vhost) },
+    { id: "type", head: "Type", width: 11, from: "wide", value: (queue) => queue.type, title: lifetimeOf,
+        cell: (queue) => `${queue.type}, ${lifetimeOf(queue)}` },
+    { id: "state", head: "State", width: 6.5, value: (queue) => (queue.problem ? "problem" : queue.state),
+        title: (queue) => queue.problem ?? "", cell: (queue) => <QueueState queue={queue} /> },
+    { id: "ready", head: "Ready", width: 6.5, number: true, value: (queue) => queue.messages_ready ?? null,
+        cell: (queue) => count(queue.messages_ready) },
+    { id: "unacked", head: "Unacked", width: 6.5, from: "medium", number: true, value: (queue) => queue.messages_unacknowledged ?? null,
+        cell: (queue) => count(queue.messages_unacknowledged) },
+    { id: "consumers", head: "Consumers", width: 7, from: "medium", number: true, value: (queue) => queue.consumers ?? null,
+        cell: (queue) => count(queue.consumers) },
+];
