@@ -161,6 +161,27 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "A persistent SQL query keeps failing: EXPLAIN shows its errors" }
 
+      # Exclude the queues that are meant to drop messages, such as those with a TTL and without a dead-letter exchange.
+      - alert: QueueDropsMessages
+        expr: sum by (job, vhost, queue) (increase(actorbroker_queue_dropped_total[10m])) > 0
+        labels: { severity: warning }
+        annotations: { summary: "A queue drops expired, rejected or overflowing messages: give it a dead-letter exchange" }
+
+      - alert: QueueGrowsWithoutConsumers
+        expr: >-
+          max by (job, vhost, queue) (delta(actorbroker_queue_ready[15m])) > 0
+          and max by (job, vhost, queue) (max_over_time(actorbroker_queue_consumers[15m])) == 0
+          unless sum by (job, vhost, queue) (increase(actorbroker_queue_acknowledged_total[15m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "A queue keeps growing and has no consumer: start its consumer, or set a length limit" }
+
+      - alert: TransientQueuesNearlyFull
+        expr: actorbroker_queues_transient_bytes / actorbroker_queues_transient_limit_bytes > 0.8
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "Transient queues will soon block their publishers: consume them, or raise queues.max-transient-memory" }
+
       # Queries and the status of backups have their own alerts.
       - alert: ServiceUnhealthy
         expr: max by (job, service) (actorbroker_service_problems{check!="queries"} unless actorbroker_service_problems{service="backup",check="state"}) > 0

@@ -14,6 +14,7 @@ internal static class ProductNames
     [
         "reference/metrics.md", "reference/connect-metrics.md", "reference/schema-registry.md", "operations/http.md",
         "operations/mirroring.md", "operations/sql.md", "operations/tiered-storage.md", "operations/bucket-backups.md",
+        "operations/queues.md",
     ];
 
     public static IEnumerable<string> Commands()

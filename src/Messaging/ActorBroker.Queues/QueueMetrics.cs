@@ -30,14 +30,16 @@ internal sealed class QueueMetrics(QueueService service)
         Total("dead.lettered", static sum => sum.DeadLettered, "Messages sent to a dead-letter exchange");
         Total("dropped", static sum => sum.Dropped, "Messages that expired, overflowed or were rejected, and reached no dead-letter queue");
         Total("overflowed", static sum => sum.Overflowed, "Publishes that a full queue has rejected");
-        meter.CreateObservableCounter("actorbroker.queues.unroutable", () => service.Unroutable, description: "Publishes that matched no binding");
+        meter.CreateObservableCounter("actorbroker.queues.unroutable", () => service.Unroutable,
+            description: "Publishes that matched no binding");
 
         Gauge("active", () => Queues.Count(), "Queues that are loaded on this node");
         Gauge("blocked", () => service.Hosts.Active.Count(static one => one.Stats.IsBlocked), "Queues whose publishers must wait");
         Gauge("ready", () => Queues.Sum(static one => one.Stats.Ready), "Messages that wait for a consumer");
         Gauge("unacknowledged", () => Queues.Sum(static one => (long)one.Stats.Unacknowledged), "Messages that consumers hold");
         Gauge("consumers", () => Queues.Sum(static one => one.Stats.Consumers), "Consumers of this node's queues");
-        Gauge("delayed", () => service.Hosts.Active.Where(static one => IsDelay(one.Queue)).Sum(static one => one.Stats.Ready + one.Stats.PendingDeadLetters),
+        Gauge("delayed", () => service.Hosts.Active.Where(static one => IsDelay(one.Queue))
+            .Sum(static one => one.Stats.Ready + one.Stats.PendingDeadLetters),
             "Messages that wait for their delay to end");
         Gauge("transient.bytes", () => service.Shared.TransientBytes, "Memory used by the messages of transient queues");
         Gauge("transient.limit.bytes", () => service.Shared.Options.MaxTransientBytes, "The value of queues.max-transient-memory");
@@ -69,7 +71,8 @@ internal sealed class QueueMetrics(QueueService service)
     private static bool IsDelay(QueueDefinition queue) => queue.Name.VirtualHost == VirtualHostDefinition.Hidden;
 
     private IEnumerable<Measurement<long>> Measure(Func<QueueStats, long> read) =>
-        Labeled.Select(one => new Measurement<long>(read(one.Stats), new("vhost", one.Queue.Name.VirtualHost), new("queue", one.Queue.Name.Name)));
+        Labeled.Select(
+            one => new Measurement<long>(read(one.Stats), new("vhost", one.Queue.Name.VirtualHost), new("queue", one.Queue.Name.Name)));
 
     private IEnumerable<string> FindProblems()
     {
@@ -78,9 +81,11 @@ internal sealed class QueueMetrics(QueueService service)
         var problems = (from one in service.Hosts.Active
                         let problem = one.Stats.FindProblem(nowMs)
                         where problem is not null
-                        select $"{(IsDelay(one.Queue) ? $"the delay queue in topic {one.Queue.Topic}" : one.Queue.Name.AsQueue)}: {problem}")
+                        let name = IsDelay(one.Queue) ? $"the delay queue in topic {one.Queue.Topic}" : one.Queue.Name.AsQueue
+                        select $"{name}: {problem}")
             .Order(StringComparer.Ordinal).ToList();
-        return problems.Take(MaxFindings).Select(static text => string.Concat(text.Select(static letter => char.IsControl(letter) ? ' ' : letter)))
+        return problems.Take(MaxFindings)
+            .Select(static text => string.Concat(text.Select(static letter => char.IsControl(letter) ? ' ' : letter)))
             .Concat(problems.Count > MaxFindings ? [$"{problems.Count - MaxFindings} more queues have problems"] : []);
     }
 }

@@ -69,6 +69,18 @@ CASES = {
     "QueryFailing": (
         {f'actorbroker_sql_query_status{{{node},query="CTAS_A_1",status="error"}}': "1x60" for node in (NODE, OTHER)},
         {f'actorbroker_sql_query_status{{{NODE},query="CTAS_A_1",status="paused"}}': "1x60"}, "query"),
+    "QueueDropsMessages": (
+        {f'actorbroker_queue_dropped_total{{{NODE},vhost="/",queue="orders"}}': "0+1x60"},
+        {f'actorbroker_queue_dropped_total{{{NODE},vhost="/",queue="orders"}}': "7x60"}, "queue"),
+    "QueueGrowsWithoutConsumers": (
+        {f'actorbroker_queue_ready{{{NODE},vhost="/",queue="orders"}}': "0+5x60",
+         f'actorbroker_queue_consumers{{{NODE},vhost="/",queue="orders"}}': "0x60"},
+        {f'actorbroker_queue_ready{{{NODE},vhost="/",queue="orders"}}': "0+5x60",
+         f'actorbroker_queue_consumers{{{NODE},vhost="/",queue="orders"}}': "0x60",
+         f'actorbroker_queue_acknowledged_total{{{NODE},vhost="/",queue="orders"}}': "0+1x60"}, "queue"),
+    "TransientQueuesNearlyFull": (
+        {f'actorbroker_queues_transient_bytes{{{NODE}}}': "90x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"},
+        {f'actorbroker_queues_transient_bytes{{{NODE}}}': "70x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"}, "node"),
     "ServiceUnhealthy": (
         {f'actorbroker_service_problems{{{node},service="registry",check="state"}}': "1x60" for node in (NODE, OTHER)},
         {f'actorbroker_service_problems{{{NODE},service="sql",check="queries"}}': "1x60",
@@ -103,7 +115,7 @@ def labels_of(kind):
     """The labels that the rule's expression leaves."""
     known = {"none": "", "instance": 'instance="node-1:9404"', "node": NODE, "connector": 'job="kafka",connector="orders"',
              "link": 'job="kafka",link="east"', "cluster": 'job="kafka"', "query": 'job="kafka",query="CTAS_A_1"',
-             "service": 'job="kafka",service="registry"'}
+             "service": 'job="kafka",service="registry"', "queue": 'job="kafka",vhost="/",queue="orders"'}
     text = known.get(kind, f"{NODE},{kind}")
     return dict(re.findall(r'(\w+)="([^"]*)"', text))
 
