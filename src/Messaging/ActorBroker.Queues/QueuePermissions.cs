@@ -3,7 +3,10 @@ using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues;
 
-/// <summary>Checks RabbitMQ's permissions as Kafka ACLs on topic names: configure is Create or Delete, and write and read are the same.</summary>
+/// <summary>
+/// Checks RabbitMQ's permissions as Kafka ACLs on topic names: configure is Create or Delete, and write and read are
+/// the same.
+/// </summary>
 internal sealed class QueuePermissions(Caller caller)
 {
     /// <summary>The name under which a user may route to any queue through the default exchange.</summary>
@@ -14,7 +17,8 @@ internal sealed class QueuePermissions(Caller caller)
         caller.Allows(operation, AclResourceType.Topic, ResourceNames.OfQueue(name));
 
     /// <inheritdoc cref="AllowsQueue"/>
-    public bool AllowsExchange(AclOperation operation, EntityName name) => caller.Allows(operation, AclResourceType.Topic, ResourceOf(name));
+    public bool AllowsExchange(AclOperation operation, EntityName name) =>
+        caller.Allows(operation, AclResourceType.Topic, ResourceOf(name));
 
     /// <exception cref="QueueException">The permission is denied.</exception>
     public void DemandQueue(AclOperation operation, EntityName name) => Demand(operation, ResourceNames.OfQueue(name), name.AsQueue);

@@ -88,15 +88,20 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
             ? new(this, caller, virtualHost, client)
             : throw QueueException.NoVirtualHost(virtualHost);
 
-    /// <summary>Returns the statistics of all queues by id. A queue is missing if its node is unavailable. It checks no permission.</summary>
+    /// <summary>
+    /// Returns the statistics of all queues by id. A queue is missing if its node is unavailable. It checks no
+    /// permission.
+    /// </summary>
     public async Task<Dictionary<Guid, QueueStats>> ListStatsAsync()
     {
         var replies = (await Peers.CallAllAsync(new ListQueueStats()).ConfigureAwait(false))
-            .Where(static one => one.Reply.Error is null).ToDictionary(static one => one.Node, static one => one.Reply.Stats!.ToDictionary(static stats => stats.Queue));
+            .Where(static one => one.Reply.Error is null)
+            .ToDictionary(static one => one.Node, static one => one.Reply.Stats!.ToDictionary(static stats => stats.Queue));
         return (from queue in Topology.State.Queues.Values
                 let node = Outlets.Queues.Locate(queue)
                 where replies.ContainsKey(node)
-                select replies[node].GetValueOrDefault(queue.Id) ?? QueueStats.Empty(queue.Id, node)).ToDictionary(static stats => stats.Queue);
+                select replies[node].GetValueOrDefault(queue.Id) ?? QueueStats.Empty(queue.Id, node))
+                    .ToDictionary(static stats => stats.Queue);
     }
 
     /// <summary>Returns whether a transient queue's node has stopped or restarted.</summary>

@@ -10,9 +10,11 @@ internal sealed partial class QueueSession
     private static QueueException OnDefaultExchange => new(QueueError.AccessRefused, "operation not permitted on the default exchange");
 
     /// <summary>Creates an exchange, or checks that the existing one is equivalent.</summary>
-    public async Task DeclareExchangeAsync(string name, string type, bool isDurable, bool isAutoDelete, bool isInternal, FieldTable arguments)
+    public async Task DeclareExchangeAsync(
+        string name, string type, bool isDurable, bool isAutoDelete, bool isInternal, FieldTable arguments)
     {
-        var exchange = new ExchangeDefinition(name is "" ? throw OnDefaultExchange : NameOf(name), type, isDurable, isAutoDelete, isInternal, arguments);
+        var exchange = new ExchangeDefinition(
+            name is "" ? throw OnDefaultExchange : NameOf(name), type, isDurable, isAutoDelete, isInternal, arguments);
         Exchanges.Validate(exchange);
         Permissions.DemandExchange(Exchanges.TopicOf(name) is null ? AclOperation.Create : AclOperation.Describe, exchange.Name);
         if ((await service.Topology.GetCurrentAsync().ConfigureAwait(false)).FindExchange(exchange.Name) is null)
@@ -40,7 +42,8 @@ internal sealed partial class QueueSession
         var entity = name is "" ? throw OnDefaultExchange : NameOf(name);
         Permissions.DemandExchange(AclOperation.Describe, entity);
         RequireTopic(name);
-        return (await service.Topology.GetCurrentAsync().ConfigureAwait(false)).FindExchange(entity) ?? throw QueueException.NoExchange(entity);
+        return (await service.Topology.GetCurrentAsync().ConfigureAwait(false)).FindExchange(entity)
+            ?? throw QueueException.NoExchange(entity);
     }
 
     /// <summary>Deletes an exchange with its bindings, if it exists.</summary>
@@ -72,7 +75,8 @@ internal sealed partial class QueueSession
         await service.Topology.ChangeAsync(new(binding, IsDeletion: true)).ConfigureAwait(false);
     }
 
-    private async Task<BindingDefinition> PrepareBindingAsync(string source, string destination, bool isToQueue, string key, FieldTable arguments)
+    private async Task<BindingDefinition> PrepareBindingAsync(
+        string source, string destination, bool isToQueue, string key, FieldTable arguments)
     {
         if (source is "" || (!isToQueue && destination is ""))
         {

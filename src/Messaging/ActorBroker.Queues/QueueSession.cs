@@ -146,7 +146,10 @@ internal sealed partial class QueueSession : IAsyncDisposable
         return (QueueReceiver.Combine(reply.Messages, reply.Notes!, null), reply.Count);
     }
 
-    /// <summary>Returns a receiver, which the caller must close. A long-lived one should check the permission again from time to time.</summary>
+    /// <summary>
+    /// Returns a receiver, which the caller must close. A long-lived one should check the permission again from time to
+    /// time.
+    /// </summary>
     public async ValueTask<QueueReceiver> OpenReceiverAsync(string name) =>
         new(Queues.Of(await FindAsync(name, AclOperation.Read).ConfigureAwait(false)), Queues);
 

@@ -6,7 +6,10 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues;
 
 /// <summary>Routes and publishes one user's messages. This class is not thread-safe.</summary>
-/// <remarks>Await <see cref="Coordination.TopologyStore.GetCurrentAsync"/>, route and publish the messages that have arrived, and then flush.</remarks>
+/// <remarks>
+/// Await <see cref="Coordination.TopologyStore.GetCurrentAsync"/>, route and publish the messages that have arrived,
+/// and then flush.
+/// </remarks>
 internal sealed class SessionPublisher(QueueService service, string virtualHost, QueuePermissions permissions, MessagePublisher publisher)
 {
     private (TopologyState State, string Exchange, string Key, MessageRoute Route)? last;
@@ -18,7 +21,8 @@ internal sealed class SessionPublisher(QueueService service, string virtualHost,
     {
         message = Validate(message);
         var state = service.Topology.State;
-        if (last is { } known && ReferenceEquals(known.State, state) && known.Exchange == message.Exchange && known.Key == message.RoutingKey
+        if (last is { } known && ReferenceEquals(known.State, state) && known.Exchange == message.Exchange
+            && known.Key == message.RoutingKey
             && message.HiddenKeys.Count == 0 && message.Properties.Headers?["CC"] is null)
         {
             return known.Route;
@@ -90,7 +94,11 @@ internal sealed class SessionPublisher(QueueService service, string virtualHost,
         }
 
         return headers["BCC"] is { } hidden
-            ? message with { HiddenKeys = [.. MessageRouter.KeysIn(hidden)], Properties = properties with { Headers = headers.Without("BCC") } }
+            ? message with
+            {
+                HiddenKeys = [.. MessageRouter.KeysIn(hidden)],
+                Properties = properties with { Headers = headers.Without("BCC") },
+            }
             : message;
     }
 }

@@ -25,5 +25,6 @@ public sealed class DelayLevelsTests
     }
 
     [Fact]
-    public void A_late_message_skips_the_levels_whose_time_has_passed() => Assert.Equal(7, DelayLevels.Next(new("/", "x", 5000, 5000), 4900));
+    public void A_late_message_skips_the_levels_whose_time_has_passed() =>
+        Assert.Equal(7, DelayLevels.Next(new("/", "x", 5000, 5000), 4900));
 }

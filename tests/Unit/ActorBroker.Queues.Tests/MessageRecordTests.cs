@@ -18,7 +18,8 @@ public sealed class MessageRecordTests
     [Fact]
     public void Every_property_and_header_type_survives_the_log()
     {
-        var headers = FieldTable.Of([.. Scalars, ("table", FieldTable.Of(Scalars)), ("array", Array.ConvertAll(Scalars, one => one.Value))]);
+        var headers = FieldTable.Of(
+            [.. Scalars, ("table", FieldTable.Of(Scalars)), ("array", Array.ConvertAll(Scalars, one => one.Value))]);
         var properties = new MessageProperties
         {
             ContentType = "text/plain", ContentEncoding = "", Headers = headers, DeliveryMode = 2, Priority = 7,
@@ -47,8 +48,8 @@ public sealed class MessageRecordTests
 
         Assert.Equal(
             [
-                "who=me", "count=3", """list=[1,"a"]""", """amqp.header-types={"count":"int32","list":["int64","string"]}""", "amqp.exchange=x",
-                "amqp.delivery-mode=2", """amqp.schedule=["/","x",5,3]""",
+                "who=me", "count=3", """list=[1,"a"]""", """amqp.header-types={"count":"int32","list":["int64","string"]}""",
+                "amqp.exchange=x", "amqp.delivery-mode=2", """amqp.schedule=["/","x",5,3]""",
             ],
             MessageEncoder.HeadersOf(message).Select(header => $"{header.Key}={Encoding.UTF8.GetString(header.Value!.Value.Span)}"));
     }
@@ -56,7 +57,8 @@ public sealed class MessageRecordTests
     [Fact]
     public void An_empty_table_differs_from_none_also_within_a_batch()
     {
-        QueueMessage[] messages = [With(null), With(FieldTable.Empty), With(FieldTable.Empty), With(FieldTable.Of(("a", null))), With(null)];
+        QueueMessage[] messages =
+            [With(null), With(FieldTable.Empty), With(FieldTable.Empty), With(FieldTable.Of(("a", null))), With(null)];
 
         var read = MessageDecoder.Decode(MessageEncoder.ToBatch(messages, 0), 0, "q");
 
@@ -84,7 +86,8 @@ public sealed class MessageRecordTests
     [InlineData("[]", "[\"\\ud800\"]")]
     public void A_value_that_does_not_fit_its_type_stays_text(string type, string value)
     {
-        RecordHeader[] headers = [new("n", Encoding.UTF8.GetBytes(value)), new("amqp.header-types", Encoding.UTF8.GetBytes($"{{\"n\":{type}}}"))];
+        RecordHeader[] headers =
+            [new("n", Encoding.UTF8.GetBytes(value)), new("amqp.header-types", Encoding.UTF8.GetBytes($"{{\"n\":{type}}}"))];
 
         Assert.Equal(value, MessageDecoder.ToMessage(null, default, headers, "q").Properties.Headers!["n"]);
     }

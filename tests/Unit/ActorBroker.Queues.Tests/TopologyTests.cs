@@ -12,10 +12,22 @@ public sealed class TopologyTests
     private static readonly (string Key, string Value)[] Stored =
     [
         ("vhost/shop", """{"kind":"vhost","name":"shop","description":""}"""),
-        ("exchange/shop/x", """{"kind":"exchange","name":{"virtualHost":"shop","name":"x"},"type":"topic","isDurable":true,"isAutoDelete":false,"isInternal":false,"arguments":[{},{}]}"""),
-        ("queue/shop/q", """{"kind":"queue","name":{"virtualHost":"shop","name":"q"},"id":"00000001-0000-0000-0000-000000000000","isDurable":true,"isAutoDelete":false,"arguments":[{"x-message-ttl":5},{"x-message-ttl":"int32"}],"topic":"vhost.shop.queue.q"}"""),
-        ("binding/shop/x/q/q/a.%23/", """{"kind":"binding","source":{"virtualHost":"shop","name":"x"},"destination":"q","isToQueue":true,"routingKey":"a.#","arguments":[{},{}]}"""),
-        ("policy/shop/p", """{"kind":"policy","name":{"virtualHost":"shop","name":"p"},"pattern":"^q","applyTo":"queues","priority":0,"settings":[{"max-length":3},{"max-length":"int64"}]}"""),
+        ("exchange/shop/x", """
+            {"kind":"exchange","name":{"virtualHost":"shop","name":"x"},"type":"topic","isDurable":true,"isAutoDelete":false,
+            "isInternal":false,"arguments":[{},{}]}
+            """.ReplaceLineEndings("")),
+        ("queue/shop/q", """
+            {"kind":"queue","name":{"virtualHost":"shop","name":"q"},"id":"00000001-0000-0000-0000-000000000000","isDurable":true,
+            "isAutoDelete":false,"arguments":[{"x-message-ttl":5},{"x-message-ttl":"int32"}],"topic":"vhost.shop.queue.q"}
+            """.ReplaceLineEndings("")),
+        ("binding/shop/x/q/q/a.%23/", """
+            {"kind":"binding","source":{"virtualHost":"shop","name":"x"},"destination":"q","isToQueue":true,"routingKey":"a.#",
+            "arguments":[{},{}]}
+            """.ReplaceLineEndings("")),
+        ("policy/shop/p", """
+            {"kind":"policy","name":{"virtualHost":"shop","name":"p"},"pattern":"^q","applyTo":"queues","priority":0,
+            "settings":[{"max-length":3},{"max-length":"int64"}]}
+            """.ReplaceLineEndings("")),
         ("removal/queue.old", """{"kind":"removal","topic":"queue.old"}"""),
     ];
 

@@ -103,7 +103,8 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
     }
 
     public async Task ResetProgressAsync(long startOffset) =>
-        Check(await states.AskAsync(key, new ShareStateRequest.Initialize(default, stateEpoch + 1, new(startOffset))).ConfigureAwait(false));
+        Check(await states.AskAsync(key, new ShareStateRequest.Initialize(default, stateEpoch + 1, new(startOffset)))
+            .ConfigureAwait(false));
 
     public void Dispose()
     {

@@ -25,7 +25,8 @@ internal sealed class DirectReplies(ServiceContext context, PeerNetwork peers)
 
     /// <summary>A reply to a requester that has left is confirmed too, as in RabbitMQ.</summary>
     public void Send(string address, QueueMessage message, Publication publication) =>
-        CallAsync(new(address) { Messages = [message] }).ContinueWith(_ => publication.Complete(PublishOutcome.Stored), TaskScheduler.Default);
+        CallAsync(new(address) { Messages = [message] })
+            .ContinueWith(_ => publication.Complete(PublishOutcome.Stored), TaskScheduler.Default);
 
     public PeerReply Receive(DeliverReply request)
     {

@@ -46,7 +46,8 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
             var (nowMs, delayMs) = (outlets.Queues.Time.GetUtcNow().ToUnixTimeMilliseconds(), MessageRouter.DelayOf(message));
             if (delayMs > DelayLevels.MaxDelayMs)
             {
-                publication.Complete(PublishOutcome.Failed, $"the x-delay of {delayMs} ms exceeds the limit of {DelayLevels.MaxDelayMs} ms");
+                publication.Complete(
+                    PublishOutcome.Failed, $"the x-delay of {delayMs} ms exceeds the limit of {DelayLevels.MaxDelayMs} ms");
                 continue;
             }
 

@@ -16,7 +16,8 @@ internal sealed class QueueClients(ServiceContext context, TopologyStore topolog
 
     public TimeProvider Time => context.Time;
 
-    public QueueClient Of(QueueDefinition queue) => clients.GetOrAdd(queue.Id, static (_, args) => new(args.queue, args.Item2), (queue, this));
+    public QueueClient Of(QueueDefinition queue) =>
+        clients.GetOrAdd(queue.Id, static (_, args) => new(args.queue, args.Item2), (queue, this));
 
     public QueueClient OfDelayLevel(int level) => Of(DelayLevels.QueueOf(level, context.Options.Queues));
 
@@ -44,7 +45,8 @@ internal sealed class QueueClients(ServiceContext context, TopologyStore topolog
         {
             count = (await Of(queue).CallAsync(new RetireQueue(ifUnused, ifEmpty)).ConfigureAwait(false)).Count;
         }
-        catch (QueueException error) when (error.Kind == QueueError.NotFound || (error.Kind == QueueError.Unavailable && !ifUnused && !ifEmpty))
+        catch (QueueException error)
+            when (error.Kind == QueueError.NotFound || (error.Kind == QueueError.Unavailable && !ifUnused && !ifEmpty))
         {
             // A queue without a leader can be deleted too.
         }

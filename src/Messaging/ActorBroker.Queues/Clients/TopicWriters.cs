@@ -94,7 +94,8 @@ internal sealed class TopicWriters(ServiceContext context)
         {
             var key = message.RoutingKey is "" ? default(ReadOnlyMemory<byte>?) : RawText.Encode(message.RoutingKey);
             var record = new ProducerRecord(topic, key, message.Body, Headers: MessageEncoder.HeadersOf(message with { HiddenKeys = [] }));
-            await producer.EnqueueAsync(record, report => Complete(publication, topic, report.Error), context.Stopping).ConfigureAwait(false);
+            await producer.EnqueueAsync(record, report => Complete(publication, topic, report.Error), context.Stopping)
+                .ConfigureAwait(false);
         }
         catch (Exception error)
         {

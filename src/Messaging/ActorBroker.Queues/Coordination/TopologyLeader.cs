@@ -71,13 +71,16 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
             }
             catch (ServiceException error)
             {
-                batch.ForEach(change => change.TrySetException(error as QueueException ?? QueueException.Invalid($"{error.Message} {error.Hint}")));
+                batch.ForEach(
+                    change => change.TrySetException(error as QueueException ?? QueueException.Invalid($"{error.Message} {error.Hint}")));
             }
         }
     }
 
     private static StateRecord Encode(string key, Definition? value, long nowMs) => new(
-        Encoding.UTF8.GetBytes(key), value is null ? null : JsonSerializer.SerializeToUtf8Bytes(value, DefinitionJson.Default.Definition), nowMs);
+        Encoding.UTF8.GetBytes(key),
+        value is null ? null : JsonSerializer.SerializeToUtf8Bytes(value, DefinitionJson.Default.Definition),
+        nowMs);
 
     private async Task<(SyncTopology Position, Task TopicWork)> CommitAsync(TopologyChange change, CancellationToken timeout)
     {
@@ -103,7 +106,9 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
             {
                 foreach (var (change, (error, touched)) in batch.Zip(outcomes))
                 {
-                    _ = error is null ? change.TrySetResult((end, Task.WhenAll(touched.Select(topics.ReconcileAsync)))) : change.TrySetException(error);
+                    _ = error is null
+                        ? change.TrySetResult((end, Task.WhenAll(touched.Select(topics.ReconcileAsync))))
+                        : change.TrySetException(error);
                 }
 
                 return;
@@ -113,19 +118,24 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
         throw new QueueException(QueueError.Unavailable, $"node {context.NodeId} cannot write to {store.Topic.Name}");
     }
 
-    private (TopologyEdit Edit, List<(QueueException? Error, string[] Topics)> Outcomes) Decide(TopologyState basis, List<PendingChange> batch)
+    private (TopologyEdit Edit, List<(QueueException? Error, string[] Topics)> Outcomes) Decide(
+        TopologyState basis, List<PendingChange> batch)
     {
         List<(QueueException? Error, string[] Topics)> outcomes = [];
         var edit = new TopologyEdit(basis, context.Options.Queues, name => ((IQueueGateway)context.Node.Gateway!).IsTopicNameTaken(name)
-            || topics.InProgress.Concat(outcomes.SelectMany(static one => one.Topics)).Any(other => other != name && TopicName.Collides(other, name)));
+            || topics.InProgress.Concat(outcomes.SelectMany(static one => one.Topics))
+                .Any(other => other != name && TopicName.Collides(other, name)));
         foreach (var request in batch)
         {
             try
             {
                 var before = edit.Records.Count;
                 edit.Apply(request.Change);
-                var removed = edit.Records.Skip(before).Select(static record => record.Value).OfType<TopicRemoval>().Select(static one => one.Topic);
-                var kept = request.Change is { IsDeletion: false, Definition: QueueDefinition queue } ? edit.State.Queues[queue.Name].Topic : null;
+                var removed = edit.Records.Skip(before).Select(static record => record.Value).OfType<TopicRemoval>()
+                    .Select(static one => one.Topic);
+                var kept = request.Change is { IsDeletion: false, Definition: QueueDefinition queue }
+                    ? edit.State.Queues[queue.Name].Topic
+                    : null;
                 outcomes.Add((null, kept is null ? [.. removed] : [kept]));
             }
             catch (QueueException error)
@@ -152,7 +162,8 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
     /// <summary>A fenced node is not awaited, because it reads the state again before it routes another message.</summary>
     private async Task SyncAsync(int node, SyncTopology position, CancellationToken timeout)
     {
-        for (var failures = 1; (await peers.CallAsync(node, position).WaitAsync(timeout).ConfigureAwait(false)).Error is not null; failures++)
+        for (var failures = 1; (await peers.CallAsync(node, position).WaitAsync(timeout).ConfigureAwait(false)).Error is not null;
+            failures++)
         {
             if (!context.LiveBrokers.Contains(node))
             {

@@ -43,7 +43,8 @@ internal sealed class TopologyStore(ServiceContext context, PeerNetwork peers) :
 
     /// <summary>Gets whether the state has every change that has been acknowledged, so that messages can be routed by it.</summary>
     public bool IsCurrent =>
-        Volatile.Read(ref refreshedMarks) >= Volatile.Read(ref staleMarks) && context.Time.NowMs() - Volatile.Read(ref checkedMs) < MaxPauseMs;
+        Volatile.Read(ref refreshedMarks) >= Volatile.Read(ref staleMarks)
+            && context.Time.NowMs() - Volatile.Read(ref checkedMs) < MaxPauseMs;
 
     /// <summary>Notices a pause or a fencing of this node. It must be called several times a second.</summary>
     public void Check(bool isLive)
@@ -102,7 +103,9 @@ internal sealed class TopologyStore(ServiceContext context, PeerNetwork peers) :
         }
         catch (KafkaException error)
         {
-            return error.IsRetriable ? null : PeerReply.Failed(QueueError.PreconditionFailed, $"failed to create {Topic.Name}: {error.Message}");
+            return error.IsRetriable
+                ? null
+                : PeerReply.Failed(QueueError.PreconditionFailed, $"failed to create {Topic.Name}: {error.Message}");
         }
 
         return Topic.Locate() is { Leader: >= 0 and var leader }
@@ -119,7 +122,9 @@ internal sealed class TopologyStore(ServiceContext context, PeerNetwork peers) :
         }
         catch (OperationCanceledException)
         {
-            var reason = context.Stopping.IsCancellationRequested ? "the node is stopping" : Topic.Failure?.Reason ?? "the request timed out";
+            var reason = context.Stopping.IsCancellationRequested
+                ? "the node is stopping"
+                : Topic.Failure?.Reason ?? "the request timed out";
             throw new QueueException(QueueError.Unavailable, $"the definitions in topic {Topic.Name} are unavailable: {reason}");
         }
     }

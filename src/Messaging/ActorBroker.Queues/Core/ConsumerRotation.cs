@@ -100,7 +100,10 @@ internal sealed class ConsumerRotation(bool hasSingleActive, bool activatesByPri
         }
     }
 
-    /// <summary>A consumer with a higher priority takes over once the active one has settled its messages, which keeps their order.</summary>
+    /// <summary>
+    /// A consumer with a higher priority takes over once the active one has settled its messages, which keeps their
+    /// order.
+    /// </summary>
     private MessageHolder? FindActive()
     {
         var best = activatesByPriority ? subscribed.MaxBy(static consumer => consumer.Traits.Priority) : subscribed.FirstOrDefault();

@@ -71,7 +71,8 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
     public bool HasMessageToGet => ready.Count > 0 && HeldCount < maxHeld;
 
     /// <summary>Gets the ready entries of the window, by priority and then by age.</summary>
-    public IEnumerable<QueueEntry> Window => ready.All.OrderByDescending(entry => ready.LevelOf(entry.Priority)).ThenBy(static entry => entry.Offset);
+    public IEnumerable<QueueEntry> Window =>
+        ready.All.OrderByDescending(entry => ready.LevelOf(entry.Priority)).ThenBy(static entry => entry.Offset);
 
     /// <summary>Gets whether the next message may be in the tail, so that more must be loaded first.</summary>
     public bool NeedsMessages => tailCount > 0 && (ready.Count == 0 || (tailPrioritized > 0 && ready.Count < priorityWindow));
@@ -124,7 +125,8 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
     }
 
     /// <summary>Returns whether further messages would exceed a length limit.</summary>
-    public bool WouldOverflow(long count, long bytes) => ReadyCount + count > Settings.MaxLength || ReadyBytes + bytes > Settings.MaxLengthBytes;
+    public bool WouldOverflow(long count, long bytes) =>
+        ReadyCount + count > Settings.MaxLength || ReadyBytes + bytes > Settings.MaxLengthBytes;
 
     /// <returns>False if the queue has an exclusive consumer, or if this one is exclusive and the queue has others.</returns>
     public bool TrySubscribe(Guid id, ConsumerTraits traits)
@@ -274,7 +276,8 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
     }
 
     /// <inheritdoc cref="QueueProgress.BeginWrite"/>
-    public ShareProgressState BeginWrite() => progress!.BeginWrite(StartOffset, (int)Math.Min(int.MaxValue, LoadedEnd - StartOffset - open.Count));
+    public ShareProgressState BeginWrite() =>
+        progress!.BeginWrite(StartOffset, (int)Math.Min(int.MaxValue, LoadedEnd - StartOffset - open.Count));
 
     /// <summary>Releases the memory that an idle queue does not need.</summary>
     public void TrimExcess()

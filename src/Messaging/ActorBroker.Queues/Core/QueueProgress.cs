@@ -91,7 +91,8 @@ internal sealed class QueueProgress
     /// <summary>Returns the changes to write. Only one write may be in flight, and a failed write ends the queue's term.</summary>
     public ShareProgressState BeginWrite(long startOffset, int finishedCount)
     {
-        var ranges = Flatten(changes.Where(range => range.Last >= startOffset).Select(range => range with { First = Math.Max(range.First, startOffset) }));
+        var ranges = Flatten(
+            changes.Where(range => range.Last >= startOffset).Select(range => range with { First = Math.Max(range.First, startOffset) }));
         (changes, writingBelow, IsUrgent) = ([], requestedBelow, false);
         return new(startOffset, finishedCount, ranges);
     }

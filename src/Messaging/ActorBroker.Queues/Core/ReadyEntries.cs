@@ -19,7 +19,8 @@ internal sealed class ReadyEntries(bool isQuorum, byte maxPriority)
 
     /// <summary>Gets the entries in no particular order.</summary>
     public IEnumerable<QueueEntry> All =>
-        levels.OfType<Level>().SelectMany(static level => level.Returned.UnorderedItems.Select(static item => item.Element).Concat(level.Fresh))
+        levels.OfType<Level>()
+            .SelectMany(static level => level.Returned.UnorderedItems.Select(static item => item.Element).Concat(level.Fresh))
             .Concat(quorumReturns ?? []);
 
     public int LevelOf(byte priority) => isQuorum ? priority > 4 ? 1 : 0 : Math.Min(priority, maxPriority);

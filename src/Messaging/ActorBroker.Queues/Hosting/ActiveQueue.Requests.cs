@@ -24,7 +24,9 @@ internal sealed partial class ActiveQueue
                 core.Grant(grant.Holder, grant.Credit, grant.Bytes);
                 break;
             case SettleMessages settle:
-                var count = Owns(channel, settle.Holder) ? settle.Offsets.Count(offset => core.Settle(settle.Holder, offset, settle.Settlement)) : 0;
+                var count = Owns(channel, settle.Holder)
+                    ? settle.Offsets.Count(offset => core.Settle(settle.Holder, offset, settle.Settlement))
+                    : 0;
                 ReplyWhenStored(channel, settle, new() { Count = count });
                 if (settle.Grant is { } credit)
                 {
@@ -130,7 +132,9 @@ internal sealed partial class ActiveQueue
                 ReplyWhenStored(channel, request, new() { Count = core.Purge() });
                 break;
             case RetireQueue retire:
-                var objection = retire.IfEmpty && core.ReadyCount > 0 ? "not empty" : retire.IfUnused && core.ConsumerCount > 0 ? "in use" : null;
+                var objection = retire.IfEmpty && core.ReadyCount > 0 ? "not empty"
+                    : retire.IfUnused && core.ConsumerCount > 0 ? "in use"
+                    : null;
                 IsRetired = objection is null;
                 channel.Reply(retire, IsRetired
                     ? new() { Count = core.ReadyCount }
@@ -178,7 +182,8 @@ internal sealed partial class ActiveQueue
             batch.Add(Read(entry), entry);
         }
 
-        foreach (var (offset, message) in (durable?.Backlog.ReadTail() ?? []).Take(maxCount - batch.Notes.Count).TakeWhile(_ => batch.Bytes < MaxPeekBytes))
+        foreach (var (offset, message) in (durable?.Backlog.ReadTail() ?? []).Take(maxCount - batch.Notes.Count)
+            .TakeWhile(_ => batch.Bytes < MaxPeekBytes))
         {
             batch.Add(message, offset, 0, isRedelivered: false);
         }

@@ -49,7 +49,8 @@ internal sealed partial class ActiveQueue
     public QueueStats Stats => new(
         queue.Id, services.Context.NodeId, core.ReadyCount, core.ReadyBytes, core.HeldCount, core.DyingCount, core.ConsumerCount,
         core.Head?.EnqueuedMs, core.Counters with { },
-        intake.Blocker ?? deadLetters?.Problem ?? (durable?.Log.UnsafeSettings is { } found ? $"in its topic {queue.Topic}, {found}" : null))
+        intake.Blocker ?? deadLetters?.Problem
+            ?? (durable?.Log.UnsafeSettings is { } found ? $"in its topic {queue.Topic}, {found}" : null))
     {
         IsBlocked = intake.Blocker is not null,
         LastLoss = deadLetters?.LastLoss,

@@ -77,7 +77,8 @@ internal sealed class DeadLetterSender(
         }
         else
         {
-            var problem = $"exchange '{message.Schedule?.Exchange ?? letter.Exchange}' has no destination for routing key '{letter.RoutingKey}'";
+            var problem =
+                $"exchange '{message.Schedule?.Exchange ?? letter.Exchange}' has no destination for routing key '{letter.RoutingKey}'";
             OnFailed(entry, reason, problem, core.Settings.RetainsDeadLetters && core.Settings.DeadLetterExchange is not null, wasSent);
         }
     }

@@ -100,7 +100,8 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
         {
             var message = publish.Next;
             var isFull = IsFullFor(message, unseenCount, unseenBytes);
-            if ((isFull && unseenCount > 0 && Core.ConsumerCount > 0) || (write.Messages.Count > 0 && (bytes += message.Footprint) > MaxBatchBytes))
+            if ((isFull && unseenCount > 0 && Core.ConsumerCount > 0)
+                || (write.Messages.Count > 0 && (bytes += message.Footprint) > MaxBatchBytes))
             {
                 break; // Consumers may take the messages in flight, or the batch is full.
             }

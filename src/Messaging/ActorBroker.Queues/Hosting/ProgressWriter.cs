@@ -108,7 +108,8 @@ internal sealed class ProgressWriter(HostServices services, QueueMailbox mailbox
                 .ConfigureAwait(false);
             results[0].ThrowIfFailed();
         }
-        catch (KafkaException error) when (error.Error is ErrorCode.NonEmptyGroup or ErrorCode.GroupIdNotFound or ErrorCode.UnsupportedVersion)
+        catch (KafkaException error)
+            when (error.Error is ErrorCode.NonEmptyGroup or ErrorCode.GroupIdNotFound or ErrorCode.UnsupportedVersion)
         {
             // The group has members, the name belongs to another type of group, or share groups are disabled.
             await log.ResetProgressAsync(log.StartOffset).ConfigureAwait(false);

@@ -77,7 +77,9 @@ internal sealed class QueueBacklog(QueueDefinition queue, ILeaderLog log, QueueC
                 return;
             }
 
-            var leavesMs = delayLevel is { } level ? message.Schedule is { } schedule ? DelayLevels.LeavesAt(schedule, level) : 0 : (long?)null;
+            long? leavesMs = delayLevel is not { } level ? null
+                : message.Schedule is { } schedule ? DelayLevels.LeavesAt(schedule, level)
+                : 0;
             core.Load(leavesMs is null ? facts : facts with { TtlMs = leavesMs - facts.EnqueuedMs }, null);
         }
 

@@ -5,7 +5,10 @@ using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.Hosting;
 
-/// <summary>The queues that are active on this node. An empty durable queue has no host until it is used. This class is thread-safe.</summary>
+/// <summary>
+/// The queues that are active on this node. An empty durable queue has no host until it is used. This class is thread-
+/// safe.
+/// </summary>
 internal sealed class QueueHosts(HostServices services, QueueHome home)
 {
     private readonly ConcurrentDictionary<Guid, QueueHost> hosts = [];
@@ -32,7 +35,8 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
         }
 
         var isLost = queue?.Home is { } other && other != home;
-        _ = Task.Run(() => client.Send(new ChannelEnded(isLost ? "its node has restarted" : $"node {home.Node} is not its leader", isLost)));
+        _ = Task.Run(
+            () => client.Send(new ChannelEnded(isLost ? "its node has restarted" : $"node {home.Node} is not its leader", isLost)));
         return null;
     }
 

@@ -80,6 +80,7 @@ internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflo
         public string? Failure { get; set; }
 
         public void Reply() => channel.Reply(
-            request, Failure is null ? new() { Overflowed = Overflowed?.ToArray() } : PeerReply.Failed(QueueError.PreconditionFailed, Failure));
+            request,
+            Failure is null ? new() { Overflowed = Overflowed?.ToArray() } : PeerReply.Failed(QueueError.PreconditionFailed, Failure));
     }
 }

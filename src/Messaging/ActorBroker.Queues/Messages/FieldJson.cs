@@ -62,7 +62,8 @@ internal static class FieldJson
         // A table can repeat a name with another type, so the position takes precedence.
         var ordered = types.ValueKind == JsonValueKind.Object ? types.EnumerateObject().ToList() : [];
         var fields = table.EnumerateObject().Select((field, index) => KeyValuePair.Create(
-            field.Name, Read(field.Value, index < ordered.Count && ordered[index].NameEquals(field.Name) ? ordered[index].Value : default)));
+            field.Name,
+            Read(field.Value, index < ordered.Count && ordered[index].NameEquals(field.Name) ? ordered[index].Value : default)));
         return new([.. fields]);
     }
 

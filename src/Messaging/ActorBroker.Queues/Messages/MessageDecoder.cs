@@ -85,7 +85,8 @@ internal static class MessageDecoder
     /// <param name="defaultKey">The routing key of a record whose key is null or too long.</param>
     public static QueueMessage ToMessage(byte[]? key, ReadOnlyMemory<byte> value, IEnumerable<RecordHeader> headers, string defaultKey)
     {
-        var message = new QueueMessage("", key is { Length: <= MaxShortBytes } ? RawText.Decode(key) : defaultKey, MessageProperties.None, value);
+        var message = new QueueMessage(
+            "", key is { Length: <= MaxShortBytes } ? RawText.Decode(key) : defaultKey, MessageProperties.None, value);
         var (application, types) = (new List<RecordHeader>(), default(JsonElement));
         foreach (var header in headers)
         {

@@ -8,8 +8,13 @@ using ActorBroker.Queues.Messages;
 namespace ActorBroker.Queues.Peers;
 
 /// <summary>Multiplexes channels over one stream between two nodes. This class is thread-safe.</summary>
-/// <remarks>The output is not limited here: credit bounds the deliveries, and each client's unconfirmed bytes bound its publishes.</remarks>
-/// <param name="accept">Handles the first message of a channel that the other node opens, and returns its receiver if it stays open.</param>
+/// <remarks>
+/// The output is not limited here: credit bounds the deliveries, and each client's unconfirmed bytes bound its
+/// publishes.
+/// </remarks>
+/// <param name="accept">
+/// Handles the first message of a channel that the other node opens, and returns its receiver if it stays open.
+/// </param>
 internal sealed class PeerLink(Func<IPeerPort, PeerMessage, IPeerPort?>? accept)
 {
     private const int HeaderBytes = 16;
@@ -87,7 +92,9 @@ internal sealed class PeerLink(Func<IPeerPort, PeerMessage, IPeerPort?>? accept)
     private static PeerMessage Decode(ReadOnlySpan<byte> json, ReadOnlySpan<byte> batch)
     {
         var message = JsonSerializer.Deserialize(json, QueuePeerJson.Default.PeerMessage)!;
-        return batch.IsEmpty ? message : message with { Messages = MessageDecoder.Decode(batch, 0, "").ConvertAll(static one => one.Message) };
+        return batch.IsEmpty
+            ? message
+            : message with { Messages = MessageDecoder.Decode(batch, 0, "").ConvertAll(static one => one.Message) };
     }
 
     private async Task Guard(Task work)
@@ -117,7 +124,8 @@ internal sealed class PeerLink(Func<IPeerPort, PeerMessage, IPeerPort?>? accept)
         for (var header = new byte[HeaderBytes]; !IsClosed;)
         {
             await input.ReadExactlyAsync(header, closed).ConfigureAwait(false);
-            var (jsonBytes, batchBytes) = (BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(8)), BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(12)));
+            var (jsonBytes, batchBytes) =
+                (BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(8)), BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(12)));
             if (jsonBytes is <= 0 or > MaxFrameBytes || batchBytes is < 0 or > MaxFrameBytes)
             {
                 throw new IOException("a frame has an invalid length");

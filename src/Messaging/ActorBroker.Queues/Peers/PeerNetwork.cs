@@ -13,7 +13,10 @@ internal sealed class PeerNetwork(ServiceContext context, ILogger logger, Func<I
     private readonly Dictionary<int, PeerLink> outgoing = [];
     private readonly ConcurrentDictionary<PeerLink, bool> links = [];
 
-    /// <summary>Returns the channel's port; null if this node has already responded. The receiver may be called before the return.</summary>
+    /// <summary>
+    /// Returns the channel's port; null if this node has already responded. The receiver may be called before the
+    /// return.
+    /// </summary>
     public IPeerPort? Open(int node, PeerMessage first, IPeerPort receiver) =>
         node == context.NodeId ? accept(receiver, first) : LinkTo(node).Open(first, receiver);
 

@@ -84,7 +84,8 @@ internal sealed record BindingDefinition(
     /// <summary>Gets a digest of the arguments, which does not depend on their order or on the widths of integers.</summary>
     [JsonIgnore]
     public string ArgumentsId => Arguments.Count == 0 ? "" : ResourceNames.Digest(
-        FieldJson.Write<object?>(new FieldTable([.. Arguments.Fields.OrderBy(static one => one.Key, StringComparer.Ordinal)]), FieldJson.WriteValue),
+        FieldJson.Write<object?>(
+            new FieldTable([.. Arguments.Fields.OrderBy(static one => one.Key, StringComparer.Ordinal)]), FieldJson.WriteValue),
         length: 24);
 
     public override string GetKey() =>

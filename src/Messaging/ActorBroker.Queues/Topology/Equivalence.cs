@@ -19,7 +19,8 @@ internal static class Equivalence
         var (one, other) = (received[name], current[name]);
         if (!FieldTable.AreEqual(one, other))
         {
-            var isSameType = TypeOf(one) == TypeOf(other) || (FieldTable.AsInteger(one) is not null && FieldTable.AsInteger(other) is not null);
+            var isSameType = TypeOf(one) == TypeOf(other)
+                || (FieldTable.AsInteger(one) is not null && FieldTable.AsInteger(other) is not null);
             throw Inequivalent(resource, name, Describe(one, isSameType), Describe(other, isSameType));
         }
     }
@@ -49,7 +50,8 @@ internal static class Equivalence
     private static string Describe(object? value, bool isSameType) =>
         value is null ? "none" : isSameType ? $"'{Format(value)}'" : $"the value '{Format(value)}' of type '{TypeOf(value)}'";
 
-    private static string? Format(object value) => value is bool flag ? flag ? "true" : "false" : Convert.ToString(value, CultureInfo.InvariantCulture);
+    private static string? Format(object value) =>
+        value is bool flag ? flag ? "true" : "false" : Convert.ToString(value, CultureInfo.InvariantCulture);
 
     private static QueueException Inequivalent(string resource, string name, string received, string current) =>
         QueueException.Invalid($"inequivalent arg '{name}' for {resource}: received {received} but current is {current}");

@@ -43,7 +43,8 @@ internal static class MessageRouter
     public static IEnumerable<string> KeysIn(object? header) => (header as object?[] ?? []).OfType<string>();
 
     /// <param name="feed">For a record of the exchange's topic, selects the exchange's bindings that route it; otherwise null.</param>
-    public static MessageRoute Route(TopologyState state, ExchangeDefinition start, QueueMessage message, Func<BindingDefinition, bool>? feed = null)
+    public static MessageRoute Route(
+        TopologyState state, ExchangeDefinition start, QueueMessage message, Func<BindingDefinition, bool>? feed = null)
     {
         var headers = message.Properties.Headers ?? FieldTable.Empty;
         string[] keys = [message.RoutingKey, .. KeysIn(headers["CC"]), .. message.HiddenKeys];
@@ -69,7 +70,8 @@ internal static class MessageRouter
             else
             {
                 var isMatched = false;
-                foreach (var binding in state.BindingsBySource.GetValueOrDefault(name)?.Match(Exchanges.RoutingTypeOf(exchange), keys, headers) ?? [])
+                var bindings = state.BindingsBySource.GetValueOrDefault(name, BindingSet.Empty);
+                foreach (var binding in bindings.Match(Exchanges.RoutingTypeOf(exchange), keys, headers))
                 {
                     isMatched = true;
                     if (feed?.Invoke(binding) != false)
@@ -111,6 +113,7 @@ internal static class MessageRouter
     }
 
     private static string? AlternateOf(TopologyState state, ExchangeDefinition exchange) =>
-        (exchange.Arguments[Exchanges.AlternateArgument] ?? Policies.Find(state.AllPolicies, exchange)?.Settings[Exchanges.AlternateArgument])
+        (exchange.Arguments[Exchanges.AlternateArgument]
+            ?? Policies.Find(state.AllPolicies, exchange)?.Settings[Exchanges.AlternateArgument])
         as string;
 }

@@ -13,16 +13,16 @@ internal static class Policies
     /// <summary>The keys that have the effect of the queue argument with the prefix x-.</summary>
     private static readonly string[] QueueKeys =
     [
-        "expires", "message-ttl", "dead-letter-exchange", "dead-letter-routing-key", "dead-letter-strategy", "max-length", "max-length-bytes",
-        "overflow", "delivery-limit", "consumer-timeout",
+        "expires", "message-ttl", "dead-letter-exchange", "dead-letter-routing-key", "dead-letter-strategy", "max-length",
+        "max-length-bytes", "overflow", "delivery-limit", "consumer-timeout",
     ];
 
     /// <summary>The keys about placement and storage, which the cluster's own settings decide.</summary>
     private static readonly string[] Hints =
     [
         "queue-mode", "queue-version", "queue-leader-locator", "queue-master-locator", "target-group-size", "initial-cluster-size",
-        "max-in-memory-length", "max-in-memory-bytes", "ha-mode", "ha-params", "ha-sync-mode", "ha-sync-batch-size", "ha-promote-on-failure",
-        "ha-promote-on-shutdown",
+        "max-in-memory-length", "max-in-memory-bytes", "ha-mode", "ha-params", "ha-sync-mode", "ha-sync-batch-size",
+        "ha-promote-on-failure", "ha-promote-on-shutdown",
     ];
 
     public static IReadOnlyList<string> Targets { get; } = ["all", "exchanges", "queues", "classic_queues", "quorum_queues", "streams"];
@@ -33,7 +33,8 @@ internal static class Policies
         var problem = !Targets.Contains(policy.ApplyTo) ? $"apply-to must be one of {string.Join(", ", Targets)}"
             : policy.Settings.Count == 0 ? "its definition is empty"
             : PatternOf(policy) is null ? $"'{policy.Pattern}' is not a valid regular expression"
-            : policy.Settings.Fields.Select(static field => FindProblem(field.Key, field.Value)).FirstOrDefault(static found => found is not null);
+            : policy.Settings.Fields.Select(static field => FindProblem(field.Key, field.Value))
+                .FirstOrDefault(static found => found is not null);
         if (problem is not null)
         {
             throw QueueException.Invalid($"invalid policy '{policy.Name.Name}' in vhost '{policy.Name.VirtualHost}': {problem}");
@@ -48,9 +49,11 @@ internal static class Policies
     public static PolicyDefinition? Find(ImmutableDictionary<EntityName, PolicyDefinition> policies, ExchangeDefinition exchange) =>
         Find(policies, exchange.Name, "exchanges", "exchanges");
 
-    private static PolicyDefinition? Find(ImmutableDictionary<EntityName, PolicyDefinition> policies, EntityName name, string kind, string type) =>
+    private static PolicyDefinition? Find(
+        ImmutableDictionary<EntityName, PolicyDefinition> policies, EntityName name, string kind, string type) =>
         policies.IsEmpty ? null : policies.Values
-            .Where(policy => policy.Name.VirtualHost == name.VirtualHost && (policy.ApplyTo is "all" || policy.ApplyTo == kind || policy.ApplyTo == type))
+            .Where(policy => policy.Name.VirtualHost == name.VirtualHost
+                && (policy.ApplyTo is "all" || policy.ApplyTo == kind || policy.ApplyTo == type))
             .OrderByDescending(static policy => policy.Priority).ThenBy(static policy => policy.Name.Name, StringComparer.Ordinal)
             .FirstOrDefault(policy => Matches(policy, name.Name));
 

@@ -40,6 +40,7 @@ internal static class ResourceNames
         var legal = string.Concat(text.Take(maxLength - DigestLength - 1).Select(character => IsLegal(character) ? character : '-'));
         return $"{legal}-{Digest(Encoding.UTF8.GetBytes(text), DigestLength)}";
 
-        bool IsLegal(char character) => char.IsAsciiLetterOrDigit(character) || character is '_' or '-' || (keepsPeriods && character == '.');
+        bool IsLegal(char character) =>
+            char.IsAsciiLetterOrDigit(character) || character is '_' or '-' || (keepsPeriods && character == '.');
     }
 }

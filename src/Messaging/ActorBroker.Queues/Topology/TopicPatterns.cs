@@ -61,6 +61,7 @@ internal sealed class TopicPatterns(ImmutableDictionary<string, TopicPatterns> c
         }
 
         var child = (children.GetValueOrDefault(word) ?? new([], null, word == "#")).Set(rest, value);
-        return new(child is { Pattern: null, Children.IsEmpty: true } ? children.Remove(word) : children.SetItem(word, child), pattern, isHash);
+        return new(
+            child is { Pattern: null, Children.IsEmpty: true } ? children.Remove(word) : children.SetItem(word, child), pattern, isHash);
     }
 }

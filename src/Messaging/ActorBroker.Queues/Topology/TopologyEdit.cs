@@ -87,7 +87,8 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
         RequireHost(queue.Name.VirtualHost);
         QueueArguments.Validate(queue);
         CheckLimit(isNew: true, State.Queues.Count, limits.MaxQueues, "queues");
-        var isTaken = queue.Topic is { } topic && (State.QueuesByTopic.ContainsKey(topic) || State.Removals.Contains(topic) || isTopicNameTaken(topic));
+        var isTaken = queue.Topic is { } topic
+            && (State.QueuesByTopic.ContainsKey(topic) || State.Removals.Contains(topic) || isTopicNameTaken(topic));
         Put(isTaken ? queue with { Topic = ResourceNames.Alternative(queue) } : queue);
     }
 

@@ -104,7 +104,8 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
                 QueuesByTopic = queue.Topic is null ? state.QueuesByTopic : state.QueuesByTopic.SetItem(queue.Topic, queue),
             },
             BindingDefinition binding => state.WithBindings(
-                binding, state.BindingsBySource.GetValueOrDefault(binding.Source, BindingSet.Empty).Add(key, binding), keys => keys.Add(key), +1),
+                binding, state.BindingsBySource.GetValueOrDefault(binding.Source, BindingSet.Empty).Add(key, binding),
+                keys => keys.Add(key), +1),
             PolicyDefinition policy => state with { AllPolicies = state.AllPolicies.Add(policy.Name, policy) },
             _ => state with { Removals = state.Removals.Add(((TopicRemoval)definition).Topic) },
         };
@@ -122,7 +123,8 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
         {
             VirtualHostDefinition host => state with { VirtualHosts = VirtualHosts.Remove(host.Name) },
             ExchangeDefinition exchange => state with { DeclaredExchanges = DeclaredExchanges.Remove(exchange.Name) },
-            QueueDefinition queue => state with { Queues = Queues.Remove(queue.Name), QueuesByTopic = QueuesByTopic.Remove(queue.Topic ?? "") },
+            QueueDefinition queue =>
+                state with { Queues = Queues.Remove(queue.Name), QueuesByTopic = QueuesByTopic.Remove(queue.Topic ?? "") },
             BindingDefinition binding => state.WithBindings(
                 binding, BindingsBySource[binding.Source].Remove(key, binding.RoutingKey), keys => keys.Remove(key), -1),
             PolicyDefinition policy => state with { AllPolicies = AllPolicies.Remove(policy.Name) },
@@ -138,7 +140,9 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
         return this with
         {
             BindingCount = BindingCount + added,
-            BindingsBySource = set.ByRoutingKey.IsEmpty ? BindingsBySource.Remove(binding.Source) : BindingsBySource.SetItem(binding.Source, set),
+            BindingsBySource = set.ByRoutingKey.IsEmpty
+                ? BindingsBySource.Remove(binding.Source)
+                : BindingsBySource.SetItem(binding.Source, set),
             BindingsByTarget = keys.IsEmpty ? BindingsByTarget.Remove(target) : BindingsByTarget.SetItem(target, keys),
         };
     }

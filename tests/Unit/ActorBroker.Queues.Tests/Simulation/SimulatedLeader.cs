@@ -36,7 +36,8 @@ internal sealed class SimulatedLeader
 
     public IEnumerable<Guid> Holders => consumers.Keys.Concat(held.Values.Select(one => one.Holder)).Distinct();
 
-    public bool IsDrained => Core.CountedEnd == store.End && ready.Count + held.Count + dying.Count == 0 && !progress.HasChanges && write is null;
+    public bool IsDrained =>
+        Core.CountedEnd == store.End && ready.Count + held.Count + dying.Count == 0 && !progress.HasChanges && write is null;
 
     public void Count(int most)
     {
@@ -56,9 +57,11 @@ internal sealed class SimulatedLeader
 
     public void Advance(int loadSize)
     {
-        for (Core.Advance(world.NowMs, Deliver), TakeDeadLetters(); Core.NeedsMessages; Core.Advance(world.NowMs, Deliver), TakeDeadLetters())
+        for (Core.Advance(world.NowMs, Deliver), TakeDeadLetters(); Core.NeedsMessages;
+            Core.Advance(world.NowMs, Deliver), TakeDeadLetters())
         {
-            foreach (var facts in store.Log.FindAll(facts => facts.Offset >= Core.LoadedEnd && facts.Offset < Core.CountedEnd).Take(loadSize))
+            foreach (var facts in store.Log.FindAll(facts => facts.Offset >= Core.LoadedEnd && facts.Offset < Core.CountedEnd)
+                .Take(loadSize))
             {
                 Core.Load(facts, null);
             }
@@ -71,7 +74,8 @@ internal sealed class SimulatedLeader
         if (!Core.IsSettling(world.NowMs) && ready.Count > 0)
         {
             Assert.False(Core.WouldOverflow(0, 0), "the queue exceeds its limit");
-            Assert.True(world.Settings.HasSingleActiveConsumer || held.Count == world.MaxHeld || !consumers.Values.Any(HasCredit), "a consumer waits");
+            var mayWait = world.Settings.HasSingleActiveConsumer || held.Count == world.MaxHeld;
+            Assert.True(mayWait || !consumers.Values.Any(HasCredit), "a consumer waits");
         }
     }
 
@@ -95,7 +99,8 @@ internal sealed class SimulatedLeader
         }
     }
 
-    public void Get(Guid id) => Core.TryGet(id, isAutoAck: false, world.NowMs, (holder, entry) => HandOut(holder.Id, entry, isAutoAck: false));
+    public void Get(Guid id) =>
+        Core.TryGet(id, isAutoAck: false, world.NowMs, (holder, entry) => HandOut(holder.Id, entry, isAutoAck: false));
 
     public void Cancel(Guid id, bool releases)
     {
@@ -189,7 +194,8 @@ internal sealed class SimulatedLeader
     {
         if (!world.Settings.IsQuorum && world.PriorityWindow > store.Log.Count)
         {
-            Assert.Equal(ready.Values.MinBy(facts => (-Math.Min(facts.Priority, world.Settings.MaxPriority), facts.Offset)).Offset, entry.Offset);
+            Assert.Equal(
+                ready.Values.MinBy(facts => (-Math.Min(facts.Priority, world.Settings.MaxPriority), facts.Offset)).Offset, entry.Offset);
         }
 
         Assert.True(ready.Remove(entry.Offset, out var facts), $"{entry.Offset} is not ready");
