@@ -25,6 +25,7 @@ internal sealed class AmqpService : IConnectionService
     /// <summary>One timer drives all connections, and exists only while there are some.</summary>
     private ITimer? ticker;
 
+    private TimeProvider? time;
     private int open;
 
     public Task StartAsync(ServiceContext context, CancellationToken stopping) => Task.CompletedTask;
@@ -56,8 +57,14 @@ internal sealed class AmqpService : IConnectionService
         AmqpWriter.Release(frame);
     }
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(pumps.Keys.Select(static pump => pump.Completion))
-        .WaitAsync(StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public async ValueTask DisposeAsync()
+    {
+        if (time is not null)
+        {
+            await Task.WhenAll(pumps.Keys.Select(static pump => pump.Completion))
+                .WaitAsync(StopTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 
     private async Task ServeAmqp091Async(ServiceConnection connection)
     {
@@ -65,8 +72,8 @@ internal sealed class AmqpService : IConnectionService
         var endpoint = new ClientEndpoint(
             context, connection.RemoteEndPoint, connection.LocalEndPoint, connection.IsEncrypted, connection.AuthenticateAsync);
         var pump = new ConnectionPump(connection.Stream, endpoint, logger ??= context.Loggers.CreateLogger(AmqpTrace.Category));
-        pumps[pump] = true;
-        CountConnections(+1, context.Time);
+        (time, pumps[pump]) = (context.Time, true);
+        CountConnections(+1);
         try
         {
             await pump.RunAsync(connection.Closing).ConfigureAwait(false);
@@ -74,17 +81,17 @@ internal sealed class AmqpService : IConnectionService
         finally
         {
             pumps.TryRemove(pump, out _);
-            CountConnections(-1, context.Time);
+            CountConnections(-1);
         }
     }
 
-    private void CountConnections(int change, TimeProvider time)
+    private void CountConnections(int change)
     {
         lock (gate)
         {
             if ((open += change) > 0)
             {
-                ticker ??= time.CreateTimer(_ => Tick(), null, TickInterval, TickInterval);
+                ticker ??= time!.CreateTimer(_ => Tick(), null, TickInterval, TickInterval);
             }
             else
             {

@@ -5,7 +5,7 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Amqp.Channels;
 
 /// <summary>The state machine of a channel, which executes its commands in order. It runs in the connection's mailbox.</summary>
-internal sealed partial class AmqpChannel(ChannelServices services, ushort number)
+internal sealed class AmqpChannel(ChannelServices services, ushort number)
 {
     /// <summary>How long a closing channel waits for its messages and acknowledgements to be stored. Clients wait for 20 s.</summary>
     public const int CloseTimeoutMs = 10_000;
@@ -20,7 +20,6 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
     private readonly TaskCompletionSource closeTimeout = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Phase phase;
     private AmqpException? failure;
-    private bool isBusy;
     private bool isAdvancing;
     private bool isScheduled;
     private bool hasClientClosed;
@@ -47,6 +46,26 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
 
     public ChannelServices Services => services;
 
+    public ChannelTopology Topology => field ??= new(this);
+
+    public ChannelPublisher Publisher => field ??= new(this);
+
+    public ChannelConsumers Consumers => field ??= new(this);
+
+    public bool IsOpen => phase == Phase.Open;
+
+    /// <summary>Gets whether the channel has sent its last frame other than channel.close-ok.</summary>
+    public bool IsReleased => phase > Phase.Releasing;
+
+    /// <summary>Gets whether the channel will close after the commands that have arrived.</summary>
+    public bool IsLeaving => hasClientClosed || isDetached;
+
+    /// <summary>Gets whether a command is in progress, so that later ones must wait.</summary>
+    public bool IsBusy { get; private set; }
+
+    /// <summary>Gets a task that completes when a closing channel must stop waiting.</summary>
+    public Task CloseTimedOut => closeTimeout.Task;
+
     /// <summary>Gets whether both sides have closed the channel concurrently. Some clients then omit their channel.close-ok.</summary>
     public bool CanReopen => phase == Phase.Failed && hasClientClosed;
 
@@ -61,7 +80,7 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
         else if (assembler.TryAdd(frame, out var command))
         {
             hasClientClosed = command.Method.Id == MethodId.ChannelClose;
-            if (isBusy)
+            if (IsBusy)
             {
                 backlog.Enqueue(command);
                 services.PendingBytes += command.Bytes;
@@ -83,22 +102,21 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
 
     public void Tick(int elapsedMs, long nowMs)
     {
-        if ((phase != Phase.Open || hasClientClosed || isDetached) && closingMs < CloseTimeoutMs
-            && (closingMs += elapsedMs) >= CloseTimeoutMs)
+        if ((!IsOpen || IsLeaving) && closingMs < CloseTimeoutMs && (closingMs += elapsedMs) >= CloseTimeoutMs)
         {
             closeTimeout.SetResult();
         }
 
         if (phase == Phase.Open)
         {
-            CheckConsumers(nowMs);
+            Consumers.CheckDeadlines(nowMs);
         }
 
         if (idleMs < TrimAfterMs && (idleMs += elapsedMs) >= TrimAfterMs)
         {
             backlog.TrimExcess();
-            confirms?.TrimExcess();
-            TrimConsumers();
+            Publisher.TrimExcess();
+            Consumers.TrimExcess();
         }
     }
 
@@ -107,18 +125,21 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
     {
         if (phase <= Phase.Releasing)
         {
-            confirms?.Write(output, number);
+            Publisher.WriteConfirms();
         }
 
-        FlushConsumers();
+        Consumers.Flush();
         isScheduled = false;
     }
 
     public ChannelSummary Describe() => new(
-        number, globalPrefetch > 0 ? globalPrefetch : prefetch, ledger.Count, confirms is null ? 0 : unstored, confirms is not null,
-        transaction is not null, [.. consumers.Values.Select(static consumer => consumer.Subscription!)]);
+        number, Consumers.Prefetch, Consumers.Unacknowledged, Publisher.Unconfirmed, Publisher.HasConfirms,
+        Publisher.PendingSettlements is not null, Consumers.Describe());
 
-    private void Schedule()
+    public void MarkActive() => idleMs = 0;
+
+    /// <summary>Has the channel flushed at the end of this turn.</summary>
+    public void Schedule()
     {
         if (!isScheduled)
         {
@@ -150,7 +171,7 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
         {
             if (!TryExecute(command))
             {
-                isBusy = true;
+                IsBusy = true;
                 _ = RunAsync(command);
             }
         }
@@ -166,16 +187,16 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
         switch (command.Method)
         {
             case BasicPublish publish when command.Error is not null || services.CanRoute:
-                Publish(publish, command);
+                Publisher.Publish(publish, command);
                 break;
             case SettleMethod settle:
-                Settle(settle);
+                Consumers.Settle(settle);
                 break;
             case BasicQos qos:
-                SetPrefetch(qos);
+                Consumers.SetPrefetch(qos);
                 break;
             case BasicRecover recover:
-                Recover(recover);
+                Consumers.Recover(recover);
                 break;
             case ChannelFlow { IsActive: false }:
                 throw new AmqpException(ReplyCode.NotImplemented, "active=false");
@@ -183,7 +204,7 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
                 output.Method(number, MethodId.ChannelFlowOk).Flag(true).End();
                 break;
             case { Id: MethodId.ConfirmSelect or MethodId.TxSelect or MethodId.TxRollback }:
-                ChangeMode(command.Method);
+                Publisher.ChangeMode(command.Method);
                 break;
             case { Id: MethodId.AccessRequest }:
                 output.Method(number, MethodId.AccessRequestOk).UInt16(1).End();
@@ -207,13 +228,13 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
         {
             if (command.Method is BasicPublish publish)
             {
-                await PublishWhenCurrentAsync(publish, command);
+                await Publisher.PublishWhenCurrentAsync(publish, command);
             }
             else
             {
                 // The method must see the effects of everything that the client has sent before it.
-                SendSettlements();
-                await WaitForPublishesAsync();
+                Consumers.SendSettlements();
+                await Publisher.WaitForPublishesAsync();
                 await (phase == Phase.Open ? ExecuteAsync(command.Method) : Task.CompletedTask);
             }
         }
@@ -222,26 +243,26 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
             Fail(error, command.Method.Id);
         }
 
-        isBusy = false;
-        WriteCancels();
+        IsBusy = false;
+        Consumers.WriteCancels();
         Advance();
     }
 
     private Task ExecuteAsync(ClientMethod method) => method switch
     {
-        ExchangeDeclare declare => DeclareAsync(declare),
-        ExchangeDelete delete => DeleteAsync(delete),
-        BindingMethod binding => ChangeBindingAsync(binding),
-        QueueDeclare declare => DeclareAsync(declare),
-        QueuePurge purge => PurgeAsync(purge),
-        QueueDelete delete => DeleteAsync(delete),
+        ExchangeDeclare declare => Topology.DeclareAsync(declare),
+        ExchangeDelete delete => Topology.DeleteAsync(delete),
+        BindingMethod binding => Topology.ChangeBindingAsync(binding),
+        QueueDeclare declare => Topology.DeclareAsync(declare),
+        QueuePurge purge => Topology.PurgeAsync(purge),
+        QueueDelete delete => Topology.DeleteAsync(delete),
 
         // A client that cannot receive messages any more must not take any.
         BasicConsume or BasicGet when output.IsMuted => Task.CompletedTask,
-        BasicConsume consume => ConsumeAsync(consume),
-        BasicGet get => GetAsync(get),
-        BasicCancel cancel => CancelAsync(cancel),
-        _ => CommitAsync(),
+        BasicConsume consume => Consumers.ConsumeAsync(consume),
+        BasicGet get => Consumers.GetAsync(get),
+        BasicCancel cancel => Consumers.CancelAsync(cancel),
+        _ => Publisher.CommitAsync(),
     };
 
     /// <summary>Executes the waiting commands, and starts releasing a channel that has no more to do.</summary>
@@ -253,14 +274,14 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
         }
 
         isAdvancing = true;
-        while (!isBusy && backlog.TryDequeue(out var command))
+        while (!IsBusy && backlog.TryDequeue(out var command))
         {
             services.PendingBytes -= command.Bytes;
             Execute(command);
         }
 
         isAdvancing = false;
-        if (!isBusy && (phase == Phase.Stopping || (phase == Phase.Open && isDetached)))
+        if (!IsBusy && (phase == Phase.Stopping || (phase == Phase.Open && isDetached)))
         {
             phase = Phase.Releasing;
             _ = ReleaseAsync();
@@ -277,7 +298,7 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
         }
     }
 
-    private void Fail(Exception error, MethodId method)
+    public void Fail(Exception error, MethodId method)
     {
         var known = error is QueueException failed ? AmqpException.From(failed) : error as AmqpException;
         known?.Method = method;
@@ -297,9 +318,9 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
     private async Task ReleaseAsync()
     {
         assembler.Reset();
-        RollBack();
-        await Task.WhenAny(Task.WhenAll(CloseConsumersAsync(), WaitForPublishesAsync()), closeTimeout.Task);
-        confirms?.Write(output, number);
+        Publisher.RollBack();
+        await Task.WhenAny(Task.WhenAll(Consumers.CloseAsync(), Publisher.WaitForPublishesAsync()), closeTimeout.Task);
+        Publisher.WriteConfirms();
         phase = failure is null ? Phase.Closed : Phase.Failed;
         if (failure is not null)
         {
@@ -320,5 +341,5 @@ internal sealed partial class AmqpChannel(ChannelServices services, ushort numbe
     }
 
     /// <summary>Starts a method's response, unless the client wants none.</summary>
-    private AmqpWriter? Reply(ClientMethod request, MethodId response) => request.NoWait ? null : output.Method(number, response);
+    public AmqpWriter? Reply(ClientMethod request, MethodId response) => request.NoWait ? null : output.Method(number, response);
 }

@@ -69,6 +69,8 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
         }
     }
 
+    public void SetPrefetch(int limit) => subscription = subscription! with { Prefetch = limit };
+
     public void StartGranting() => (IsGranting, returnedBytes) = (true, windowBytes);
 
     public void OnReceived(int count) => (credit, Unsettled) = (credit - count, Unsettled + (IsAutoAck ? 0 : count));
@@ -78,7 +80,7 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
         returnedBytes += bytes;
         if (HasBytesToGrant)
         {
-            channel.Schedule(this);
+            channel.Consumers.Schedule(this);
         }
     }
 
@@ -92,7 +94,7 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
 
         settled.Add(delivery);
         Unsettled--;
-        channel.Schedule(this);
+        channel.Consumers.Schedule(this);
     }
 
     public void SendSettlements()
@@ -128,8 +130,8 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
     public void TrimExcess() => settled.TrimExcess();
 
     void IDeliveryObserver.OnDeliveries(QueueReceiver from, QueueDelivery[] deliveries) =>
-        channel.Services.Owner.Mailbox.Post(() => channel.OnDeliveries(this, deliveries));
+        channel.Services.Owner.Mailbox.Post(() => channel.Consumers.OnDeliveries(this, deliveries));
 
     void IDeliveryObserver.OnCanceled(QueueReceiver from, string reason) =>
-        channel.Services.Owner.Mailbox.Post(() => channel.OnCanceled(this));
+        channel.Services.Owner.Mailbox.Post(() => channel.Consumers.OnCanceled(this));
 }

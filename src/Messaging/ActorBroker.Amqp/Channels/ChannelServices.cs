@@ -131,7 +131,7 @@ internal sealed class ChannelServices(IChannelOwner owner, QueueService queues, 
         {
             PendingBytes -= next.Bytes;
             UnreportedPublishes -= next.Sequence == 0 ? 1 : 0;
-            next.Channel.OnPublished(next);
+            next.Channel.Publisher.OnPublished(next);
         }
 
         var nowMs = NowMs;

@@ -37,6 +37,9 @@ internal sealed class ChannelPublication(AmqpChannel channel, int bytes) : Publi
 internal sealed class ConfirmTracker
 {
     private readonly List<(ulong Sequence, bool IsStored)> finished = [];
+
+    /// <summary>The nacks that have overtaken a message that is still unconfirmed.</summary>
+    private readonly PriorityQueue<ulong, ulong> earlyNacks = new();
     private ChannelPublication? oldest;
     private ChannelPublication? newest;
     private ulong lastSequence;
@@ -59,29 +62,53 @@ internal sealed class ConfirmTracker
         finished.Add((publication.Sequence, publication.Outcome == PublishOutcome.Stored));
     }
 
-    /// <summary>Writes the nacks before the cumulative ack, which would otherwise cover them.</summary>
+    /// <summary>Ends each cumulative ack before a nack, even an earlier one. Go's client would report that message as stored.</summary>
     public void Write(AmqpWriter output, ushort channel)
     {
         var (limit, highest, count) = (oldest?.Sequence ?? ulong.MaxValue, 0UL, 0);
+        finished.Sort();
         foreach (var (sequence, isStored) in finished)
         {
+            PassEarlyNacks(Math.Min(sequence, limit));
             if (isStored && sequence < limit)
             {
-                (highest, count) = (Math.Max(highest, sequence), count + 1);
+                (highest, count) = (sequence, count + 1);
+                continue;
             }
-            else
+
+            EndRun();
+            output.Method(channel, isStored ? MethodId.BasicAck : MethodId.BasicNack).UInt64(sequence).Flag(false).End();
+            if (!isStored && sequence > limit)
             {
-                output.Method(channel, isStored ? MethodId.BasicAck : MethodId.BasicNack).UInt64(sequence).Flag(false).End();
+                earlyNacks.Enqueue(sequence, sequence);
             }
         }
 
-        if (count > 0)
+        EndRun();
+        PassEarlyNacks(limit);
+        finished.Clear();
+
+        void PassEarlyNacks(ulong below)
         {
-            output.Method(channel, MethodId.BasicAck).UInt64(highest).Flag(count > 1).End();
+            for (; earlyNacks.TryPeek(out var nacked, out _) && nacked < below; earlyNacks.Dequeue())
+            {
+                EndRun();
+            }
         }
 
-        finished.Clear();
+        void EndRun()
+        {
+            if (count > 0)
+            {
+                output.Method(channel, MethodId.BasicAck).UInt64(highest).Flag(count > 1).End();
+                count = 0;
+            }
+        }
     }
 
-    public void TrimExcess() => finished.TrimExcess();
+    public void TrimExcess()
+    {
+        finished.TrimExcess();
+        earlyNacks.TrimExcess();
+    }
 }

@@ -14,6 +14,9 @@ internal interface IChannelOwner
     /// <summary>Gets whether the client has announced that it accepts basic.cancel.</summary>
     bool AcceptsCancels { get; }
 
+    /// <summary>Gets whether the client expects a prefetch that is not global to apply to its running consumers too.</summary>
+    bool AdjustsPrefetch { get; }
+
     ConnectionMailbox Mailbox { get; }
 
     AmqpWriter Output { get; }

@@ -35,6 +35,9 @@ internal sealed partial class AmqpConnection
 
     public bool AcceptsCancels => HasCapability("consumer_cancel_notify");
 
+    /// <remarks>Celery raises its prefetch for each scheduled task, with the global flag only if the product is RabbitMQ.</remarks>
+    public bool AdjustsPrefetch => clientProperties["product"] is "py-amqp";
+
     /// <summary>Responds to the client's protocol header.</summary>
     public void Start()
     {

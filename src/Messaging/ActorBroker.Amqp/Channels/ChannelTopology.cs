@@ -3,8 +3,10 @@ using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Amqp.Channels;
 
-internal sealed partial class AmqpChannel
+/// <summary>Executes a channel's exchange and queue methods.</summary>
+internal sealed class ChannelTopology(AmqpChannel channel)
 {
+    private readonly ChannelServices services = channel.Services;
     private string? lastDeclared;
 
     /// <summary>RabbitMQ removes line breaks from the names in declarations, deletions and bindings.</summary>
@@ -12,26 +14,26 @@ internal sealed partial class AmqpChannel
         name.Replace("\r", "", StringComparison.Ordinal).Replace("\n", "", StringComparison.Ordinal);
 
     /// <summary>An empty name stands for the queue that the channel has declared last.</summary>
-    private string ResolveQueue(string name) =>
+    public string ResolveQueue(string name) =>
         name is not "" ? name : lastDeclared ?? throw new AmqpException(ReplyCode.NotFound, "no previously declared queue");
 
-    private async Task DeclareAsync(ExchangeDeclare method)
+    public async Task DeclareAsync(ExchangeDeclare method)
     {
         var name = Clean(method.Exchange);
         await (method.IsPassive
             ? services.Session.GetExchangeAsync(name).AsTask()
             : services.Session.DeclareExchangeAsync(
                 name, method.Type, method.IsDurable, method.IsAutoDelete, method.IsInternal, method.Arguments));
-        Reply(method, MethodId.ExchangeDeclareOk)?.End();
+        channel.Reply(method, MethodId.ExchangeDeclareOk)?.End();
     }
 
-    private async Task DeleteAsync(ExchangeDelete method)
+    public async Task DeleteAsync(ExchangeDelete method)
     {
         await services.Session.DeleteExchangeAsync(Clean(method.Exchange), method.IfUnused);
-        Reply(method, MethodId.ExchangeDeleteOk)?.End();
+        channel.Reply(method, MethodId.ExchangeDeleteOk)?.End();
     }
 
-    private async Task ChangeBindingAsync(BindingMethod method)
+    public async Task ChangeBindingAsync(BindingMethod method)
     {
         var isToQueue = method.Id is MethodId.QueueBind or MethodId.QueueUnbind;
         var (source, destination) = (Clean(method.Source), Clean(isToQueue ? ResolveQueue(method.Destination) : method.Destination));
@@ -46,10 +48,10 @@ internal sealed partial class AmqpChannel
             MethodId.ExchangeBind => MethodId.ExchangeBindOk,
             _ => MethodId.ExchangeUnbindOk,
         };
-        Reply(method, response)?.End();
+        channel.Reply(method, response)?.End();
     }
 
-    private async Task DeclareAsync(QueueDeclare method)
+    public async Task DeclareAsync(QueueDeclare method)
     {
         var (name, messages, consumerCount) = (Clean(method.Queue), 0L, 1);
         if (name.StartsWith(MessageRouter.ReplyQueue + ".", StringComparison.Ordinal))
@@ -69,18 +71,18 @@ internal sealed partial class AmqpChannel
         }
 
         lastDeclared = name;
-        Reply(method, MethodId.QueueDeclareOk)?.ShortString(name).Count(messages).Count(consumerCount).End();
+        channel.Reply(method, MethodId.QueueDeclareOk)?.ShortString(name).Count(messages).Count(consumerCount).End();
     }
 
-    private async Task PurgeAsync(QueuePurge method)
+    public async Task PurgeAsync(QueuePurge method)
     {
         var count = await services.Session.PurgeAsync(ResolveQueue(method.Queue));
-        Reply(method, MethodId.QueuePurgeOk)?.Count(count).End();
+        channel.Reply(method, MethodId.QueuePurgeOk)?.Count(count).End();
     }
 
-    private async Task DeleteAsync(QueueDelete method)
+    public async Task DeleteAsync(QueueDelete method)
     {
         var count = await services.Session.DeleteQueueAsync(Clean(ResolveQueue(method.Queue)), method.IfUnused, method.IfEmpty);
-        Reply(method, MethodId.QueueDeleteOk)?.Count(count).End();
+        channel.Reply(method, MethodId.QueueDeleteOk)?.Count(count).End();
     }
 }

@@ -3,15 +3,20 @@ using System.Security.Cryptography;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Amqp.Channels;
 
-internal sealed partial class AmqpChannel
+/// <summary>Manages a channel's consumers and their deliveries.</summary>
+internal sealed partial class ChannelConsumers(AmqpChannel channel)
 {
     /// <summary>What a prefetch of 0 means on a quorum queue.</summary>
     private const int QuorumPrefetch = 2000;
 
+    private readonly ChannelServices services = channel.Services;
+    private readonly AmqpWriter output = channel.Services.Owner.Output;
+    private readonly ushort number = channel.Number;
     private readonly Dictionary<string, ChannelConsumer> consumers = [];
 
     /// <summary>The consumers whose receivers are open, including canceled ones that still hold messages.</summary>
@@ -21,6 +26,15 @@ internal sealed partial class AmqpChannel
     private readonly List<string> canceledTags = [];
     private ChannelConsumer? getter;
     private ReplyConsumer? replyConsumer;
+
+    /// <summary>Gets the routing key of the channel's direct reply-to consumer; null if it has none.</summary>
+    public string? ReplyAddress => replyConsumer?.Address;
+
+    public int Prefetch => globalPrefetch > 0 ? globalPrefetch : prefetch;
+
+    public int Unacknowledged => ledger.Count;
+
+    public ConsumerSummary[] Describe() => [.. consumers.Values.Select(static consumer => consumer.Subscription!)];
 
     /// <summary>Reports that the queue has ended a consumer.</summary>
     public void OnCanceled(ChannelConsumer consumer)
@@ -49,9 +63,9 @@ internal sealed partial class AmqpChannel
     }
 
     /// <summary>A client that deletes the queue of its own consumer expects queue.delete-ok before basic.cancel.</summary>
-    private void WriteCancels()
+    public void WriteCancels()
     {
-        if (!isBusy && phase == Phase.Open)
+        if (!channel.IsBusy && channel.IsOpen)
         {
             foreach (var tag in canceledTags)
             {
@@ -62,9 +76,9 @@ internal sealed partial class AmqpChannel
         }
     }
 
-    private async Task ConsumeAsync(BasicConsume method)
+    public async Task ConsumeAsync(BasicConsume method)
     {
-        var name = ResolveQueue(method.Queue);
+        var name = channel.Topology.ResolveQueue(method.Queue);
         var tag = method.Tag is "" ? $"amq.ctag-{Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(16))}" : method.Tag;
         if (consumers.ContainsKey(tag) || replyConsumer?.Tag == tag)
         {
@@ -80,14 +94,15 @@ internal sealed partial class AmqpChannel
         var receiver = await services.Session.OpenReceiverAsync(name);
         CheckNewConsumer(method, receiver.Queue);
         var traits = new ConsumerTraits(method.IsAutoAck, method.IsExclusive, ConsumerArguments.PriorityOf(method.Arguments));
-        var limit = method.IsAutoAck ? 0 : prefetch == 0 && receiver.Queue.IsQuorum ? QuorumPrefetch : prefetch;
-        var consumer = new ChannelConsumer(this, receiver, new(tag, name, limit, traits, method.Arguments)) { CheckedMs = services.NowMs };
+        var limit = PrefetchOf(receiver.Queue, method.IsAutoAck);
+        var consumer = new ChannelConsumer(channel, receiver, new(tag, name, limit, traits, method.Arguments));
+        consumer.CheckedMs = services.NowMs;
         consumers.Add(tag, consumer);
         canceledTags.Remove(tag);
         holders.Add(consumer);
         services.ConsumerCount++;
         await receiver.SubscribeAsync(traits, consumer);
-        Reply(method, MethodId.BasicConsumeOk)?.ShortString(tag).End();
+        channel.Reply(method, MethodId.BasicConsumeOk)?.ShortString(tag).End();
         if (consumer.IsActive)
         {
             consumer.StartGranting();
@@ -98,6 +113,9 @@ internal sealed partial class AmqpChannel
             NotifyCanceled(consumer);
         }
     }
+
+    private int PrefetchOf(QueueDefinition queue, bool isAutoAck) =>
+        isAutoAck ? 0 : prefetch == 0 && queue.IsQuorum ? QuorumPrefetch : prefetch;
 
     private void CheckNewConsumer(BasicConsume method, QueueDefinition queue)
     {
@@ -123,7 +141,7 @@ internal sealed partial class AmqpChannel
         }
 
         replyConsumer = new(tag, services.Queues.Outlets.Replies.Open(message => services.Owner.Mailbox.Post(() => OnReply(tag, message))));
-        Reply(method, MethodId.BasicConsumeOk)?.ShortString(tag).End();
+        channel.Reply(method, MethodId.BasicConsumeOk)?.ShortString(tag).End();
     }
 
     private void OnReply(string tag, QueueMessage message)
@@ -135,7 +153,7 @@ internal sealed partial class AmqpChannel
 
         if (services.UnsentDeliveryBytes > services.MaxBufferedBytes)
         {
-            Fail(AmqpException.Invalid($"the client has not read {services.UnsentDeliveryBytes} bytes, so replies are dropped"), 0);
+            channel.Fail(AmqpException.Invalid($"the client has not read {services.UnsentDeliveryBytes} bytes, so replies are dropped"), 0);
             return;
         }
 
@@ -154,7 +172,7 @@ internal sealed partial class AmqpChannel
         }
     }
 
-    private async Task CancelAsync(BasicCancel method)
+    public async Task CancelAsync(BasicCancel method)
     {
         if (replyConsumer?.Tag == method.Tag)
         {
@@ -168,13 +186,13 @@ internal sealed partial class AmqpChannel
             Deactivate(consumer);
         }
 
-        Reply(method, MethodId.BasicCancelOk)?.ShortString(method.Tag).End();
+        channel.Reply(method, MethodId.BasicCancelOk)?.ShortString(method.Tag).End();
     }
 
-    private async Task GetAsync(BasicGet method)
+    public async Task GetAsync(BasicGet method)
     {
-        await Task.WhenAny(services.FetchQuota.Resumed, closeTimeout.Task);
-        var receiver = await services.Session.OpenReceiverAsync(ResolveQueue(method.Queue));
+        await Task.WhenAny(services.FetchQuota.Resumed, channel.CloseTimedOut);
+        var receiver = await services.Session.OpenReceiverAsync(channel.Topology.ResolveQueue(method.Queue));
         if (getter?.Receiver.Queue.Id != receiver.Queue.Id)
         {
             if (getter is not null)
@@ -182,7 +200,7 @@ internal sealed partial class AmqpChannel
                 Deactivate(getter);
             }
 
-            holders.Add(getter = new(this, receiver, null));
+            holders.Add(getter = new(channel, receiver, null));
         }
 
         var (deliveries, remaining) = await getter.Receiver.GetAsync(method.IsAutoAck);
@@ -204,7 +222,7 @@ internal sealed partial class AmqpChannel
         }
 
         // Pipelined requests must not pile up responses that the client does not read.
-        await Task.WhenAny(services.Owner.WaitForOutputAsync(), closeTimeout.Task);
+        await Task.WhenAny(services.Owner.WaitForOutputAsync(), channel.CloseTimedOut);
     }
 
     private void Deactivate(ChannelConsumer consumer)
@@ -233,7 +251,7 @@ internal sealed partial class AmqpChannel
     }
 
     /// <summary>Requeues the unsettled messages, and completes when the settlements are stored.</summary>
-    private Task CloseConsumersAsync()
+    public Task CloseAsync()
     {
         CancelReplies();
         SendSettlements();

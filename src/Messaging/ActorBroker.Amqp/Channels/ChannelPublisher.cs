@@ -6,8 +6,12 @@ using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Amqp.Channels;
 
-internal sealed partial class AmqpChannel
+/// <summary>Executes a channel's publishes, confirms and transactions.</summary>
+internal sealed class ChannelPublisher(AmqpChannel channel)
 {
+    private readonly ChannelServices services = channel.Services;
+    private readonly AmqpWriter output = channel.Services.Owner.Output;
+    private readonly ushort number = channel.Number;
     private ConfirmTracker? confirms;
     private ChannelTransaction? transaction;
     private TaskCompletionSource? allStored;
@@ -15,7 +19,18 @@ internal sealed partial class AmqpChannel
     private bool isCommitting;
     private bool hasLoggedFailure;
 
+    public bool HasConfirms => confirms is not null;
+
+    public int Unconfirmed => HasConfirms ? unstored : 0;
+
+    /// <summary>Gets the settlements of the open transaction; null if the channel is not transactional.</summary>
+    public List<(OpenDelivery Delivery, Settlement Outcome)>? PendingSettlements => transaction?.Settlements;
+
     private static AmqpException PartialCommit => AmqpException.Invalid("partial tx completion");
+
+    public void WriteConfirms() => confirms?.Write(output, number);
+
+    public void TrimExcess() => confirms?.TrimExcess();
 
     public void OnPublished(ChannelPublication publication)
     {
@@ -34,28 +49,29 @@ internal sealed partial class AmqpChannel
         if (publication.Sequence != 0)
         {
             confirms!.Finish(publication);
-            Schedule();
+            channel.Schedule();
         }
-        else if (publication.Outcome == PublishOutcome.Unknown || (publication.Outcome == PublishOutcome.Failed && phase > Phase.Releasing))
+        else if (publication.Outcome == PublishOutcome.Unknown || (publication.Outcome == PublishOutcome.Failed && channel.IsReleased))
         {
-            Fail(new AmqpException(ReplyCode.InternalError, $"a message may not be stored: {publication.Reason}"), MethodId.BasicPublish);
+            channel.Fail(
+                new AmqpException(ReplyCode.InternalError, $"a message may not be stored: {publication.Reason}"), MethodId.BasicPublish);
         }
         else if (publication.Outcome == PublishOutcome.Failed)
         {
-            Fail(AmqpException.Invalid($"failed to store a message: {publication.Reason}"), MethodId.BasicPublish);
+            channel.Fail(AmqpException.Invalid($"failed to store a message: {publication.Reason}"), MethodId.BasicPublish);
         }
         else if (publication.Outcome == PublishOutcome.Overflowed && isCommitting)
         {
-            Fail(PartialCommit, MethodId.TxCommit);
+            channel.Fail(PartialCommit, MethodId.TxCommit);
         }
     }
 
     /// <summary>A message is visible in a durable queue only after it is stored.</summary>
-    private Task WaitForPublishesAsync() => unstored == 0
+    public Task WaitForPublishesAsync() => unstored == 0
         ? Task.CompletedTask
-        : Task.WhenAny((allStored ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task, closeTimeout.Task);
+        : Task.WhenAny((allStored ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task, channel.CloseTimedOut);
 
-    private async Task PublishWhenCurrentAsync(BasicPublish method, ChannelCommand command)
+    public async Task PublishWhenCurrentAsync(BasicPublish method, ChannelCommand command)
     {
         services.PendingBytes += command.Bytes;
         try
@@ -67,13 +83,13 @@ internal sealed partial class AmqpChannel
             services.PendingBytes -= command.Bytes;
         }
 
-        if (phase == Phase.Open)
+        if (channel.IsOpen)
         {
             Publish(method, command);
         }
     }
 
-    private void Publish(BasicPublish method, in ChannelCommand command)
+    public void Publish(BasicPublish method, in ChannelCommand command)
     {
         var message = command.Message ?? throw command.Error!;
         if (method.IsImmediate)
@@ -88,7 +104,7 @@ internal sealed partial class AmqpChannel
 
         if (message.Properties.ReplyTo == MessageRouter.ReplyQueue)
         {
-            var address = replyConsumer?.Address ?? throw AmqpException.Invalid("fast reply consumer does not exist");
+            var address = channel.Consumers.ReplyAddress ?? throw AmqpException.Invalid("fast reply consumer does not exist");
             message = message with { Properties = message.Properties with { ReplyTo = address } };
         }
 
@@ -122,19 +138,19 @@ internal sealed partial class AmqpChannel
             services.WriteContent(number, message.Properties, message.Body.Span);
         }
 
-        var publication = new ChannelPublication(this, bytes);
+        var publication = new ChannelPublication(channel, bytes);
         confirms?.Add(publication);
         unstored++;
         services.Publish(route, message, publication);
     }
 
-    private void ChangeMode(ClientMethod method)
+    public void ChangeMode(ClientMethod method)
     {
         switch (method.Id)
         {
             case MethodId.ConfirmSelect:
                 confirms ??= transaction is null ? new() : throw AmqpException.Invalid("cannot switch from tx to confirm mode");
-                Reply(method, MethodId.ConfirmSelectOk)?.End();
+                channel.Reply(method, MethodId.ConfirmSelectOk)?.End();
                 break;
             case MethodId.TxSelect:
                 transaction ??= confirms is null ? new() : throw AmqpException.Invalid("cannot switch from confirm to tx mode");
@@ -159,23 +175,23 @@ internal sealed partial class AmqpChannel
         return taken;
     }
 
-    private void RollBack()
+    public void RollBack()
     {
         foreach (var (delivery, _) in transaction is null ? [] : TakeTransaction().Settlements)
         {
-            ledger.Add(delivery);
+            channel.Consumers.Restore(delivery);
         }
     }
 
     /// <summary>Stores the messages before the settlements, so that a failure in between causes a redelivery instead of a loss.</summary>
-    private async Task CommitAsync()
+    public async Task CommitAsync()
     {
         var committed = TakeTransaction();
         committed.Messages.ForEach(routed => Send(routed));
         isCommitting = true;
         await WaitForPublishesAsync();
         isCommitting = false;
-        if (phase != Phase.Open)
+        if (!channel.IsOpen)
         {
             return;
         }
@@ -189,7 +205,7 @@ internal sealed partial class AmqpChannel
         }
 
         output.Method(number, MethodId.TxCommitOk).End();
-        committed.Settlements.ForEach(one => OnCommitted(one.Delivery.Consumer));
+        committed.Settlements.ForEach(one => channel.Consumers.OnCommitted(one.Delivery.Consumer));
     }
 
     private async Task<bool> CommitAsync(ChannelConsumer consumer, QueueDelivery[] deliveries, Settlement outcome) =>

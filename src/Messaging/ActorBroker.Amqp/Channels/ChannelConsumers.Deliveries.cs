@@ -7,7 +7,7 @@ using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Amqp.Channels;
 
-internal sealed partial class AmqpChannel
+internal sealed partial class ChannelConsumers
 {
     /// <summary>How often a consumer's permission is checked while it receives messages, and while it is idle.</summary>
     private const int BusyCheckMs = 1000, IdleCheckMs = 10_000;
@@ -36,7 +36,7 @@ internal sealed partial class AmqpChannel
         {
             consumer.IsScheduled = true;
             changedConsumers.Add(consumer);
-            Schedule();
+            channel.Schedule();
         }
     }
 
@@ -47,7 +47,7 @@ internal sealed partial class AmqpChannel
         CheckPermission(consumer, nowMs, BusyCheckMs);
 
         // The queue has already deleted the messages of an automatic acknowledgement, so they are sent while that is possible.
-        if (consumer.IsAutoAck ? phase > Phase.Releasing : phase != Phase.Open)
+        if (consumer.IsAutoAck ? channel.IsReleased : !channel.IsOpen)
         {
             return;
         }
@@ -71,10 +71,10 @@ internal sealed partial class AmqpChannel
         }
 
         services.TrackDeliveries(start, consumer, credit);
-        idleMs = 0;
+        channel.MarkActive();
         if (globalPrefetch > 0)
         {
-            Schedule();
+            channel.Schedule();
         }
     }
 
@@ -109,13 +109,13 @@ internal sealed partial class AmqpChannel
         services.WriteContent(number, properties, delivery.Message.Body.Span);
     }
 
-    private void Settle(SettleMethod method)
+    public void Settle(SettleMethod method)
     {
         var outcome = method.Id == MethodId.BasicAck ? Settlement.Acknowledge : method.Requeues ? Settlement.Requeue : Settlement.Reject;
-        if (transaction is not null)
+        if (channel.Publisher.PendingSettlements is { } pending)
         {
             ledger.Remove(
-                method.DeliveryTag, method.IsMultiple, (transaction.Settlements, Outcome: outcome),
+                method.DeliveryTag, method.IsMultiple, (Settlements: pending, Outcome: outcome),
                 static (state, open) => state.Settlements.Add((open, state.Outcome)));
         }
         else
@@ -125,21 +125,24 @@ internal sealed partial class AmqpChannel
     }
 
     private void Settle(ulong tag, bool isMultiple, Settlement outcome) =>
-        ledger.Remove(tag, isMultiple, (Channel: this, Outcome: outcome), static (state, open) =>
+        ledger.Remove(tag, isMultiple, (Owner: this, Outcome: outcome), static (state, open) =>
         {
-            state.Channel.globalUnsettled -= open.Consumer.Subscription is null ? 0 : 1;
+            state.Owner.globalUnsettled -= open.Consumer.Subscription is null ? 0 : 1;
             open.Consumer.Settle(open.Delivery, state.Outcome);
         });
 
+    /// <summary>Reopens a delivery whose settlement has been rolled back.</summary>
+    public void Restore(in OpenDelivery delivery) => ledger.Add(delivery);
+
     /// <summary>Returns the credit of a delivery that a transaction has settled.</summary>
-    private void OnCommitted(ChannelConsumer consumer)
+    public void OnCommitted(ChannelConsumer consumer)
     {
         globalUnsettled -= consumer.Subscription is null ? 0 : 1;
         consumer.Unsettled--;
         Schedule(consumer);
     }
 
-    private void Recover(BasicRecover method)
+    public void Recover(BasicRecover method)
     {
         if (!method.Requeues)
         {
@@ -147,11 +150,11 @@ internal sealed partial class AmqpChannel
         }
 
         Settle(0, isMultiple: true, Settlement.Requeue);
-        Reply(method, MethodId.BasicRecoverOk)?.End();
+        channel.Reply(method, MethodId.BasicRecoverOk)?.End();
     }
 
     /// <summary>As in RabbitMQ, a limit per consumer applies to later consumers, and removes the global limit.</summary>
-    private void SetPrefetch(BasicQos method)
+    public void SetPrefetch(BasicQos method)
     {
         if (method.PrefetchBytes != 0)
         {
@@ -159,6 +162,14 @@ internal sealed partial class AmqpChannel
         }
 
         (prefetch, globalPrefetch) = method.IsGlobal ? (prefetch, method.Prefetch) : (method.Prefetch, 0);
+        if (!method.IsGlobal && services.Owner.AdjustsPrefetch)
+        {
+            foreach (var consumer in consumers.Values)
+            {
+                consumer.SetPrefetch(PrefetchOf(consumer.Receiver.Queue, consumer.IsAutoAck));
+            }
+        }
+
         output.Method(number, MethodId.BasicQosOk).End();
         ScheduleAllConsumers();
     }
@@ -187,11 +198,11 @@ internal sealed partial class AmqpChannel
         }
     }
 
-    private void SendSettlements() => changedConsumers.ForEach(static consumer => consumer.SendSettlements());
+    public void SendSettlements() => changedConsumers.ForEach(static consumer => consumer.SendSettlements());
 
-    private void FlushConsumers()
+    public void Flush()
     {
-        while (phase == Phase.Open && !IsGlobalWindowFull && heldBack.TryDequeue(out var next))
+        while (channel.IsOpen && !IsGlobalWindowFull && heldBack.TryDequeue(out var next))
         {
             var start = output.Position;
             Deliver(next.Consumer, next.Delivery, services.NowMs);
@@ -207,7 +218,7 @@ internal sealed partial class AmqpChannel
         foreach (var consumer in changedConsumers)
         {
             consumer.IsScheduled = false;
-            if (consumer.IsGranting && phase == Phase.Open && !hasClientClosed && !isDetached)
+            if (consumer.IsGranting && channel.IsOpen && !channel.IsLeaving)
             {
                 consumer.Grant(shared, services.FetchQuota.IsThrottled);
                 continue;
@@ -223,7 +234,7 @@ internal sealed partial class AmqpChannel
         changedConsumers.Clear();
     }
 
-    private void CheckConsumers(long nowMs)
+    public void CheckDeadlines(long nowMs)
     {
         if (holders.Count == 0)
         {
@@ -234,7 +245,8 @@ internal sealed partial class AmqpChannel
         if (ageMs > 0 && holders.Any(consumer => consumer.Unsettled > 0 && IsOverdue(consumer, ageMs))
             && ledger.All.FirstOrDefault(open => IsOverdue(open.Consumer, nowMs - open.SentMs)).Consumer is { } late)
         {
-            Fail(AmqpException.Invalid($"delivery acknowledgement on channel {number} timed out. Timeout value used: {late.TimeoutMs} ms. "
+            channel.Fail(
+                AmqpException.Invalid($"delivery acknowledgement on channel {number} timed out. Timeout value used: {late.TimeoutMs} ms. "
                 + "Set amqp.consumer-timeout or the queue's x-consumer-timeout to change it"), 0);
         }
 
@@ -252,7 +264,7 @@ internal sealed partial class AmqpChannel
 
     private void CheckPermission(ChannelConsumer consumer, long nowMs, int intervalMs)
     {
-        if (nowMs - consumer.CheckedMs < intervalMs || phase != Phase.Open || services.Queues.Context.Stopping.IsCancellationRequested)
+        if (nowMs - consumer.CheckedMs < intervalMs || !channel.IsOpen || services.Queues.Context.Stopping.IsCancellationRequested)
         {
             return;
         }
@@ -264,11 +276,11 @@ internal sealed partial class AmqpChannel
         }
         catch (QueueException error)
         {
-            Fail(error, MethodId.BasicConsume);
+            channel.Fail(error, MethodId.BasicConsume);
         }
     }
 
-    private void TrimConsumers()
+    public void TrimExcess()
     {
         ledger.TrimExcess();
         heldBack.TrimExcess();
