@@ -13,7 +13,7 @@ public sealed partial class UnusedMemberTests
         "ActorType", "AllocateShard", "DowningActorProps", // Akka.NET calls them
         "ControlLength", "NameLength", // of the kernel's structures
         "EnforcesMaxTasks", "GeneratesSchemas", "HasHeader", "ReloadAction", // Connect validates and describes these settings by reflection
-        "BindAsync", "CreateContext", "DisposeContext", "GetClientCertificateAsync", "ProcessRequestAsync", "UnbindAsync", // Kestrel does
+        "CreateContext", "DisposeContext", "GetClientCertificateAsync", "ProcessRequestAsync", // Kestrel does
     ];
 
     [Fact]

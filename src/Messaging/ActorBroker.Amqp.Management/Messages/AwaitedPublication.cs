@@ -13,9 +13,9 @@ internal sealed class AwaitedPublication : Publication
     public static CancellationTokenSource CreateTimeout(QueueService service) =>
         service.Context.Time.Timeout(service.Shared.Options.RequestTimeoutMs, service.Context.Stopping);
 
-    public async Task<(PublishOutcome Outcome, string? Reason)> WaitAsync(CancellationToken timeout)
+    public async Task<(PublishOutcome Outcome, string? Reason)> WaitAsync(CancellationToken cancellation)
     {
-        await ((Task)done.Task.WaitAsync(timeout)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)done.Task.WaitAsync(cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return done.Task.IsCompleted ? await done.Task : (PublishOutcome.Unknown, "the confirm timed out");
     }
 

@@ -41,7 +41,7 @@ internal static class MessageApi
             call.Permissions.DemandExchange(AclOperation.Write, exchange);
         }
 
-        var message = MessageView.Read(exchange.Name, await call.ReadBodyAsync());
+        var message = MessageJsonFormat.Read(exchange.Name, await call.ReadBodyAsync());
         if (message.Properties.UserId is { } claimed && claimed != user && call.Caller.Principal != Caller.Anonymous)
         {
             throw QueueException.Invalid($"user_id property set to '{claimed}' but authenticated user was '{user}'");
@@ -76,7 +76,7 @@ internal static class MessageApi
         call.Permissions.DemandQueue(AclOperation.Read, call.Name());
         var body = await call.ReadBodyAsync();
         var count = (int)Math.Min(MaxMessages, body.Integer("count", 1, long.MaxValue) ?? throw BodyFields.Missing("count"));
-        var view = MessageView.Of(body.Text("encoding"), body.Integer("truncate", 0, int.MaxValue));
+        var view = MessageJsonFormat.Of(body.Text("encoding"), body.Integer("truncate", 0, int.MaxValue));
         var settlement = body.Text("ackmode") switch
         {
             "ack_requeue_true" or "reject_requeue_true" => Settlement.Requeue,
@@ -107,7 +107,7 @@ internal static class MessageApi
     private static async Task PeekAsync(ManagementCall call)
     {
         var queue = call.RequireQueue(AclOperation.Read, call.Name());
-        var view = MessageView.Of(call.Query("encoding"), call.QueryNumber("truncate", 0, int.MaxValue));
+        var view = MessageJsonFormat.Of(call.Query("encoding"), call.QueryNumber("truncate", 0, int.MaxValue));
         var masks = await call.Request.FindConsoleMasksAsync() is { } rules ? new MessageMasks(rules, queue) : null;
         var (deliveries, ready) = await call.Session.PeekAsync(queue.Name.Name, call.QueryNumber("count", 1, MaxMessages) ?? 10);
         for (var index = 0; masks is not null && index < deliveries.Length; index++)

@@ -11,9 +11,9 @@ namespace ActorBroker.Amqp.Management.Messages;
 /// <summary>Converts between messages and RabbitMQ's JSON for them.</summary>
 /// <param name="IsBase64">Whether a body is Base64 even if it is valid UTF-8.</param>
 /// <param name="MaxBytes">The size at which a body is truncated.</param>
-internal sealed record MessageView(bool IsBase64, int MaxBytes)
+internal sealed record MessageJsonFormat(bool IsBase64, int MaxBytes)
 {
-    public static MessageView Of(string? encoding, long? truncate) => encoding is null or "auto" or "base64"
+    public static MessageJsonFormat Of(string? encoding, long? truncate) => encoding is null or "auto" or "base64"
         ? new(encoding is "base64", (int)(truncate ?? int.MaxValue))
         : throw QueueException.Invalid("'encoding' must be auto or base64");
 
