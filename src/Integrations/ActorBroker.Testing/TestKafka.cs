@@ -210,7 +210,8 @@ public sealed partial class TestKafka : IAsyncDisposable
     }
 
     private async Task<string?> FindBusyQueueAsync() =>
-        Array.Find(await Task.WhenAll(nodes.Select(static node => node.FindBusyQueueAsync())).ConfigureAwait(false), static busy => busy is not null);
+        (await Task.WhenAll(nodes.Select(static node => node.FindBusyQueueAsync())).ConfigureAwait(false))
+        .FirstOrDefault(static busy => busy is not null);
 
     private ClientSecurity? SecurityOfFirst() => SecurityOf(options.Users.Keys.FirstOrDefault());
 

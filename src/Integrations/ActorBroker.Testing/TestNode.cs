@@ -47,7 +47,10 @@ public sealed class TestNode
     public Uri HttpAddress => httpAddress
         ?? throw new InvalidOperationException($"Node {Id} has no HTTP port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Http)}");
 
-    /// <summary>Gets the <c>amqp</c> URI, or with TLS the <c>amqps</c> URI, without credentials. It stays the same across restarts.</summary>
+    /// <summary>
+    /// Gets the <c>amqp</c> URI, or with TLS the <c>amqps</c> URI, without credentials. It stays the same across
+    /// restarts.
+    /// </summary>
     /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Amqp"/> is not set.</exception>
     public Uri AmqpAddress => AmqpAddresses.Protocol;
 
@@ -97,7 +100,8 @@ public sealed class TestNode
     internal IReadOnlyList<MailboxLoad> MailboxLoads => Parts is { Start: var start } ? MailboxLoad.Of(start.System, start.Node) : [];
 
     private (Uri Protocol, Uri Management) AmqpAddresses => amqp
-        ?? throw new InvalidOperationException($"Node {Id} has no AMQP port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Amqp)}");
+        ?? throw new InvalidOperationException(
+            $"Node {Id} has no AMQP port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Amqp)}");
 
     /// <summary>Restarts the node with the same data and port, and completes when it serves clients.</summary>
     /// <exception cref="InvalidOperationException">The node is already running.</exception>
@@ -118,7 +122,8 @@ public sealed class TestNode
         options = HasAmqp ? WithAmqp(options) : options;
         await StopServicesAsync().ConfigureAwait(false);
         services = new NodeServices(options, Catalog(options), environment.Clocks.Policy, environment.Loggers);
-        if (HasAmqp && services.PortProblems.Find(static problem => problem.Service.StartsWith("amqp", StringComparison.Ordinal)).Text is { } failure)
+        if (HasAmqp && services.PortProblems.Find(static problem => problem.Service.StartsWith("amqp", StringComparison.Ordinal))
+            .Text is { } failure)
         {
             throw new IOException($"Node {Id} {failure}");
         }

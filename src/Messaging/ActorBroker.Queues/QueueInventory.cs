@@ -23,7 +23,8 @@ internal static class QueueInventory
         var feeds = FeedDefinition.ListAll(state).Select(static bindings => bindings.Key)
             .ToLookup(static feed => feed.IsToQueue || Exchanges.TopicOf(feed.Destination) is not null ? feed.Source : feed.Target);
         return from exchange in state.BindingsBySource.Keys.Union(feeds.Select(static same => same.Key))
-               let written = FindWritten(state, exchange, followsExchanges: feeds.Contains(exchange) && Exchanges.TopicOf(exchange.Name) is null)
+               let written =
+                   FindWritten(state, exchange, followsExchanges: feeds.Contains(exchange) && Exchanges.TopicOf(exchange.Name) is null)
                where feeds.Contains(exchange) || (written.Count > 0 && Exchanges.TopicOf(exchange.Name) is null)
                select new InventoryObject(
                    InventoryObject.Exchange,
@@ -43,7 +44,10 @@ internal static class QueueInventory
         {
             foreach (var binding in state.BindingsFrom(next))
             {
-                if ((binding.IsToQueue ? state.Queues.GetValueOrDefault(binding.Target)?.Topic : Exchanges.TopicOf(binding.Destination)) is { } topic)
+                var topic = binding.IsToQueue
+                    ? state.Queues.GetValueOrDefault(binding.Target)?.Topic
+                    : Exchanges.TopicOf(binding.Destination);
+                if (topic is not null)
                 {
                     topics.Add(topic);
                 }

@@ -164,7 +164,7 @@ internal sealed class LoadedHost : IAsyncDisposable
             try
             {
                 var starting = services.GetAsync<QueueService>(QueueService.Name, CancellationToken.None).AsTask();
-                var queues = await starting.WaitAsync(StartTimeout).ConfigureAwait(false);
+                var queues = await starting.WaitAsync(StartTimeout, services.Node.Time).ConfigureAwait(false);
                 return queues is null ? null : await queues.ShareGroups.FindAsync(topic).ConfigureAwait(false);
             }
             catch (Exception error) when (error is ServiceException or TimeoutException or ObjectDisposedException)

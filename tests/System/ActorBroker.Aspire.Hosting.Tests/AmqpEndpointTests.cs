@@ -10,7 +10,8 @@ public sealed class AmqpEndpointTests
     [Theory]
     [InlineData("MESSAGING_AMQPURI", "amqp://localhost:15001", "amqp.listener", "127.0.0.1:15001")]
     [InlineData("MESSAGING_AMQPMANAGEMENTURL", "http://localhost:15002", "amqp.management-listener", "127.0.0.1:15002")]
-    public async Task A_reference_passes_the_addresses_on_which_the_node_listens(string variable, string url, string setting, string address)
+    public async Task A_reference_passes_the_addresses_on_which_the_node_listens(
+        string variable, string url, string setting, string address)
     {
         var kafka = application.AddActorBroker("messaging").WithProgram(GetType().Assembly.Location).WithAmqp(15001, 15002);
         var shop = application.AddExecutable("shop", "shop", ".").WithReference(kafka).Resource;

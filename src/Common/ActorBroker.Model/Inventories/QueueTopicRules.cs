@@ -5,7 +5,10 @@ internal static class QueueTopicRules
 {
     private const string DelayInfix = "-delay-";
 
-    /// <summary>Gets some of the settings with which a queue's topic is created. Together, they distinguish it from a user's topic.</summary>
+    /// <summary>
+    /// Gets some of the settings with which a queue's topic is created. Together, they distinguish it from a user's
+    /// topic.
+    /// </summary>
     public static IReadOnlyDictionary<string, string> Settings { get; } = new Dictionary<string, string>
     {
         ["retention.ms"] = "-1",
@@ -14,7 +17,10 @@ internal static class QueueTopicRules
         ["file.delete.delay.ms"] = "5000",
     };
 
-    /// <summary>Returns whether a topic or share group has a name that a client's queue can have. A user's topic can have one too.</summary>
+    /// <summary>
+    /// Returns whether a topic or share group has a name that a client's queue can have. A user's topic can have one
+    /// too.
+    /// </summary>
     public static bool HasQueueName(string name) =>
         name.StartsWith("queue.", StringComparison.Ordinal)
         || (name.StartsWith("vhost.", StringComparison.Ordinal) && name.Contains(".queue.", StringComparison.Ordinal));

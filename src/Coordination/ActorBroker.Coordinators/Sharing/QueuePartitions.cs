@@ -6,7 +6,10 @@ using ActorBroker.Replicas.Partitions;
 
 namespace ActorBroker.Coordinators.Sharing;
 
-/// <summary>Serves share consumers from a durable queue, in place of a <see cref="SharePartitionActor"/>. This class is thread-safe.</summary>
+/// <summary>
+/// Serves share consumers from a durable queue, in place of a <see cref="SharePartitionActor"/>. This class is
+/// thread-safe.
+/// </summary>
 /// <remarks>A null result means that the topic has turned out to be an ordinary one.</remarks>
 internal sealed class QueuePartitions(QueueGroups queues, LocalPartitions partitions, Func<string, ShareGroupConfig> configOf)
 {
@@ -103,7 +106,8 @@ internal sealed class QueuePartitions(QueueGroups queues, LocalPartitions partit
     /// <summary>Returns the batches with the first messages. They can end early, at the end of a segment.</summary>
     private static SharedRecords Read(Partition partition, IReadOnlyList<LockedMessage> locked)
     {
-        var read = partition.Read(new Offset(locked[0].Offset), ReadBytes, ReadIsolation.Committed, atLeastOneBatch: true, LeaderEpoch.Unknown);
+        var read = partition.Read(
+            new Offset(locked[0].Offset), ReadBytes, ReadIsolation.Committed, atLeastOneBatch: true, LeaderEpoch.Unknown);
         try
         {
             if (read.Error == ReplicaError.None && read.Records.ReadHeaders(new Offset(locked[^1].Offset)) is [var first, ..] batches)

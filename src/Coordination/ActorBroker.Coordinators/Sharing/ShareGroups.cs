@@ -98,7 +98,8 @@ public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
         if (Queues?.FindCandidate(groupId) is { } candidate && topics?.Contains(candidate.TopicId) != false
             && await IsQueueAsync(new(groupId, candidate)).ConfigureAwait(false) is var isQueue and not false)
         {
-            return (isQueue is null ? CoordinatorError.CoordinatorNotAvailable : CoordinatorError.NonEmptyGroup, ImmutableHashSet<TopicId>.Empty);
+            return (isQueue is null ? CoordinatorError.CoordinatorNotAvailable : CoordinatorError.NonEmptyGroup,
+                ImmutableHashSet<TopicId>.Empty);
         }
 
         var ending = await AskAsync<ShareGroupReply.States>(groupId, token => new ShareGroupRequest.EndStates(token, topics)).ConfigureAwait(false);

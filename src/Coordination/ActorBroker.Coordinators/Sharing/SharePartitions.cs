@@ -13,7 +13,8 @@ public sealed class SharePartitions
     private readonly QueueGroups queueGroups;
     private readonly QueuePartitions queues;
 
-    internal SharePartitions(IActorRef manager, Func<string, ShareGroupConfig> configOf, QueueGroups queueGroups, LocalPartitions partitions)
+    internal SharePartitions(
+        IActorRef manager, Func<string, ShareGroupConfig> configOf, QueueGroups queueGroups, LocalPartitions partitions)
     {
         (this.queueGroups, queues) = (queueGroups, new(queueGroups, partitions, configOf));
         this.manager = manager;
@@ -27,7 +28,9 @@ public sealed class SharePartitions
     /// <param name="maxBytes">Unless the first batch alone is larger.</param>
     /// <param name="signal">Is set when there may be something, after there was nothing. New records in the log do not set it.</param>
     public Task<SharedRecords> AcquireAsync(SharePartitionKey key, AcquireRequest wanted, int maxBytes, ShareSignal signal) =>
-        queueGroups.IsCandidate(key) ? AcquireFromQueueAsync(key, wanted, maxBytes, signal) : Ask(key, new AcquireShare(wanted, maxBytes, signal));
+        queueGroups.IsCandidate(key)
+            ? AcquireFromQueueAsync(key, wanted, maxBytes, signal)
+            : Ask(key, new AcquireShare(wanted, maxBytes, signal));
 
     /// <summary>Bytes of records that a member could have now.</summary>
     /// <inheritdoc cref="AcquireAsync"/>
@@ -46,7 +49,8 @@ public sealed class SharePartitions
     {
         var asked = new TaskCompletionSource<IReadOnlyList<(SharePartitionKey Key, CountAcquired Count)>>(TaskCreationOptions.RunContinuationsAsynchronously);
         manager.Tell(new CountGroup(groupId, asked), ActorRefs.NoSender);
-        var counts = await Task.WhenAll((await asked.Task.ConfigureAwait(false)).Select(static async one => (one.Key.Partition, await one.Count.Answer.ConfigureAwait(false)))).ConfigureAwait(false);
+        var counts = await Task.WhenAll((await asked.Task.ConfigureAwait(false))
+            .Select(static async one => (one.Key.Partition, await one.Count.Answer.ConfigureAwait(false)))).ConfigureAwait(false);
         return queueGroups.FindCandidate(groupId) is { } partition
             && await queues.TryFindAsync(new(groupId, partition)).ConfigureAwait(false) is { LockCount: > 0 and var locked }
                 ? [.. counts, (partition, locked)]
@@ -66,11 +70,13 @@ public sealed class SharePartitions
     /// <summary>Nobody of the group reads from this node any more.</summary>
     public void Leave(string groupId) => manager.Tell(new LeaveGroup(groupId), ActorRefs.NoSender);
 
-    private async Task<SharedRecords> AcquireFromQueueAsync(SharePartitionKey key, AcquireRequest wanted, int maxBytes, ShareSignal signal) =>
+    private async Task<SharedRecords> AcquireFromQueueAsync(
+        SharePartitionKey key, AcquireRequest wanted, int maxBytes, ShareSignal signal) =>
         await queues.AcquireAsync(key, wanted, maxBytes, signal).ConfigureAwait(false)
             ?? await Ask(key, new AcquireShare(wanted, maxBytes, signal)).ConfigureAwait(false);
 
-    private async Task<ShareError> AcknowledgeToQueueAsync(SharePartitionKey key, string memberId, IReadOnlyList<Acknowledgement> decisions) =>
+    private async Task<ShareError> AcknowledgeToQueueAsync(
+        SharePartitionKey key, string memberId, IReadOnlyList<Acknowledgement> decisions) =>
         await queues.AcknowledgeAsync(key, memberId, decisions).ConfigureAwait(false)
             ?? await Ask(key, new AcknowledgeShare(memberId, decisions)).ConfigureAwait(false);
 

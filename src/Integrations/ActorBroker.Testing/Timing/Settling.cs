@@ -27,7 +27,8 @@ internal static class Settling
                 if (TimeProvider.System.GetElapsedTime(began) > Limit)
                 {
                     throw new TimeoutException(
-                        $"The nodes did not become idle within {Limit.TotalSeconds} s. The last busy component was '{queue ?? busy.Part}', with "
+                        $"The nodes did not become idle within {Limit.TotalSeconds} s. "
+                        + $"The last busy component was '{queue ?? busy.Part}', with "
                         + $"{busy.Waiting} queued messages. Check whether clients are still producing.");
                 }
             }

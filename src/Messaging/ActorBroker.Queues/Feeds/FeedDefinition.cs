@@ -4,7 +4,10 @@ using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.Feeds;
 
-/// <summary>Identifies the bindings from a topic's exchange to one destination. They share a reader, so a record arrives only once.</summary>
+/// <summary>
+/// Identifies the bindings from a topic's exchange to one destination. They share a reader, so a record arrives only
+/// once.
+/// </summary>
 internal sealed record FeedDefinition(EntityName Source, string Destination, bool IsToQueue)
 {
     public string Topic => Exchanges.TopicOf(Source.Name)!;

@@ -22,7 +22,8 @@ internal static class FeedTakeover
 
             if (takeover.FindCoveredOffsets(group, [.. takeover.Topics.Where(other => other != topic)]) is not { } safe)
             {
-                notes.Add($"A feed from topic {topic} (group {group}) may have skipped records, because no checkpoint of it is fully mirrored.");
+                notes.Add(
+                    $"A feed from topic {topic} (group {group}) may have skipped records, because no checkpoint of it is fully mirrored.");
                 continue;
             }
 

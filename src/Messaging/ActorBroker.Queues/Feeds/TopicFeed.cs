@@ -74,13 +74,17 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
         }
     }
 
-    private List<BindingDefinition> FindBindings() => [.. services.Topology.State.BindingsTo(feed.Target, feed.IsToQueue).Where(feed.Includes)];
+    private List<BindingDefinition> FindBindings() =>
+        [.. services.Topology.State.BindingsTo(feed.Target, feed.IsToQueue).Where(feed.Includes)];
 
     private List<BindingOwner> FindOwners() =>
-        [.. FindBindings().Select(static binding => binding.Owner).OfType<BindingOwner>().Distinct().OrderBy(static owner => owner.ToString(), StringComparer.Ordinal)];
+        [.. FindBindings().Select(static binding => binding.Owner).OfType<BindingOwner>().Distinct()
+            .OrderBy(static owner => owner.ToString(), StringComparer.Ordinal)];
 
     private Caller CallerOf(BindingOwner owner) => context.CreateCaller(
-        owner.Principal, PrincipalGroups.Parse(owner.Groups), IPAddress.TryParse(owner.Address, out var address) ? address : IPAddress.None);
+        owner.Principal,
+        PrincipalGroups.Parse(owner.Groups),
+        IPAddress.TryParse(owner.Address, out var address) ? address : IPAddress.None);
 
     private async Task FollowAsync(CancellationToken stop)
     {
@@ -88,7 +92,8 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
         {
             stop.ThrowIfCancellationRequested();
             var topic = context.FindTopic(feed.Topic) ?? throw new IOException("the topic does not exist");
-            var callers = FindOwners() is [_, ..] owners ? owners.ConvertAll(CallerOf) : throw new IOException("its bindings have no owner");
+            var callers =
+                FindOwners() is [_, ..] owners ? owners.ConvertAll(CallerOf) : throw new IOException("its bindings have no owner");
             try
             {
                 await ReadAsync(topic, callers, Unchanged, stop).ConfigureAwait(false);
@@ -103,7 +108,8 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
                 await Task.WhenAll(callers.Select(static caller => caller.DisposeAsync().AsTask())).ConfigureAwait(false);
             }
 
-            bool Unchanged() => context.FindTopic(feed.Topic) is { } now && (now.TopicId, now.PartitionCount) == (topic.TopicId, topic.PartitionCount)
+            bool Unchanged() =>
+                context.FindTopic(feed.Topic) is { } now && (now.TopicId, now.PartitionCount) == (topic.TopicId, topic.PartitionCount)
                 && FindOwners().SequenceEqual(owners);
         }
     }
@@ -126,7 +132,8 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
         });
         await using (consumer.ConfigureAwait(false))
         {
-            TopicPartition[] partitions = [.. Enumerable.Range(0, topic.PartitionCount).Select(index => new TopicPartition(feed.Topic, index))];
+            TopicPartition[] partitions =
+                [.. Enumerable.Range(0, topic.PartitionCount).Select(index => new TopicPartition(feed.Topic, index))];
             consumer.Assign(partitions.Zip(positions.Confirmed, KeyValuePair.Create));
             var current = publisher = new(services, feed.Source);
             try
@@ -139,7 +146,8 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
                     foreach (var partition in records is [] ? partitions : [])
                     {
                         // Transaction markers and aborted records must not look unread.
-                        positions.Confirmed[partition.Partition] = consumer.PositionOf(partition) ?? positions.Confirmed[partition.Partition];
+                        positions.Confirmed[partition.Partition] = consumer.PositionOf(partition)
+                            ?? positions.Confirmed[partition.Partition];
                     }
 
                     (failure, failures) = (null, 0);
@@ -154,7 +162,8 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
         }
     }
 
-    private void DemandRead(List<Caller> owners) => owners.ForEach(owner => owner.Demand(AclOperation.Read, AclResourceType.Topic, feed.Topic));
+    private void DemandRead(List<Caller> owners) =>
+        owners.ForEach(owner => owner.Demand(AclOperation.Read, AclResourceType.Topic, feed.Topic));
 
     private async Task PublishAsync(
         StatePartition topic, List<ConsumeResult> records, FeedPositions positions, FeedPublisher target, CancellationToken stop)
@@ -181,7 +190,8 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
             }
 
             records.Add(record);
-            bytes += (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0) + record.Headers.Sum(static header => header.Value?.Length ?? 0);
+            bytes += (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0)
+                + record.Headers.Sum(static header => header.Value?.Length ?? 0);
         }
 
         return records;

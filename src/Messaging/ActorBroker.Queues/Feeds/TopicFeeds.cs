@@ -28,13 +28,15 @@ internal sealed class TopicFeeds(HostServices services)
         if (FeedDefinition.ListAll(state) is { Count: >= MaxFeeds } feeds && !feeds.Contains(feed))
         {
             throw QueueException.Invalid(
-                $"the cluster has reached the limit of {MaxFeeds} destinations that are bound to topics. Bind the queues to a shared exchange");
+                $"the cluster has reached the limit of {MaxFeeds} destinations that are bound to topics. "
+                + "Bind the queues to a shared exchange");
         }
 
         try
         {
             var topic = services.Context.FindTopic(feed.Topic) ?? throw QueueException.NoExchange(binding.Source);
-            var ends = await FeedPositions.ListAsync(services.Context, feed.Topic, topic.PartitionCount, OffsetSpec.Latest).ConfigureAwait(false);
+            var ends = await FeedPositions.ListAsync(services.Context, feed.Topic, topic.PartitionCount, OffsetSpec.Latest)
+                .ConfigureAwait(false);
             return binding with { Start = new(topic.TopicId, ends) };
         }
         catch (Exception error) when (error is KafkaException or OperationCanceledException)

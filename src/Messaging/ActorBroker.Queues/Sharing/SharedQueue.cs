@@ -48,7 +48,8 @@ internal sealed class SharedQueue(HostServices services, QueueDefinition queue) 
 
     private long NowMs => services.Context.Time.NowMs();
 
-    public async Task<IReadOnlyList<LockedMessage>> AcquireAsync(string member, int maxCount, int maxBytes, QueueLockRules rules, Action wake)
+    public async Task<IReadOnlyList<LockedMessage>> AcquireAsync(
+        string member, int maxCount, int maxBytes, QueueLockRules rules, Action wake)
     {
         ignored = rules.IgnoredSettings;
         Expire();
@@ -85,7 +86,8 @@ internal sealed class SharedQueue(HostServices services, QueueDefinition queue) 
             }
 
             hasDelivered |= deliveries is not [];
-            return Array.ConvertAll(deliveries, delivery => Hold(member, delivery with { Message = NoMessage }, CountOf(delivery), rules.LockMs));
+            return Array.ConvertAll(deliveries, delivery =>
+                Hold(member, delivery with { Message = NoMessage }, CountOf(delivery), rules.LockMs));
         }
     }
 

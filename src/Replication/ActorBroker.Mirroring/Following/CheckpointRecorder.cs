@@ -137,7 +137,8 @@ internal sealed class CheckpointRecorder(FollowingSession session)
         {
             var connection = await session.Source.ConnectAsync(broker, ConnectionPurpose.General, cancellation).ConfigureAwait(false);
             var listed = await GroupLister.ListAsync([(broker, connection)], null, null, cancellation).ConfigureAwait(false);
-            foreach (var group in listed.Where(group => group.ProtocolType != "share" && owned.Exists(resource => resource.Covers(group.GroupId))))
+            foreach (var group in listed.Where(group =>
+                group.ProtocolType != "share" && owned.Exists(resource => resource.Covers(group.GroupId))))
             {
                 groups[group.GroupId] = LoadGroupAsync(connection, group.GroupId, cancellation);
             }

@@ -25,7 +25,10 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
     /// <summary>Gets or sets where the source's schemas go; null until the source's topics are known.</summary>
     public SchemaRoute? Schemas { get; set; }
 
-    /// <summary>Gets whether the link mirrors the queue service. Its topics and groups are then selected whatever the patterns are.</summary>
+    /// <summary>
+    /// Gets whether the link mirrors the queue service. Its topics and groups are then selected whatever the patterns
+    /// are.
+    /// </summary>
     public bool CarriesQueues => Carried.Contains(Inventory.Queues);
 
     public string QueuesTopic => options.Queues.Topic;
@@ -52,7 +55,8 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
     public bool MatchesPattern(string sourceTopic) => topics.IsMatch(sourceTopic);
 
     public bool IsSensitive(string topic) =>
-        Sensitive.Any(known => Inventory.IsCopyOf(topic, known)) || topic.StartsWith(options.Queues.DelayTopicPrefix, StringComparison.Ordinal);
+        Sensitive.Any(known => Inventory.IsCopyOf(topic, known))
+            || topic.StartsWith(options.Queues.DelayTopicPrefix, StringComparison.Ordinal);
 
     public bool HasGroup(string group) => IsQueueGroup(group) || MatchesGroup(group);
 

@@ -83,12 +83,16 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
         : acl with { ResourceName = link.Settings.Prefix + acl.ResourceName };
 
     /// <summary>Keeps a pattern that covers only the link's topics. Any other pattern becomes one ACL for each mirror.</summary>
-    private IEnumerable<Acl> Narrow(Acl acl) => TopicsOf(acl.Pattern) is var topics && (topics is not [] || NamesQueueObject(acl)) && topics.All(IsMirror)
+    private IEnumerable<Acl> Narrow(Acl acl) =>
+        TopicsOf(acl.Pattern) is var topics && (topics is not [] || NamesQueueObject(acl)) && topics.All(IsMirror)
         ? [acl]
         : TopicsOf(acl.Pattern).Where(topic => IsMirror(topic) && !GrantsByPattern(acl, topic))
             .Select(topic => acl with { PatternType = AclPatternType.Literal, ResourceName = topic });
 
-    /// <summary>Returns whether an ACL is a permission for a carried queue service. Exchanges and transient queues have no topics.</summary>
+    /// <summary>
+    /// Returns whether an ACL is a permission for a carried queue service. Exchanges and transient queues have no
+    /// topics.
+    /// </summary>
     private bool NamesQueueObject(Acl acl) =>
         acl.ResourceName.Split('.') is ["queue" or "exchange" or "vhost", _, ..] && IsMirror(scope.QueuesTopic);
 

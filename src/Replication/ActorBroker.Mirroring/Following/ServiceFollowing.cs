@@ -63,7 +63,8 @@ internal sealed class ServiceFollowing(FollowingSession session)
             .Where(static mirror => mirror.AcceptsMirrorAppends && mirror.Partitions.Values.Any(
                 static partition => partition.StopReason is MirrorStopReason.TopicDeleted or MirrorStopReason.TopicRecreated))
             .Select(mirror => image.TopicNames[mirror.Id])
-            .Where(name => (inventory.FindOwned(name) is { Match: InventoryMatch.Prefix } || IsQueue(name)) && session.Scope.LocalNameOf(name) == name)
+            .Where(name =>
+                (inventory.FindOwned(name) is { Match: InventoryMatch.Prefix } || IsQueue(name)) && session.Scope.LocalNameOf(name) == name)
             .ToList();
         if (obsolete is not [])
         {

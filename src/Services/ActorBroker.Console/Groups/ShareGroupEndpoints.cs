@@ -78,7 +78,8 @@ internal static class ShareGroupEndpoints
     private static SharePartitionRow Row(SharePartitionState state, OffsetRow offset, long? acquired)
     {
         // A queue stores the offsets that it has reserved as available without a delivery, even beyond the end of its log.
-        var stored = state.Records.Where(one => one.LastOffset >= state.StartOffset && one is not { DeliveryState: 0, DeliveryCount: 0 }).ToList();
+        var stored = state.Records.Where(one => one.LastOffset >= state.StartOffset && one is not { DeliveryState: 0, DeliveryCount: 0 })
+            .ToList();
         return new SharePartitionRow(
             offset.Topic, offset.Partition, state.StartOffset, offset.End, offset.Lag is { } left ? Math.Max(0, left - (acquired ?? 0)) : null, acquired, stored.Where(static one => one.IsGivenUp).Sum(static one => one.Count), offset.Lag,
             stored.Where(static one => one.DeliveryState == 0).GroupBy(static one => (int)one.DeliveryCount).OrderBy(static one => one.Key).ToDictionary(static one => one.Key, static one => one.Sum(static records => records.Count)));

@@ -8,7 +8,8 @@ internal sealed class GroupRestore(BatchClient client, RestoreReport report, IEn
 {
     private readonly ILookup<(string Id, bool IsShare), (TopicPartition Partition, SavedGroupOffset Saved)> groups = topics
         .SelectMany(static topic => topic.Partitions.Zip(topic.Logs))
-        .SelectMany(static target => target.Second.Saved.Groups.Select(saved => (Partition: target.First, Saved: EndAt(saved, target.Second.EndOffset))))
+        .SelectMany(static target =>
+            target.Second.Saved.Groups.Select(saved => (Partition: target.First, Saved: EndAt(saved, target.Second.EndOffset))))
         .ToLookup(static offset => (offset.Saved.Group, offset.Saved.IsShare));
 
     public IEnumerable<string> Ids => groups.Select(static group => group.Key.Id);
@@ -70,10 +71,14 @@ internal sealed class GroupRestore(BatchClient client, RestoreReport report, IEn
         }
     }
 
-    /// <summary>A queue reserves offsets beyond the end of its log. An ordinary share group, as for a renamed topic, must not get them.</summary>
+    /// <summary>
+    /// A queue reserves offsets beyond the end of its log. An ordinary share group, as for a renamed topic, must not
+    /// get them.
+    /// </summary>
     private static SavedGroupOffset EndAt(SavedGroupOffset saved, long end) => saved with
     {
-        Deliveries = saved.Deliveries?.Where(one => one.First < end).Select(one => one with { Last = Math.Min(one.Last, end - 1) }).ToList(),
+        Deliveries = saved.Deliveries?.Where(one => one.First < end).Select(one => one with { Last = Math.Min(one.Last, end - 1) })
+            .ToList(),
     };
 
     private async Task WriteDeliveriesAsync(

@@ -30,7 +30,8 @@ public sealed class QueueInspectionTests(BridgeCluster cluster) : BridgeTest(clu
         await User.Channel.BasicGetAsync(Queue, autoAck: false);
         await User.Channel.BasicAckAsync((await User.Channel.BasicGetAsync(Queue, autoAck: false))!.DeliveryTag, multiple: false);
 
-        await CallAsync(HttpMethod.Post, "sql/ksql", new { ksql = $"CREATE STREAM jobs (item STRING) WITH (kafka_topic='{Topic}', value_format='JSON');" });
+        await CallAsync(HttpMethod.Post, "sql/ksql",
+            new { ksql = $"CREATE STREAM jobs (item STRING) WITH (kafka_topic='{Topic}', value_format='JSON');" });
         var rows = await CallAsync(HttpMethod.Post, "sql/query", new { ksql = "SELECT item FROM jobs;" });
         Assert.Contains("cake", rows.ToJsonString(), StringComparison.Ordinal);
         var page = await CallAsync(HttpMethod.Get, $"api/v1/topics/{Topic}/messages?from=beginning");

@@ -17,7 +17,8 @@ internal sealed class QueueUser(IConnection connection, IChannel channel) : IAsy
             Uri = kafka.Nodes[node].AmqpAddress, UserName = user, Password = user, AutomaticRecoveryEnabled = false,
         };
         var connection = await factory.CreateConnectionAsync();
-        return new(connection, await connection.CreateChannelAsync(new(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true)));
+        return new(connection,
+            await connection.CreateChannelAsync(new(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true)));
     }
 
     public static string TextOf(BasicGetResult message) => Encoding.UTF8.GetString(message.Body.Span);
@@ -50,7 +51,8 @@ internal sealed class QueueUser(IConnection connection, IChannel channel) : IAsy
         return taken;
     }
 
-    public async Task<string> TakeTextAsync(string queue, int count = 1) => string.Join(' ', (await TakeAsync(queue, count)).Select(TextOf));
+    public async Task<string> TakeTextAsync(string queue, int count = 1) =>
+        string.Join(' ', (await TakeAsync(queue, count)).Select(TextOf));
 
     public async Task<int> CountAsync(string queue) => (int)await channel.MessageCountAsync(queue);
 

@@ -97,7 +97,8 @@ public sealed class ShareConsumerTests(BridgeCluster cluster) : BridgeTest(clust
         await Eventually.Holds(async () => (await Kafka.Admin.ListGroupsAsync()).All(group => group.GroupId != Topic));
 
         static async Task RejectedAsync(Task call) =>
-            Assert.Contains("belongs to a queue", (await Assert.ThrowsAnyAsync<KafkaException>(() => call)).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "belongs to a queue", (await Assert.ThrowsAnyAsync<KafkaException>(() => call)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -17,7 +17,8 @@ public sealed class TopicBindingTests(BridgeCluster cluster) : BridgeTest(cluste
         await ProduceAsync(Kafka, topic, ("eu.old", "before"));
         await User.Channel.QueueBindAsync(Queue, $"amq.kafka.{topic}", "eu.*");
         await ProduceAsync(Kafka, topic, ("eu.de", "a"), ("us.ny", "unmatched"));
-        await using (var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = Kafka.BootstrapServers, TransactionalId = Queue }))
+        await using (
+            var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = Kafka.BootstrapServers, TransactionalId = Queue }))
         {
             await producer.InitTransactionsAsync();
             producer.BeginTransaction();
@@ -30,7 +31,8 @@ public sealed class TopicBindingTests(BridgeCluster cluster) : BridgeTest(cluste
 
         Assert.Equal(
             [("a", "eu.de", false), ("b", "eu.fr", false), ("c", "us.ny", false)],
-            (await User.TakeAsync(Queue, 3)).Select(static message => (QueueUser.TextOf(message), message.RoutingKey, message.Redelivered)));
+            (await User.TakeAsync(Queue, 3))
+                .Select(static message => (QueueUser.TextOf(message), message.RoutingKey, message.Redelivered)));
         Assert.Equal(1, await CountFeedGroupsAsync(topic));
         await User.Channel.QueueDeleteAsync(Queue);
         await Eventually.Holds(async () => await CountFeedGroupsAsync(topic) == 0);
@@ -121,7 +123,8 @@ public sealed class TopicBindingTests(BridgeCluster cluster) : BridgeTest(cluste
         Assert.Equal(2, (await kafka.RecordsAsync("orders")).Count);
 
         // A writer of a delay topic could reach any exchange.
-        await using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("bob") });
+        await using var admin =
+            new KafkaAdmin(new ClientOptions { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("bob") });
         Assert.False((await admin.CreateTopicsAsync([new NewTopic("_actorbroker-queues-delay-5", 1)]))[0].Succeeded);
         (await kafka.Admin.CreateTopicsAsync([new NewTopic("_actorbroker-queues-delay-5", 1)]))[0].ThrowIfFailed();
         await Assert.ThrowsAnyAsync<RabbitMQClientException>(() => bob.SendAsync("amq.kafka._actorbroker-queues-delay-5", "k", "forged"));
@@ -131,7 +134,8 @@ public sealed class TopicBindingTests(BridgeCluster cluster) : BridgeTest(cluste
     [Fact]
     public async Task A_feed_resumes_after_a_failover_and_flags_what_it_repeats()
     {
-        await using var three = await TestKafka.StartAsync(static options => (options.Topic("orders", 2, 3).Brokers, options.Amqp) = (3, true));
+        await using var three =
+            await TestKafka.StartAsync(static options => (options.Topic("orders", 2, 3).Brokers, options.Amqp) = (3, true));
         var leader = (await three.Admin.DescribeTopicsAsync(["orders"]))[0].Partitions[0].Leader;
         await using var user = await QueueUser.ConnectAsync(three, node: leader % 3);
         await user.DeclareAsync("jobs");

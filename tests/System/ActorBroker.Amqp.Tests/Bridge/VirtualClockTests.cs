@@ -14,7 +14,8 @@ public sealed class VirtualClockTests
         await using var kafka = await TestKafka.StartAsync(options => (options.Brokers, options.Amqp) = (brokers, true));
         await using var user = await QueueUser.ConnectAsync(kafka);
         await user.DeclareAsync("due");
-        await user.DeclareAsync("waiting", ("x-message-ttl", 3_600_000), ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", "due"));
+        await user.DeclareAsync(
+            "waiting", ("x-message-ttl", 3_600_000), ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", "due"));
         await user.DeclareAsync("unused", ("x-expires", 3_600_000));
         await user.Channel.ExchangeDeclareAsync(
             "later", "x-delayed-message", arguments: new Dictionary<string, object?> { ["x-delayed-type"] = ExchangeType.Fanout });
@@ -49,6 +50,7 @@ public sealed class VirtualClockTests
         });
 
         Assert.Equal("amqps", kafka.AmqpAddress.Scheme);
-        Assert.Contains("rabbitmq_version", await http.GetStringAsync(new Uri(kafka.AmqpManagementAddress, "api/overview")), StringComparison.Ordinal);
+        Assert.Contains(
+            "rabbitmq_version", await http.GetStringAsync(new Uri(kafka.AmqpManagementAddress, "api/overview")), StringComparison.Ordinal);
     }
 }

@@ -77,7 +77,8 @@ public sealed class MirrorAclPlannerTests
     [InlineData("Allow Topic *, Allow Topic absent", "")]
     public void A_link_that_carries_queues_copies_their_permissions_but_grants_no_delay_topic(string source, string copied)
     {
-        var image = ((string[])["_actorbroker-queues", "_actorbroker-queues-delay-5"]).Select(static name => (Id: TopicId.NewRandom(), Name: name))
+        var image = ((string[])["_actorbroker-queues", "_actorbroker-queues-delay-5"])
+            .Select(static name => (Id: TopicId.NewRandom(), Name: name))
             .Aggregate(
                 ClusterImage.Empty.Apply(new TopicCreated(TopicId.NewRandom(), "payroll")),
                 static (before, topic) => before.Apply(new TopicCreated(topic.Id, topic.Name))

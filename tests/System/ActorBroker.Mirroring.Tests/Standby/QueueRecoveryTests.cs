@@ -28,7 +28,8 @@ public sealed class QueueRecoveryTests : IAsyncLifetime
         await east.DeclareAsync("jobs");
         await east.DeclareAsync("fed");
         await east.Channel.ExchangeDeclareAsync(
-            "later", "x-delayed-message", durable: true, arguments: new Dictionary<string, object?> { ["x-delayed-type"] = ExchangeType.Fanout });
+            "later", "x-delayed-message", durable: true, arguments: new Dictionary<string,
+                object?> { ["x-delayed-type"] = ExchangeType.Fanout });
         await east.Channel.QueueBindAsync("jobs", "later", "");
         await East.SendAsync("orders", "unbound"u8.ToArray());
         await east.Channel.QueueBindAsync("fed", "amq.kafka.orders", "#");
@@ -150,13 +151,16 @@ public sealed class QueueRecoveryTests : IAsyncLifetime
     }
 
     private static Task ExpectProgressAsync(TestKafka cluster, long start, long lag) =>
-        Eventually.Holds(async () => await cluster.Admin.ListShareGroupOffsetsAsync(Jobs) is [var found] && (found.StartOffset, found.Lag) == (start, lag));
+        Eventually.Holds(async () =>
+            await cluster.Admin.ListShareGroupOffsetsAsync(Jobs) is [var found] && (found.StartOffset, found.Lag) == (start, lag));
 
     private static Task ExpectFeedAsync(TestKafka cluster, long offset = 2) => Eventually.Holds(async () =>
-        (await cluster.Admin.ListGroupsAsync()).FirstOrDefault(static group => group.GroupId.Contains("-feed-", StringComparison.Ordinal)) is { } feed
+        (await cluster.Admin.ListGroupsAsync())
+            .FirstOrDefault(static group => group.GroupId.Contains("-feed-", StringComparison.Ordinal)) is { } feed
         && await cluster.CommittedAsync(feed.GroupId, "orders") == offset);
 
-    private Task<string> LinkAsync(string options) => new LinksShell(West).LinksAsync($"--create --source {East.BootstrapServers} {options}");
+    private Task<string> LinkAsync(string options) =>
+        new LinksShell(West).LinksAsync($"--create --source {East.BootstrapServers} {options}");
 
     private async Task ConsumeAndTrimAsync()
     {

@@ -52,11 +52,14 @@ public sealed class AlterShareGroupOffsetsHandler(Broker broker, ShareGroups gro
             refused = error.ToErrorCode();
         }
 
-        return refused != ErrorCode.None ? new AlterShareGroupOffsetsResponse { ErrorCode = refused, ErrorMessage = ShareAnswers.MessageOf(refused, request.GroupId) } : new AlterShareGroupOffsetsResponse
+        return refused != ErrorCode.None ? Rejected(refused, request.GroupId) : new AlterShareGroupOffsetsResponse
         {
             Responses = [.. request.Topics.Select(topic => ToTopic(topic, refusals, results))],
         };
     }
+
+    private static AlterShareGroupOffsetsResponse Rejected(ErrorCode error, string groupId) =>
+        new() { ErrorCode = error, ErrorMessage = ShareAnswers.MessageOf(error, groupId) };
 
     private AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponseTopic ToTopic(
         AlterShareGroupOffsetsRequest.AlterShareGroupOffsetsRequestTopic topic, Dictionary<(string Topic, int Partition), ErrorCode> refusals, IReadOnlyDictionary<TopicIdPartition, CoordinatorError> results)

@@ -35,7 +35,8 @@ public sealed class DeleteShareGroupOffsetsHandler(Broker broker, ShareGroups gr
         var (error, gone) = asked.Count > 0 && asked.TrueForAll(static topic => topic.Refusal != ErrorCode.None)
             ? (CoordinatorError.None, ImmutableHashSet<TopicId>.Empty)
             : await groups.ForgetAsync(request.GroupId, asked.Where(static topic => topic.Refusal == ErrorCode.None).Select(static topic => topic.Id).ToHashSet()).ConfigureAwait(false);
-        return error.ToErrorCode() is var refused and not ErrorCode.None ? Refused(refused, request.GroupId) : new DeleteShareGroupOffsetsResponse
+        var refused = error.ToErrorCode();
+        return refused != ErrorCode.None ? Refused(refused, request.GroupId) : new DeleteShareGroupOffsetsResponse
         {
             Responses = asked.ConvertAll(topic =>
             {
