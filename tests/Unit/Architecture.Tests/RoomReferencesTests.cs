@@ -44,6 +44,7 @@ public sealed class RoomReferencesTests
         ["Streams.Hosting"] = ["Streams", "Client", "Model"],
         ["Services.Runtime"] = ["Platform", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol"],
         ["Http"] = ["Services.Runtime", "Client", "Model", "Protocol"],
+        ["Queues"] = ["Services.Runtime", "Client", "Model", "Records", "Protocol"],
         ["Amqp"] = ["Queues", "Services.Runtime", "Client", "Model"],
         ["Amqp.Management"] = ["Queues", "Services.Runtime", "Http", "Client", "Model", "Records", "Protocol"],
         ["Rest"] = ["Services.Runtime", "Http", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol"],
@@ -82,7 +83,7 @@ public sealed class RoomReferencesTests
             "Services.Runtime", "Sql.Language", "Sql.Engine", "Http", "Connect", "Connect.Abstractions", "Connect.Data", "Connect.Serdes",
             "Streams", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
         ],
-        ["Services"] = ["Services.Runtime", "Amqp", "Amqp.Management", "Sql", "Backup.Remote",
+        ["Services"] = ["Services.Runtime", "Queues", "Amqp", "Amqp.Management", "Sql", "Backup.Remote",
             "Connect", "SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client",
             "Client.Serdes", "Model"],
         ["Console"] =

@@ -22,7 +22,7 @@ public sealed partial class ServiceRulesTests
     [Fact]
     public void Services_do_not_use_the_real_clock() => AssertNone(
         from file in SourceFile.Rooms
-        where file.Project.Split('/')[1] is "Services" or "Messaging"
+        where file.Project.Split('/')[1] is "Services" or "Messaging" or "Hosting"
         from use in RealClockUses(file.Code)
         where !(use == "TimeProvider.System" && ChooseTheClock.Contains(Path.GetFileName(file.Path)))
         select $"{file.Path}: {use}");

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Cli.Registry;
 using ActorBroker.Cli.Services;
 using ActorBroker.Client;
 
@@ -31,7 +30,7 @@ internal sealed class ConnectRestClient : IDisposable
 
         await using var admin = new KafkaAdmin(cluster);
         var (clusterId, reason) = ((await admin.DescribeClusterAsync(cancellation)).ClusterId, "");
-        foreach (var host in RegistryConnection.HostsOf(cluster))
+        foreach (var host in ServiceAccess.HostsOf(cluster))
         {
             var client = new ConnectRestClient(new Uri($"http://{host}:8080/connect"), cluster);
             try

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Cli.Registry;
 using ActorBroker.Cli.Services;
 using ActorBroker.Client;
 using static ActorBroker.Diagnosis.ConnectorHealth;
@@ -27,7 +26,7 @@ internal sealed class ManagementClient(Uri address, ClientOptions cluster) : IDi
 
         await using var admin = new KafkaAdmin(cluster);
         var (clusterId, reason) = ((await admin.DescribeClusterAsync(cancellation)).ClusterId, "");
-        foreach (var host in RegistryConnection.HostsOf(cluster))
+        foreach (var host in ServiceAccess.HostsOf(cluster))
         {
             var client = new ManagementClient(new Uri($"http://{host}:8080/rabbitmq"), cluster);
             try

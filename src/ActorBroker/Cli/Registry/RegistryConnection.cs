@@ -50,7 +50,7 @@ internal static class RegistryConnection
             return Create(context, chosen, settings, cluster);
         }
 
-        var guess = string.Join(',', HostsOf(cluster).Select(static host => $"http://{host}:8080/registry"));
+        var guess = string.Join(',', ServiceAccess.HostsOf(cluster).Select(static host => $"http://{host}:8080/registry"));
         await using var admin = new KafkaAdmin(cluster);
         var clusterId = (await admin.DescribeClusterAsync(cancellation)).ClusterId;
         var registry = Create(context, guess, settings, cluster);
@@ -85,10 +85,6 @@ internal static class RegistryConnection
         .GroupBy(static setting => setting.Key.StartsWith(Prefix, StringComparison.Ordinal) ? setting.Key[Prefix.Length..] : setting.Key)
         .ToDictionary(static group => group.Key, static group => group.Last().Value.Trim());
 
-    public static IEnumerable<string> HostsOf(ClientOptions cluster) => cluster.BootstrapServers
-        .Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)
-        .Select(static server => new Uri($"http://{server.Split("://")[^1]}").Host).Distinct();
-
     private static SchemaRegistryClient Create(
         CommandContext context, string url, Dictionary<string, string> settings, ClientOptions? cluster)
     {
@@ -114,7 +110,7 @@ internal static class RegistryConnection
     private static ServiceAccess TakeAccess(string url, Dictionary<string, string> settings, ClientOptions? cluster)
     {
         var urls = RegistryHttpClient.ParseUrls(url);
-        var isOnBroker = cluster is not null && urls.All(one => HostsOf(cluster).Contains(one.Host));
+        var isOnBroker = cluster is not null && urls.All(one => ServiceAccess.HostsOf(cluster).Contains(one.Host));
         var (login, token) = (Take("basic.auth.user.info")?.Split(':', 2), Take("bearer.auth.token"));
         if (login is [_])
         {

@@ -3,7 +3,6 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorBroker.Cli.Registry;
 using ActorBroker.Cli.Services;
 using ActorBroker.Client;
 using ActorBroker.Sql.Engine.Export;
@@ -28,7 +27,7 @@ internal sealed class SqlRestClient(Uri address, ClientOptions cluster, int conn
         ClientOptions cluster, string? clusterId, CancellationToken cancellation)
     {
         // An ad-hoc query on Apache Kafka waits for this search, and a firewall may drop its packets.
-        var clients = RegistryConnection.HostsOf(cluster)
+        var clients = ServiceAccess.HostsOf(cluster)
             .Select(host => new SqlRestClient(new($"http://{host}:8080/sql"), cluster, connectTimeoutSeconds: 2)).ToList();
         var problems = await Task.WhenAll(clients.Select(client => client.CheckAsync(clusterId, cancellation)));
         var found = clients.ElementAtOrDefault(Array.IndexOf(problems, null));

@@ -160,9 +160,9 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
     }
 
     /// <summary>A fenced node is not awaited, because it reads the state again before it routes another message.</summary>
-    private async Task SyncAsync(int node, SyncTopology position, CancellationToken timeout)
+    private async Task SyncAsync(int node, SyncTopology position, CancellationToken cancellation)
     {
-        for (var failures = 1; (await peers.CallAsync(node, position).WaitAsync(timeout).ConfigureAwait(false)).Error is not null;
+        for (var failures = 1; (await peers.CallAsync(node, position).WaitAsync(cancellation).ConfigureAwait(false)).Error is not null;
             failures++)
         {
             if (!context.LiveBrokers.Contains(node))
@@ -170,7 +170,7 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
                 return;
             }
 
-            await Task.Delay(Retries.Delay(failures), context.Time, timeout).ConfigureAwait(false);
+            await Task.Delay(Retries.Delay(failures), context.Time, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -95,11 +95,11 @@ internal sealed class TopologyStore(ServiceContext context, PeerNetwork peers) :
 
     public void Dispose() => Topic.Dispose();
 
-    private async Task<PeerReply?> TryChangeAsync(TopologyChange change, CancellationToken timeout)
+    private async Task<PeerReply?> TryChangeAsync(TopologyChange change, CancellationToken cancellation)
     {
         try
         {
-            await Topic.CreateAsync(timeout).ConfigureAwait(false);
+            await Topic.CreateAsync(cancellation).ConfigureAwait(false);
         }
         catch (KafkaException error)
         {
@@ -109,7 +109,7 @@ internal sealed class TopologyStore(ServiceContext context, PeerNetwork peers) :
         }
 
         return Topic.Locate() is { Leader: >= 0 and var leader }
-            ? await peers.CallAsync(leader, new ChangeTopology(change)).WaitAsync(timeout).ConfigureAwait(false)
+            ? await peers.CallAsync(leader, new ChangeTopology(change)).WaitAsync(cancellation).ConfigureAwait(false)
             : null;
     }
 
