@@ -17,7 +17,12 @@ internal sealed partial class QueueSession
             name is "" ? throw OnDefaultExchange : NameOf(name), type, isDurable, isAutoDelete, isInternal, arguments);
         Exchanges.Validate(exchange);
         Permissions.DemandExchange(Exchanges.TopicOf(name) is null ? AclOperation.Create : AclOperation.Describe, exchange.Name);
-        if ((await service.Topology.GetCurrentAsync().ConfigureAwait(false)).FindExchange(exchange.Name) is null)
+        if ((await service.Topology.GetCurrentAsync().ConfigureAwait(false)).FindExchange(exchange.Name) is { } existing)
+        {
+            // After a concurrent deletion, the leader would create the exchange with unchecked arguments.
+            Exchanges.CheckEquivalent(existing, exchange);
+        }
+        else
         {
             CheckNewName("exchange", name);
             DemandAlternateAccess(exchange);

@@ -67,6 +67,11 @@ internal sealed partial class QueueSession : IAsyncDisposable
                 CheckNewName("queue", name);
                 DemandDeadLetterAccess(wanted);
             }
+            else
+            {
+                // After a concurrent deletion, the leader would create the queue with unchecked arguments.
+                QueueArguments.CheckEquivalent(existing, wanted);
+            }
 
             var state = await service.Topology.ChangeAsync(new(wanted)).ConfigureAwait(false);
             if (state.Queues.GetValueOrDefault(entity) is not { } queue)

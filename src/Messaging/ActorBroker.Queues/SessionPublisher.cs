@@ -12,6 +12,7 @@ namespace ActorBroker.Queues;
 /// </remarks>
 internal sealed class SessionPublisher(QueueService service, string virtualHost, QueuePermissions permissions, MessagePublisher publisher)
 {
+    private readonly Predicate<QueueDefinition> isFromEarlierRun = queue => queue.Home?.Node == service.Home.Node && service.IsLost(queue);
     private (TopologyState State, string Exchange, string Key, MessageRoute Route)? last;
     private string? allowedExchange;
 
@@ -42,6 +43,9 @@ internal sealed class SessionPublisher(QueueService service, string virtualHost,
         }
 
         var route = MessageRouter.Route(state, exchange, message);
+
+        // The janitor needs a few seconds to delete the transient queues of this node's previous run.
+        route.Queues.RemoveAll(isFromEarlierRun);
         if (name.Name == "")
         {
             route.Queues.ForEach(queue => permissions.DemandQueue(AclOperation.Write, queue.Name));
@@ -93,6 +97,8 @@ internal sealed class SessionPublisher(QueueService service, string virtualHost,
                 $"invalid message: {{unacceptable_type_in_header,\"{invalid}\",{Equivalence.TypeOf(headers[invalid])}}}");
         }
 
+        // A retry that copies its headers must not look like a cycle of dead letters.
+        message = headers[Core.DeathHistory.Header] is null ? message : message with { IsRepublished = true };
         return headers["BCC"] is { } hidden
             ? message with
             {

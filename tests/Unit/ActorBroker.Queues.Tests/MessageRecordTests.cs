@@ -41,6 +41,17 @@ public sealed class MessageRecordTests
     }
 
     [Fact]
+    public void Hidden_keys_count_towards_the_memory_limits()
+    {
+        var message = new QueueMessage("", "k", MessageProperties.None, default) { HiddenKeys = [.. Enumerable.Repeat("hidden", 10_000)] };
+
+        var read = Assert.Single(MessageDecoder.Decode(MessageEncoder.ToBatch([message], 0), 0, "q")).Message;
+
+        Assert.Equal(message.HiddenKeys, read.HiddenKeys);
+        Assert.InRange(read.Footprint, 120_000, 1_000_000);
+    }
+
+    [Fact]
     public void Stored_headers_keep_their_format()
     {
         var table = FieldTable.Of(("who", "me"), ("count", 3), ("list", new object?[] { 1L, "a" }));

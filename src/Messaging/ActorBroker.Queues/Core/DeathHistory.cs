@@ -27,7 +27,7 @@ internal static class DeathHistory
             DeathReason.MaxLength => "maxlen",
             _ => "delivery_limit",
         };
-        var deaths = Read(message).ToList();
+        var deaths = message.IsRepublished ? [] : Read(message).ToList();
         var earlier = deaths.Find(death => Equals(death["queue"], queue) && Equals(death["reason"], reason));
         var latest = earlier?.With("count", (FieldTable.AsInteger(earlier["count"]) ?? 1) + 1) ?? FieldTable.Of(
             ("count", 1L), ("reason", reason), ("queue", queue), ("time", new FieldTimestamp(nowMs / 1000)), ("exchange", message.Exchange),
@@ -44,6 +44,7 @@ internal static class DeathHistory
         {
             Exchange = settings.DeadLetterExchange ?? "",
             RoutingKey = key ?? message.RoutingKey,
+            IsRepublished = false,
             HiddenKeys = key is null ? message.HiddenKeys : [],
             Properties = properties with { Expiration = null, Headers = key is null ? headers : headers.Without("CC") },
         };

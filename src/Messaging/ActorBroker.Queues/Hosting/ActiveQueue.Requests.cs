@@ -80,6 +80,12 @@ internal sealed partial class ActiveQueue
             (usedMs, IsRetired) = (services.NowMs, queue.IsAutoDelete);
         }
 
+        // A retired queue gets no end of this turn, in which it would send what its last consumer has rejected.
+        if (IsRetired && core.DyingCount > 0)
+        {
+            DeadLetters.Send(services.NowMs, isLast: true);
+        }
+
         if (request.Releases && !IsRetired)
         {
             ReplyWhenStored(channel, request, new());

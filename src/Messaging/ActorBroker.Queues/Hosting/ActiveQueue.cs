@@ -15,6 +15,9 @@ internal sealed partial class ActiveQueue
     /// <summary>How long an auto-delete queue waits for the consumers of a node whose channel has failed.</summary>
     private const int AutoDeleteGraceMs = 5000;
 
+    /// <summary>How long an unused queue outlives its deadline while its dead letters are not yet stored.</summary>
+    private const int DeadLetterGraceMs = 60_000;
+
     private readonly HostServices services;
     private readonly QueueMailbox mailbox;
     private readonly QueueDefinition queue;
@@ -28,6 +31,7 @@ internal sealed partial class ActiveQueue
     private object? policies;
     private long usedMs;
     private long abandonedMs = long.MaxValue;
+    private long overdueMs = long.MaxValue;
     private long reportedBytes;
 
     /// <param name="log">Null for a transient queue.</param>
@@ -83,7 +87,7 @@ internal sealed partial class ActiveQueue
         }
 
         outgoing.Clear();
-        if ((core.DyingCount > 0 && DeadLetters.Send(nowMs)) || reads <= 0)
+        if ((core.DyingCount > 0 && DeadLetters.Send(nowMs, isLast: IsRetired)) || reads <= 0)
         {
             mailbox.Post();
         }
@@ -91,6 +95,8 @@ internal sealed partial class ActiveQueue
         durable?.Writer.EndTurn(nowMs);
         ReportMemory();
         var endMs = core.ConsumerCount > 0 ? long.MaxValue : Math.Min(abandonedMs, usedMs + core.Settings.ExpiresMs ?? long.MaxValue);
+        overdueMs = endMs <= nowMs ? Math.Min(overdueMs, nowMs) : long.MaxValue;
+        endMs = endMs <= nowMs && HasDeadLetters(nowMs) ? overdueMs + DeadLetterGraceMs : endMs;
         IsRetired |= endMs <= nowMs;
 
         // A head that has already expired waits for a write or a load, which brings its own turn.
@@ -134,6 +140,10 @@ internal sealed partial class ActiveQueue
         ReportMemory(0);
         return IsRetired || durable is null ? Task.CompletedTask : durable.Writer.CloseAsync();
     }
+
+    /// <summary>Returns whether dead letters are on their way, or may be after the next load or write.</summary>
+    private bool HasDeadLetters(long nowMs) => core.DyingCount > 0
+        || (core.Settings.DeadLetterExchange is not null && (core.IsSettling(nowMs) || durable?.Backlog.IsBehind == true));
 
     private void Pump(long nowMs, ref int reads)
     {

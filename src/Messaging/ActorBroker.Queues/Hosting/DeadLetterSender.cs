@@ -11,6 +11,7 @@ internal sealed class DeadLetterSender(
     Func<QueueEntry, QueueMessage> read)
 {
     private const int MaxBytesInFlight = 4 << 20;
+    private const int MaxBytesWithoutRetry = 16 * MaxBytesInFlight;
     private const int RetryMs = 1000;
 
     private readonly MessagePublisher publisher = new(services.Outlets, null);
@@ -25,22 +26,23 @@ internal sealed class DeadLetterSender(
     public Peers.DeadLetterLoss? LastLoss { get; private set; }
 
     /// <summary>Sends what is waiting, and returns whether any message was finished.</summary>
-    public bool Send(long nowMs)
+    /// <param name="isLast">Whether the queue is about to be deleted, so that nothing can wait for a later turn.</param>
+    public bool Send(long nowMs, bool isLast)
     {
-        var before = core.DyingCount;
-        if (!services.Topology.IsCurrent)
+        var (before, maxBytes) = (core.DyingCount, isLast ? MaxBytesWithoutRetry : MaxBytesInFlight);
+        if (!isLast && !services.Topology.IsCurrent)
         {
             mailbox.WakeAt(before > 0 ? nowMs + 10 : long.MaxValue, nowMs);
             return false;
         }
 
-        while (bytesInFlight < MaxBytesInFlight && retries.TryPeek(out var retry) && retry.DueMs <= nowMs)
+        while (bytesInFlight < maxBytes && retries.TryPeek(out var retry) && (isLast || retry.DueMs <= nowMs))
         {
             retries.Dequeue();
             Send(retry.Entry, retry.Reason, retry.WasSent, nowMs);
         }
 
-        while (bytesInFlight < MaxBytesInFlight && core.DeadLetters.TryDequeue(out var letter))
+        while (bytesInFlight < maxBytes && core.DeadLetters.TryDequeue(out var letter))
         {
             Send(letter.Entry, letter.Reason, progress?.WasReserved(letter.Entry.Offset) == true, nowMs);
         }
@@ -53,7 +55,7 @@ internal sealed class DeadLetterSender(
     /// <summary>Dead-letters a message that the queue has rejected. Its publisher knows that, so one attempt is enough.</summary>
     public void SendOverflowed(QueueMessage message, long nowMs)
     {
-        if (bytesInFlight < 16 * MaxBytesInFlight && Route(message, DeathReason.MaxLength, nowMs) is ({ Count: > 0 } route, var letter))
+        if (bytesInFlight < MaxBytesWithoutRetry && Route(message, DeathReason.MaxLength, nowMs) is ({ Count: > 0 } route, var letter))
         {
             publisher.Publish(route, letter, Track(null, DeathReason.MaxLength, letter));
             publisher.Flush();

@@ -12,7 +12,9 @@ internal sealed class MemoryIntake(HostServices services, QueueMailbox mailbox, 
         var (hasAdded, before) = (false, Core.MemoryBytes);
         for (Blocker = null; PeekPublish() is { } publish;)
         {
-            if (services.TransientBytes + Core.MemoryBytes - before >= services.Options.MaxTransientBytes)
+            // A dead letter frees its memory only after it is stored here, so waiting consumers get a reserve.
+            var reserve = Core is { ConsumerCount: > 0, ReadyCount: 0 } ? services.Options.MaxTransientBytes / 8 : 0;
+            if (services.TransientBytes + Core.MemoryBytes - before - reserve >= services.Options.MaxTransientBytes)
             {
                 Blocker = $"the transient queues of node {services.Context.NodeId} have reached queues.max-transient-memory";
                 mailbox.WakeAt(nowMs + RetryMs, nowMs);

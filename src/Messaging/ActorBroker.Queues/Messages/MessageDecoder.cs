@@ -152,11 +152,20 @@ internal static class MessageDecoder
         return name switch
         {
             Names.Exchange => message with { Exchange = text },
-            Names.HiddenKey => message with { HiddenKeys = [.. message.HiddenKeys, text] },
-            Names.ViaTopic => message with { ViaTopics = [.. message.ViaTopics, text] },
+            Names.HiddenKey => message with { HiddenKeys = Append(message.HiddenKeys, text) },
+            Names.ViaTopic => message with { ViaTopics = Append(message.ViaTopics, text) },
             Names.Resent => message with { IsResent = true },
+            Names.Republished => message with { IsRepublished = true },
             _ => properties is null ? null : message with { Properties = properties },
         };
+    }
+
+    /// <summary>Extends the list of the message that is being decoded. A copy for each header would take quadratic time.</summary>
+    private static List<string> Append(IReadOnlyList<string> names, string name)
+    {
+        var list = names.Count == 0 ? [] : (List<string>)names;
+        list.Add(name);
+        return list;
     }
 
     private static FieldTable ToTable(List<RecordHeader> headers, JsonElement types)

@@ -53,6 +53,7 @@ internal static class MessageEncoder
         headers.AddRange(message.HiddenKeys.Select(static key => new RecordHeader(Names.HiddenKey, RawText.Encode(key))));
         headers.AddRange(message.ViaTopics.Select(static topic => new RecordHeader(Names.ViaTopic, RawText.Encode(topic))));
         Add(Names.Resent, message.IsResent ? "true" : null);
+        Add(Names.Republished, message.IsRepublished ? "true" : null);
         if (message.Schedule is var (host, exchange, dueMs, delayMs))
         {
             headers.Add(new(Names.Schedule, FieldJson.Write(new object?[] { host, exchange, dueMs, delayMs }, FieldJson.WriteValue)));
@@ -79,7 +80,8 @@ internal static class MessageEncoder
 
     private static bool HaveSameHeaders(QueueMessage one, QueueMessage other) =>
         one.Properties == other.Properties && one.Exchange == other.Exchange && one.IsResent == other.IsResent
-        && one.HiddenKeys == other.HiddenKeys && one.ViaTopics == other.ViaTopics && one.Schedule == other.Schedule;
+        && one.HiddenKeys == other.HiddenKeys && one.ViaTopics == other.ViaTopics && one.Schedule == other.Schedule
+        && one.IsRepublished == other.IsRepublished;
 
     private static void AddApplicationHeaders(List<RecordHeader> headers, FieldTable table)
     {

@@ -17,11 +17,17 @@ internal sealed record QueueMessage(string Exchange, string RoutingKey, MessageP
     /// <summary>Gets whether an earlier attempt may have stored the message too. It is then flagged as redelivered.</summary>
     public bool IsResent { get; init; }
 
+    /// <summary>Gets whether the x-death header is the publisher's. The next death then starts a new history.</summary>
+    public bool IsRepublished { get; init; }
+
     /// <summary>Gets the destination of a message that waits in a delay queue.</summary>
     public MessageSchedule? Schedule { get; init; }
 
     /// <summary>Gets an estimate of the memory that the message uses, for flow control.</summary>
-    public int Footprint => OverheadBytes + Body.Length + (2 * RoutingKey.Length) + Properties.Footprint;
+    public int Footprint => OverheadBytes + Body.Length + (2 * RoutingKey.Length) + Properties.Footprint
+        + SizeOf(HiddenKeys) + SizeOf(ViaTopics);
+
+    private static int SizeOf(IReadOnlyList<string> names) => names.Count == 0 ? 0 : names.Sum(static name => 32 + (2 * name.Length));
 }
 
 /// <summary>The exchange that routes a delayed message when it is due.</summary>

@@ -26,5 +26,6 @@ internal static class RecordHeaderNames
     public const string HiddenKey = "amqp.bcc";
     public const string ViaTopic = "amqp.via-topic";
     public const string Resent = "amqp.resent";
+    public const string Republished = "amqp.republished";
     public const string Schedule = "amqp.schedule";
 }

@@ -72,6 +72,59 @@ public sealed class AmqpConsumeTests(AmqpClusters clusters) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Celery_can_raise_the_prefetch_of_a_running_consumer()
+    {
+        var factory = clusters.Single.CreateFactory();
+        factory.ClientProperties["product"] = "py-amqp";
+        await using var celery = await factory.CreateConnectionAsync();
+        var (worker, queue) = (await celery.CreateChannelAsync(), await channel.TransientAsync());
+        await channel.FillAsync(queue, 3);
+        await worker.BasicQosAsync(0, 1, false);
+        var inbox = await worker.ConsumeAsync(queue);
+        await inbox.NextAsync();
+
+        await worker.BasicQosAsync(0, 2, false);
+
+        Assert.Equal(("1", 1u), ((await inbox.NextAsync()).Text, await worker.MessageCountAsync(queue)));
+    }
+
+    [Fact]
+    public async Task A_message_that_is_published_again_with_its_history_is_not_a_cycle()
+    {
+        var work = await channel.TransientAsync();
+        var second = await channel.DurableAsync([.. DeadLettersTo(work), ("x-message-ttl", 0)]);
+        var first = await channel.DurableAsync([.. DeadLettersTo(second), ("x-message-ttl", 0)]);
+        var inbox = await channel.ConsumeAsync(work);
+        await channel.SendAsync(first, "attempt");
+
+        await channel.SendAsync(first, "retry", new((await inbox.NextAsync()).Properties));
+
+        var deaths = ((List<object?>)(await inbox.NextAsync()).Properties.Headers!["x-death"]!).Cast<IDictionary<string, object?>>();
+        Assert.Equal([(second, 1L), (first, 1L)], deaths.Select(static death => (TextOf(death["queue"]), (long)death["count"]!)));
+    }
+
+    [Fact]
+    public async Task An_auto_delete_queue_dead_letters_what_its_last_consumer_has_rejected()
+    {
+        const int count = 20;
+        var dead = await channel.TransientAsync();
+        for (var index = 0; index < count; index++)
+        {
+            string queue = await channel.QueueDeclareAsync("", false, false, autoDelete: true, Table(DeadLettersTo(dead)));
+            using var raw = await RawAmqpClient.OpenAsync(clusters.Single);
+            raw.Publish(queue, [1]);
+            raw.Consume(queue, autoAck: false);
+            await raw.ExpectAsync(MethodId.BasicConsumeOk, MethodId.BasicDeliver);
+            raw.Output.Method(1, MethodId.BasicReject).UInt64(1).Flag(false).End();
+            raw.Output.Method(1, MethodId.ChannelClose).UInt16(200).ShortString("").UInt32(0).End();
+            await raw.ExpectAsync(MethodId.ChannelCloseOk);
+        }
+
+        await (await channel.ConsumeAsync(dead)).TakeAsync(count);
+        Assert.Equal(0u, await channel.MessageCountAsync(dead));
+    }
+
+    [Fact]
     public async Task A_quorum_queue_has_a_default_prefetch_and_a_delivery_limit()
     {
         var (backlog, dead) = (await channel.DurableAsync(Quorum), await channel.TransientAsync());

@@ -41,6 +41,35 @@ public sealed class AmqpLimitTests(LimitedNode node) : IClassFixture<LimitedNode
     }
 
     [Fact]
+    public async Task Dead_letters_reach_a_consumer_while_they_fill_the_transient_memory()
+    {
+        await using var connection = await cluster.ConnectAsync();
+        var channel = await connection.ConfirmingAsync();
+        var dead = await channel.TransientAsync();
+        var source = await channel.TransientAsync([.. DeadLettersTo(dead), ("x-message-ttl", 0)]);
+        var inbox = await channel.ConsumeAsync(dead, autoAck: true);
+
+        await channel.SendAsync(source, new string('x', 8100));
+
+        Assert.Equal(8100, (await inbox.NextAsync()).Text.Length);
+    }
+
+    [Fact]
+    public async Task A_queue_that_expires_with_its_messages_dead_letters_them_first()
+    {
+        await using var connection = await cluster.ConnectAsync();
+        var channel = await connection.ConfirmingAsync();
+        var due = await channel.DurableAsync();
+        var delay = await channel.DurableAsync([.. DeadLettersTo(due), ("x-message-ttl", 600_000), ("x-expires", 610_000)]);
+        await channel.SendAsync(delay, "delayed");
+
+        cluster.Kafka.Advance(TimeSpan.FromMinutes(11));
+
+        await Eventually.Holds(() => !cluster.QueuesOf().Topology.State.Queues.ContainsKey(new("/", delay)));
+        Assert.Equal("delayed", await channel.DrainAsync(due));
+    }
+
+    [Fact]
     public async Task A_publisher_is_blocked_while_its_queue_cannot_store_and_loses_nothing()
     {
         await using var connection = await cluster.ConnectAsync();

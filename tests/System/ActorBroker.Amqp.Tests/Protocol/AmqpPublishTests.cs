@@ -112,6 +112,21 @@ public sealed class AmqpPublishTests(AmqpClusters clusters)
     }
 
     [Fact]
+    public async Task A_transient_queue_that_a_crash_has_left_behind_fails_no_publish()
+    {
+        await using var connection = await clusters.Single.ConnectAsync();
+        var (channel, service) = (await connection.ConfirmingAsync(), clusters.Single.QueuesOf());
+        var (live, lost) = (await channel.TransientAsync(), AmqpCluster.UniqueName());
+        var definition = service.Topology.State.Queues[new("/", live)];
+        await service.Topology.ChangeAsync(
+            new(definition with { Name = new("/", lost), Id = Guid.NewGuid(), Home = new(service.Home.Node, Guid.NewGuid()) }));
+
+        await channel.SendAsync(lost, "m", new() { Headers = Table(("CC", new[] { live })) });
+
+        Assert.Equal("m", await channel.DrainAsync(live));
+    }
+
+    [Fact]
     public async Task Confirms_are_batched_and_settle_each_message_once()
     {
         const int count = 3000;
@@ -124,7 +139,7 @@ public sealed class AmqpPublishTests(AmqpClusters clusters)
         var open = new SortedSet<ulong>(Enumerable.Range(1, count).Select(static sequence => (ulong)sequence));
         open.ToList().ForEach(sequence => raw.Publish(queues[sequence % 100 == 0 ? 1 : 0], [1]));
 
-        var frames = 0;
+        var (frames, nacked) = (0, new SortedSet<ulong>());
         for (; open.Count > 0; frames++)
         {
             var frame = (await raw.ReadAsync())!;
@@ -133,6 +148,10 @@ public sealed class AmqpPublishTests(AmqpClusters clusters)
             Assert.Contains(tag, open);
             var settled = open.GetViewBetween(isMultiple ? 0 : tag, tag);
             Assert.All(settled, sequence => Assert.Equal(sequence % 100 == 0 ? MethodId.BasicNack : MethodId.BasicAck, frame.Method));
+
+            // Go's client applies a cumulative ack to every number from the first open one.
+            Assert.Empty(nacked.GetViewBetween(settled.Min, tag));
+            nacked.UnionWith(frame.Method == MethodId.BasicNack ? [tag] : []);
             settled.Clear();
         }
 

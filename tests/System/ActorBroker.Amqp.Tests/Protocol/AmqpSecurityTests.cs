@@ -67,6 +67,25 @@ public sealed class AmqpSecurityTests(AmqpClusters clusters)
     }
 
     [Fact]
+    public async Task A_concurrent_deletion_does_not_skip_the_permission_for_an_alternate_exchange()
+    {
+        var exchange = AmqpCluster.UniqueName("x");
+        await secured.AllowAsync("alice", $"exchange.{exchange}", AclOperation.Create, AclOperation.Delete);
+        await using var connection = await secured.ConnectAsync(0, "alice", AmqpClusters.Password);
+        for (var round = 0; round < 10; round++)
+        {
+            var channel = await connection.CreateChannelAsync();
+            var deleting = await connection.CreateChannelAsync();
+            await deleting.ExchangeDeclareAsync(exchange, "fanout");
+
+            var deletion = deleting.ExchangeDeleteAsync(exchange);
+            await Assert.ThrowsAsync<OperationInterruptedException>(() =>
+                channel.ExchangeDeclareAsync(exchange, "fanout", arguments: Table(("alternate-exchange", "amq.fanout"))));
+            await deletion;
+        }
+    }
+
+    [Fact]
     public async Task A_consumer_loses_its_channel_with_its_permission_and_no_message_is_lost()
     {
         await using var admin = await secured.ConnectAsync(0, "admin", AmqpClusters.Password);
@@ -179,6 +198,10 @@ public sealed class AmqpTokenAndQuotaTests(TokenNode node) : IClassFixture<Token
         await Eventually.Holds(async () =>
         {
             var isDone = await Task.WhenAny(transfer, Task.Delay(user == "producer" ? 30 : 300)) == transfer;
+
+            // A jump makes the node read its definitions again, and the next jump would time that read out.
+            await cluster.QueuesOf().Topology.GetCurrentAsync();
+            await cluster.Kafka.SettleAsync();
             cluster.Kafka.Advance(TimeSpan.FromSeconds(isDone ? 0 : user == "producer" ? 10 : 100));
             return isDone;
         });

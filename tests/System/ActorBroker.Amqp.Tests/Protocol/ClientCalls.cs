@@ -49,6 +49,8 @@ internal static class ClientCalls
     public static Dictionary<string, object?> Table(params (string Name, object? Value)[] fields) =>
         fields.ToDictionary(static field => field.Name, static field => field.Value);
 
+    public static (string, object?)[] DeadLettersTo(string queue) => [("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", queue)];
+
     public static string TextOf(object? header) => Encoding.UTF8.GetString((byte[])header!);
 
     /// <summary>Opens a channel whose publishes wait for their confirms.</summary>
