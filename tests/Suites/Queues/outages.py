@@ -123,7 +123,25 @@ def inject(trial, load, fault, node):
     return gap
 
 
+def lose_transient_queue(cluster):
+    """Its publishers on other nodes keep their connections, and get no confirm for what is lost."""
+    owner = connect(cluster, 1)
+    owner.channel().queue_declare("brief", exclusive=True)
+    with connect(cluster, 2) as connection:
+        plain, confirmed = connection.channel(), connection.channel()
+        confirmed.confirm_delivery()
+        cluster.kill(1)
+        plain.basic_publish("", "brief", b"lost")
+        with contextlib.suppress(pika.exceptions.NackError, pika.exceptions.UnroutableError):
+            confirmed.basic_publish("", "brief", b"lost", mandatory=True)
+            expect(False, "a message for a lost queue was confirmed")
+        plain.queue_declare("brief", exclusive=True)
+    cluster.start(1)
+    cluster.wait_in_sync()
+
+
 def run(trial, minutes):
+    lose_transient_queue(trial.cluster)
     cluster, load, gaps = trial.cluster, Load(trial.cluster), collections.defaultdict(list)
     load.declare()
     for thread in load.publishers + load.consumers:

@@ -875,6 +875,7 @@ export interface components {
             externalSchemaRegistry?: boolean;
             connect?: boolean;
             sql?: boolean;
+            queues?: boolean;
             groups?: string[];
             ssoUrl?: null | string;
             ssoError?: null | string;

@@ -42,7 +42,7 @@ public sealed class NodeShares
     public void DeclareMetrics(Meter meter) => metrics.Declare(meter);
 
     /// <summary>Has the states of a group's partitions made, and tells the group.</summary>
-    public void Begin(BeginShareStates task, IActorRef group) => _ = Groups.BeginAsync(task, group);
+    public void Begin(BeginShareStates task, IActorRef group) => _ = ShareGroups.BeginAsync(States, Groups.Queues, task, group);
 
     /// <summary>Starts the actors that this takes.</summary>
     /// <param name="topics">Has topics made.</param>

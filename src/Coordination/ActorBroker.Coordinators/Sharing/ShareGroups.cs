@@ -20,12 +20,14 @@ public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
 
     /// <summary>Initializes the states of partitions. The group retries those that fail.</summary>
     /// <param name="group">Who hears of it.</param>
-    public async Task BeginAsync(BeginShareStates task, IActorRef group)
+    public static Task BeginAsync(ShareStates states, BeginShareStates task, IActorRef group) => BeginAsync(states, null, task, group);
+
+    internal static async Task BeginAsync(ShareStates states, QueueGroups? queues, BeginShareStates task, IActorRef group)
     {
         var begun = await Task.WhenAll(task.Partitions.Select(async partition =>
         {
             var key = new SharePartitionKey(task.GroupId, partition);
-            if (await IsQueueAsync(key).ConfigureAwait(false) is not { } isQueue)
+            if ((queues is null ? false : await queues.IsOwnedAsync(key).ConfigureAwait(false)) is not { } isQueue)
             {
                 return (Partition: partition, IsBegun: false);
             }

@@ -107,7 +107,7 @@ internal sealed class DeadLetterReplay(ManagementCall call, QueueDefinition sour
             {
                 // Other queues that are bound to the original exchange must not get a second copy.
                 var route = new MessageRoute { Queues = { state.Queues[source.Name with { Name = name! }] } };
-                publisher.Publish(route, Restore(delivery.Message, death), confirm = new());
+                publisher.Publish(route, Restore(delivery.Message, death) with { IsRepublished = true }, confirm = new());
             }
 
             attempts.Add((delivery, name, confirm, obstacle));

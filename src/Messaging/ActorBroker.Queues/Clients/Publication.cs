@@ -5,7 +5,7 @@ internal enum PublishOutcome
 {
     Stored,
 
-    /// <summary>A full queue has rejected the message.</summary>
+    /// <summary>A queue has rejected the message, because it is full or has failed with its node.</summary>
     Overflowed,
 
     /// <summary>A destination cannot store the message, and a retry would fail too.</summary>

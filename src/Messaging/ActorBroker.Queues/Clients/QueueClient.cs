@@ -103,6 +103,8 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         QueueChannel? current;
         lock (Gate)
         {
+            // A queue that fails directly after it has opened the channel must not reset the backoff.
+            failures = OpenChannel is null ? failures : 0;
             if (calls.Count == 0 && consumers.Count == 0)
             {
                 return;
@@ -137,10 +139,11 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         ended.ForEach(consumer => consumer.End(isStopping ? lastEnd.Reason : $"the {queue.Name.AsQueue} was deleted"));
     }
 
-    /// <summary>A message for a queue that a client has deleted needs no storage, but one for a failed transient queue is lost.</summary>
+    /// <summary>A message for a queue that a client has deleted needs no storage. A failed transient queue rejects it.</summary>
     private PeerReply Deleted(PeerMessage request) =>
-        hasStopped || (request is PublishMessages && queue.Topic is null && lastEnd.IsLost) ? Unavailable()
-        : request is PublishMessages ? new()
+        hasStopped ? Unavailable()
+        : request is PublishMessages
+            ? new() { Overflowed = queue.Topic is null && lastEnd.IsLost ? [.. Enumerable.Range(0, request.Messages.Count)] : null }
         : PeerReply.Failed(QueueError.NotFound, QueueException.NoQueue(queue.Name).Message);
 
     private PeerReply Unavailable() => PeerReply.Failed(QueueError.Unavailable, $"{queue.Name.AsQueue} is unavailable: {lastEnd.Reason}");
@@ -230,7 +233,7 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
 
     private void OnOpened(QueueChannel opened)
     {
-        (opened.IsOpen, failures, lastEnd) = (true, 0, new("it has not responded"));
+        (opened.IsOpen, lastEnd) = (true, new("it has not responded"));
         var waiting = calls.Values.ToList();
         foreach (var consumer in consumers.Values)
         {

@@ -99,5 +99,6 @@ internal sealed class QueueTopics(ServiceContext context, TopologyStore store)
         ["unclean.leader.election.enable"] = "false",
         ["segment.bytes"] = $"{SegmentBytes}",
         ["max.message.bytes"] = $"{context.Options.Queues.MaxMessageBytes + (2 << 20)}",
+        ["max.decompressed.message.bytes"] = $"{context.Options.Queues.MaxMessageBytes + (2 << 20)}",
     };
 }

@@ -156,7 +156,7 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
             finally
             {
                 // If this fails, the next reader repeats the last batch.
-                using var timeout = context.Time.Timeout(LastCommitTimeoutMs);
+                using var timeout = context.Time.Timeout(LastCommitTimeoutMs, CancellationToken.None);
                 await positions.StoreAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
