@@ -80,7 +80,8 @@ CASES = {
          f'actorbroker_queue_acknowledged_total{{{NODE},vhost="/",queue="orders"}}': "0+1x60"}, "queue"),
     "TransientQueuesNearlyFull": (
         {f'actorbroker_queues_transient_bytes{{{NODE}}}': "90x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"},
-        {f'actorbroker_queues_transient_bytes{{{NODE}}}': "70x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"}, "node"),
+        {f'actorbroker_queues_transient_bytes{{{NODE}}}': "70x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"},
+        "node"),
     "ServiceUnhealthy": (
         {f'actorbroker_service_problems{{{node},service="registry",check="state"}}': "1x60" for node in (NODE, OTHER)},
         {f'actorbroker_service_problems{{{NODE},service="sql",check="queries"}}': "1x60",

@@ -42,7 +42,7 @@ internal sealed class Takeover(IReadOnlyDictionary<string, MirroredTopic> mirror
         checkpoints.Where(checkpoint => Covers(checkpoint, topics)).Skip(topics.Any(HasAborted) ? 1 : 0)
             .FirstOrDefault(checkpoint => isUsable?.Invoke(checkpoint) != false);
 
-    /// <summary>Returns a group's offsets at the newest checkpoint up to which its outputs are completely mirrored; null for none.</summary>
+    /// <summary>Returns a group's offsets at the newest checkpoint up to which its outputs are fully mirrored, or null.</summary>
     public Dictionary<TopicPartition, long>? FindCoveredOffsets(string group, IReadOnlyCollection<string> outputs) =>
         FindCovered(outputs)?.Groups.GetValueOrDefault(group)?.Offsets
             .ToDictionary(static one => new TopicPartition(one.Topic, one.Partition), static one => one.Offset);

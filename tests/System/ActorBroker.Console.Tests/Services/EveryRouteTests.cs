@@ -23,14 +23,16 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
         "GET /sql", "GET /sql/info", "GET /sql/healthcheck", "GET /sql/v1/metadata", "GET /sql/v1/metadata/id", "GET /sql/status",
         "GET /sql/completions", "GET /api/v1/flow", "GET /api/v1/security",
         .. Management(
-            "overview", "whoami", "cluster-name", "feature-flags", "queues", "exchanges", "bindings", "connections", "channels", "consumers",
+            "overview", "whoami", "cluster-name", "feature-flags", "queues", "exchanges", "bindings", "connections", "channels",
+            "consumers",
             "connections/username/{user}", "health/checks/alarms", "health/checks/local-alarms", "health/checks/virtual-hosts",
             "health/checks/is-in-service"),
     ];
 
     /// <summary>Health checks that every user may call. They fail, because the cluster has no AMQP listener.</summary>
     private static readonly string[] FailingChecks =
-        Management("health/checks/ready-to-serve-clients", "health/checks/port-listener/{port}", "health/checks/protocol-listener/{protocol}");
+        Management(
+            "health/checks/ready-to-serve-clients", "health/checks/port-listener/{port}", "health/checks/protocol-listener/{protocol}");
 
     /// <summary>Routes that first look up a name, or need a WebSocket. The services' own tests check their permissions.</summary>
     private static readonly string[] RejectedEarlier =
@@ -38,7 +40,8 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
         "GET /sql/status/{type}/{name}/{action}", "GET /sql/is_valid_property/{name}", "POST /sql/close-query", "GET /sql/ws/query",
         "POST /rabbitmq/api/definitions/{vhost}",
         .. Management(
-            "aliveness-test/{vhost}", "queues/{vhost}", "exchanges/{vhost}", "bindings/{vhost}", "consumers/{vhost}", "vhosts/{vhost}/connections",
+            "aliveness-test/{vhost}", "queues/{vhost}", "exchanges/{vhost}", "bindings/{vhost}", "consumers/{vhost}",
+            "vhosts/{vhost}/connections",
             "vhosts/{vhost}/channels"),
     ];
 

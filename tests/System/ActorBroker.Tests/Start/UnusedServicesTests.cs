@@ -53,7 +53,8 @@ public sealed partial class UnusedServicesTests
             }
 
             // The console loads the queues only when one of their pages calls the management API.
-            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://127.0.0.1:{port + ConsolePort}") };
+            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+            http.BaseAddress = new($"http://127.0.0.1:{port + ConsolePort}");
             foreach (var path in (string[])["/queues", "/api/v1/session", "/api/v1/overview", "/api/v1/topics", "/api/v1/flow"])
             {
                 await http.GetStringAsync(path);
