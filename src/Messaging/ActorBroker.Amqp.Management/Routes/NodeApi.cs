@@ -30,8 +30,10 @@ internal static class NodeApi
         ManagementRoute.List("nodes", "Lists the live brokers.",
             static call => call.WriteListAsync(NodesOf(call), EntityJson.NodeName, View)),
         new("GET", "nodes/{name}", "Returns a live broker.", GetNodeAsync),
-        new("GET", "aliveness-test/{vhost}", "Checks that a virtual host exists.",
-            static call => CheckAsync(call, call.State.HasVirtualHost(call.VirtualHost), "the virtual host does not exist")),
+        new("GET", "aliveness-test/{vhost}", "Checks that a virtual host exists.", static call =>
+            call.State.HasVirtualHost(call.VirtualHost)
+                ? CheckAsync(call, true, "")
+                : throw QueueException.NoVirtualHost(call.VirtualHost)),
         new("GET", "health/checks/alarms", "Fails while any queue blocks its publishers.", static async call =>
             await CheckAlarmsAsync(call, (await call.Service.ListStatsAsync()).Values)),
         new("GET", "health/checks/local-alarms", "Fails while a queue on this node blocks its publishers.", static call =>
