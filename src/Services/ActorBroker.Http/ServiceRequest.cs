@@ -34,6 +34,10 @@ internal abstract class ServiceRequest(HttpContext http, HttpOptions limits)
     /// <exception cref="ServiceException">The credentials are missing or invalid.</exception>
     public abstract ValueTask<VerifiedCredential> AuthenticateAsync();
 
+    /// <summary>Sets <see cref="Caller"/> for an open route that has verified credentials of its own kind.</summary>
+    /// <exception cref="ServiceException">The node requires a client certificate too, and the client has none (401).</exception>
+    public abstract void ActAs(VerifiedCredential verified);
+
     /// <summary>Creates a source that is canceled when the client disconnects, the service stops or the credential expires.</summary>
     public abstract CancellationTokenSource CreateStreamCancellation();
 

@@ -23,8 +23,8 @@ internal sealed class HttpAuthenticator(ServiceAuthenticator rules, TimeProvider
     /// <inheritdoc cref="ServiceAuthenticator.SufficientPrincipal"/>
     public string? CertificatePrincipalOf(HttpPeer peer) => rules.SufficientPrincipal(peer.CertificatePrincipal);
 
-    /// <exception cref="ServiceException">The credentials are missing or invalid.</exception>
-    public async ValueTask<VerifiedCredential> AuthenticateAsync(HttpRequest request, HttpPeer peer)
+    /// <exception cref="ServiceException">A required client certificate is missing.</exception>
+    public void CheckCertificate(HttpPeer peer)
     {
         if (peer.CertificatePrincipal is null && rules.RequiresCertificate)
         {
@@ -32,6 +32,12 @@ internal sealed class HttpAuthenticator(ServiceAuthenticator rules, TimeProvider
                 401, "LOGIN_REQUIRED", $"The listener {rules.Listener.Name} requires a client certificate.",
                 "Present one, with console.tls and tls.client-auth set, or select another listener in console.client-listener.");
         }
+    }
+
+    /// <exception cref="ServiceException">The credentials are missing or invalid.</exception>
+    public async ValueTask<VerifiedCredential> AuthenticateAsync(HttpRequest request, HttpPeer peer)
+    {
+        CheckCertificate(peer);
 
         // The cookie takes precedence, because a proxy in front of the console may use the Authorization header itself.
         if (request.Headers.Cookie.Count > 0 && findSession(request) is { } session)

@@ -28,12 +28,13 @@ internal sealed class ChannelConnection : ConnectionContext
     private readonly TimeProvider time;
 
     /// <param name="socket">The socket under a client's stream; null for a channel.</param>
-    public ChannelConnection(Stream channel, Socket? socket, TimeProvider time)
+    /// <param name="firstBytes">What has already been read from the stream.</param>
+    public ChannelConnection(Stream channel, Socket? socket, TimeProvider time, ReadOnlyMemory<byte> firstBytes = default)
     {
         this.time = time;
         Transport = new PipePair(input.Reader, output.Writer);
         ConnectionClosed = closed.Token;
-        Completion = CopyAsync(channel, socket);
+        Completion = CopyAsync(channel, socket, firstBytes);
     }
 
     /// <summary>Gets a task that completes when the stream is closed.</summary>
@@ -67,8 +68,13 @@ internal sealed class ChannelConnection : ConnectionContext
     }
 
     /// <summary>Switches to a large buffer only after a read has filled the previous one.</summary>
-    private async Task ReceiveAsync(Stream channel)
+    private async Task ReceiveAsync(Stream channel, ReadOnlyMemory<byte> firstBytes)
     {
+        if (!firstBytes.IsEmpty)
+        {
+            await input.Writer.WriteAsync(firstBytes, closed.Token).ConfigureAwait(false);
+        }
+
         var buffer = input.Writer.GetMemory(SmallReadBytes);
         while (await channel.ReadAsync(buffer, closed.Token).ConfigureAwait(false) is > 0 and var count)
         {
@@ -78,9 +84,9 @@ internal sealed class ChannelConnection : ConnectionContext
         }
     }
 
-    private async Task CopyAsync(Stream channel, Socket? socket)
+    private async Task CopyAsync(Stream channel, Socket? socket, ReadOnlyMemory<byte> firstBytes)
     {
-        Task[] directions = [ReceiveAsync(channel), output.Reader.CopyToAsync(channel, closed.Token)];
+        Task[] directions = [ReceiveAsync(channel, firstBytes), output.Reader.CopyToAsync(channel, closed.Token)];
         await Task.WhenAny(directions).ConfigureAwait(false);
         if (directions[1].IsCompletedSuccessfully && socket is not null && Features.Get<HttpPeer>() is { IsCutOff: true })
         {

@@ -20,7 +20,7 @@ internal sealed class HandedSockets(TimeProvider time) : IConnectionListenerFact
     public Task ServeAsync(AcceptedConnection accepted)
     {
         var local = accepted.Socket.LocalEndPoint;
-        var connection = new ChannelConnection(accepted.Stream, accepted.Socket, time)
+        var connection = new ChannelConnection(accepted.Stream, accepted.Socket, time, accepted.FirstBytes)
         {
             LocalEndPoint = local,
             RemoteEndPoint = accepted.RemoteEndPoint,

@@ -41,6 +41,13 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
         return credential;
     }
 
+    public override void ActAs(VerifiedCredential verified)
+    {
+        pipeline.Authenticator.CheckCertificate(peer);
+        credential = verified;
+        caller ??= instance.Callers.Rent(verified.Principal, verified.Groups, peer.Address);
+    }
+
     public override CancellationTokenSource CreateStreamCancellation() =>
         new PolledCancellation(() => credential?.IsValid(Time) != false, Time, Cancellation, instance.Stopping);
 

@@ -46,6 +46,9 @@ internal sealed class HttpHost : IAsyncDisposable
     /// <summary>Takes ownership of a channel from another node.</summary>
     public void Serve(Stream channel) => sockets.Hand(channel);
 
+    /// <summary>Serves a connection that another protocol's listener has accepted and counts. It completes when that is closed.</summary>
+    public Task ServeAsync(AcceptedConnection accepted) => sockets.ServeAsync(accepted);
+
     /// <inheritdoc cref="IServiceDirectory.CallAsync"/>
     public Task<(int Status, byte[] Body)> CallAsync(string service, int nodeId, ServiceCall call, CancellationToken cancellation) =>
         pipeline.Forwarder.CallAsync(services.First(one => one.Mount.Name == service).Mount.Prefix, nodeId, call, cancellation);

@@ -193,7 +193,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         foreach (var service in services)
         {
             var prefix = owner is null ? new PathString(service.Mount.Prefix) : PathString.Empty;
-            if ((owner is null || (owner == service.Mount.Name && !isProbe))
+            if ((service.Mount.IsExclusive ? owner == service.Mount.Name : owner is null || (owner == service.Mount.Name && !isProbe))
                 && path.StartsWithSegments(prefix, out var remainder))
             {
                 (http.Request.PathBase, http.Request.Path) = (prefix, remainder);
@@ -217,7 +217,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
             throw new ServiceException(404, "NOT_FOUND", $"No service is enabled for this path on node {node.Options.Node.Id}.");
         }
 
-        Admit(http.Request, peer, isConsole: true, isAllowedOrigin: false);
+        Admit(http.Request, peer, console.Mount, isAllowedOrigin: false);
         return (console.Load()?.Service as IBrowserService ?? throw console.Unavailable()).ServePageAsync(http);
     }
 
@@ -232,7 +232,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
 
     private async Task DispatchAsync(HttpContext http, HttpPeer peer, MountedService service, HttpInstance instance, bool isAllowedOrigin)
     {
-        Admit(http.Request, peer, service.Mount.IsConsole, isAllowedOrigin);
+        Admit(http.Request, peer, service.Mount, isAllowedOrigin);
         if (isAllowedOrigin && CrossOriginAccess.IsPreflight(http.Request))
         {
             http.Response.StatusCode = 204;
@@ -286,7 +286,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         await route.Handle(request).ConfigureAwait(false);
     }
 
-    private void Admit(HttpRequest request, HttpPeer peer, bool isConsole, bool isAllowedOrigin)
+    private void Admit(HttpRequest request, HttpPeer peer, ServiceMount mount, bool isAllowedOrigin)
     {
         if (peer.Port is not { } port)
         {
@@ -296,11 +296,11 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         Limits.Admit(peer, request.Protocol);
         if (!isAllowedOrigin)
         {
-            HostCheck.CheckOrigin(request, allowsLinks: isConsole);
+            HostCheck.CheckOrigin(request, allowsLinks: mount.IsConsole);
         }
 
         // A browser sends no password or cookie to a rebound name, so a load balancer's name needs no configuration.
-        if (isConsole || !Authenticator.UsesSasl || peer.CertificatePrincipal is not null)
+        if (!mount.IsExclusive && (mount.IsConsole || !Authenticator.UsesSasl || peer.CertificatePrincipal is not null))
         {
             hosts.CheckHost(request, port.Address.Address);
         }
@@ -315,7 +315,8 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         {
             response.Headers.RetryAfter = "1";
         }
-        else if (problem.Status == 401 && service is { Mount.IsConsole: false } && !http.Request.Headers.ContainsKey("X-CSRF-Token"))
+        else if (problem.Status == 401 && service?.Mount is { IsConsole: false, IsExclusive: false }
+            && !http.Request.Headers.ContainsKey("X-CSRF-Token"))
         {
             // For the console's page, a challenge would open the browser's password dialog over the login form.
             response.Headers.WWWAuthenticate = Authenticator.Challenges;

@@ -26,7 +26,7 @@ internal sealed class MountedService(ServiceMount mount, ServiceSupervisor super
                 if (supervisor.Current is { } latest && latest != current?.Instance)
                 {
                     current = new HttpInstance(
-                        latest, latest.Own(new ServiceRouter(mount.Name, ((IHttpService)latest.Service).Routes)),
+                        latest, latest.Own(new ServiceRouter(mount.Name, ((IHttpService)latest.Service).Routes, !mount.IsExclusive)),
                         latest.Own(new CallerPool(latest.Context, supervisor.CloseAsync)));
                 }
             }

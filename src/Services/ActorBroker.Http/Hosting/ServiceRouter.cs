@@ -19,10 +19,12 @@ internal sealed class ServiceRouter : IAsyncDisposable
     private readonly string name;
     private readonly ServiceRoute[] routes;
 
-    public ServiceRouter(string name, IEnumerable<ServiceRoute> declared)
+    public ServiceRouter(string name, IEnumerable<ServiceRoute> declared, bool hasDocument = true)
     {
         this.name = name;
-        routes = [new("GET", DocumentPath, "Returns the OpenAPI document.", WriteDocumentAsync) { IsOpen = true }, .. declared];
+        routes = hasDocument
+            ? [new("GET", DocumentPath, "Returns the OpenAPI document.", WriteDocumentAsync) { IsOpen = true }, .. declared]
+            : [.. declared];
         provider = new ServiceCollection().AddLogging().AddRoutingCore()
             .AddSingleton(static _ => new DiagnosticListener("ActorBroker.Http")).BuildServiceProvider();
         var endpoints = routes.Select(static route => new RouteEndpoint(
