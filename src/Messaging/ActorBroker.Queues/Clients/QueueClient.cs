@@ -15,7 +15,10 @@ internal interface IHolderEndpoint
 
     void Deliver(object channel, DeliverMessages deliveries);
 
-    void End(string reason);
+    void End(QueueException reason);
+
+    /// <summary>Gets whether the consumer has a session's lock, which ends with the channel.</summary>
+    bool HasSession { get; }
 }
 
 /// <summary>This node's channel to one queue, wherever that runs. It hides changes of the leader. This class is thread-safe.</summary>
@@ -136,7 +139,8 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         }
 
         pending.ForEach(call => call.Complete(Deleted(call.Request), null));
-        ended.ForEach(consumer => consumer.End(isStopping ? lastEnd.Reason : $"the {queue.Name.AsQueue} was deleted"));
+        ended.ForEach(consumer => consumer.End(
+            isStopping ? new(QueueError.Unavailable, lastEnd.Reason) : new(QueueError.NotFound, $"the {queue.Name.AsQueue} was deleted")));
     }
 
     /// <summary>A message for a queue that a client has deleted needs no storage. A failed transient queue rejects it.</summary>
@@ -224,11 +228,21 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
                 case DeliverMessages deliveries when consumers.TryGetValue(deliveries.Holder, out consumer):
                     consumer.Charge(deliveries.Notes);
                     break;
+                case ConsumerEnded end:
+                    consumers.Remove(end.Holder, out consumer);
+                    break;
             }
         }
 
         call?.Complete((PeerReply)message, from);
-        consumer?.Deliver(from, (DeliverMessages)message);
+        if (message is ConsumerEnded(_, var error, var reason))
+        {
+            consumer?.End(new(error, reason));
+        }
+        else
+        {
+            consumer?.Deliver(from, (DeliverMessages)message);
+        }
     }
 
     private void OnOpened(QueueChannel opened)
@@ -251,15 +265,16 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         IHolderEndpoint? rejected = null;
         lock (Gate)
         {
-            _ = reply.Error == QueueError.AccessRefused && consumers.Remove(holder, out rejected);
+            _ = reply.Error is not (null or QueueError.Unavailable or QueueError.NotFound) && consumers.Remove(holder, out rejected);
         }
 
-        rejected?.End(reply.Reason!);
+        rejected?.End(new(reply.Error!.Value, reply.Reason!));
     }
 
     private void OnEnded(QueueChannel ended, ChannelEnded reason, bool notifies)
     {
         List<PendingCall> lost;
+        List<KeyValuePair<Guid, IHolderEndpoint>> sessions;
         lock (Gate)
         {
             if (channel != ended)
@@ -269,11 +284,15 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
 
             (notifies ? ended.Port : null)?.Send(reason);
             (channel, lastEnd, lost) = (null, reason, Take(static call => !call.IsRepeatable));
+            sessions = [.. consumers.Where(static one => one.Value.HasSession)];
+            sessions.ForEach(session => consumers.Remove(session.Key));
             failures++;
             Connect();
         }
 
         lost.ForEach(call => call.Complete(Unavailable(), null));
+        sessions.ForEach(session => session.Value.End(
+            new(QueueError.SessionLockLost, $"The session lock was lost, because the entity has moved: {reason.Reason}.")));
     }
 
     private sealed class PendingCall(PeerMessage request, Action<PeerReply, object?> complete, bool isRepeatable)

@@ -32,12 +32,21 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
     private long credit;
     private long byteCredit;
 
+    public Guid Id => id;
+
     public QueueDefinition Queue => client.Queue;
 
+    /// <summary>Gets why the queue has ended the consumer, once the observer has been notified.</summary>
+    public QueueException? EndError { get; private set; }
+
+    bool IHolderEndpoint.HasSession => traits?.Bus?.IsSession == true;
+
+    /// <summary>Starts the consumer. If it is closed before this completes, it must be closed again afterwards.</summary>
+    /// <returns>For a session's consumer, a reply with the session's id and the end of its lock.</returns>
     /// <exception cref="QueueException">The queue is missing, unavailable or in exclusive use.</exception>
-    public Task SubscribeAsync(ConsumerTraits wanted, IDeliveryObserver deliveries)
+    public Task<PeerReply> SubscribeAsync(ConsumerTraits wanted, IDeliveryObserver deliveries)
     {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var done = new TaskCompletionSource<PeerReply>(TaskCreationOptions.RunContinuationsAsynchronously);
         observer = deliveries;
         Subscribe();
         return done.Task;
@@ -54,9 +63,9 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
             {
                 if (channel == client.OpenChannel)
                 {
-                    traits = wanted;
+                    traits = Queue.IsStream ? wanted with { Start = new(reply.Count) } : wanted;
                     client.SetConsumer(id, this);
-                    done.SetResult();
+                    done.SetResult(reply);
                     return;
                 }
             }
@@ -72,6 +81,27 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
         {
             (credit, byteCredit) = (credit + messages, byteCredit + bytes);
             client.Notify(new GrantCredit(id, messages, bytes));
+        }
+    }
+
+    /// <summary>Withdraws all credit for messages, and completes after the deliveries that were possible with it.</summary>
+    /// <remarks>Do not grant credit for messages before it completes. It does not throw.</remarks>
+    public Task DrainAsync()
+    {
+        lock (client.Gate)
+        {
+            credit = 0;
+            return ResetCreditAsync(client.CallOnChannelAsync(new DrainConsumer(id)));
+        }
+
+        async Task ResetCreditAsync(Task drained)
+        {
+            await drained.ConfigureAwait(false);
+            lock (client.Gate)
+            {
+                // The last deliveries were charged after the reset above.
+                credit = 0;
+            }
         }
     }
 
@@ -127,13 +157,20 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
 
     SubscribeConsumer? IHolderEndpoint.CreateSubscription() => traits is null ? null : new(id, traits, credit, byteCredit);
 
-    void IHolderEndpoint.Charge(DeliveryNote[] notes) =>
+    void IHolderEndpoint.Charge(DeliveryNote[] notes)
+    {
         (credit, byteCredit) = (credit - notes.Length, byteCredit - notes.Sum(static note => (long)note.Bytes));
+        traits = traits?.Start is null ? traits : traits with { Start = new(notes[^1].Offset + 1) };
+    }
 
     void IHolderEndpoint.Deliver(object channel, DeliverMessages deliveries) =>
         observer!.OnDeliveries(this, Combine(deliveries.Messages, deliveries.Notes, channel));
 
-    void IHolderEndpoint.End(string reason) => observer!.OnCanceled(this, reason);
+    void IHolderEndpoint.End(QueueException reason)
+    {
+        EndError = reason;
+        observer!.OnCanceled(this, reason.Message);
+    }
 
     public static QueueDelivery[] Combine(IReadOnlyList<QueueMessage> messages, DeliveryNote[] notes, object? channel)
     {

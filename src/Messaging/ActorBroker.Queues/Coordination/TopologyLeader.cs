@@ -30,7 +30,9 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
     public async Task<PeerReply> ChangeAsync(TopologyChange change)
     {
         using var timeout = context.Time.Timeout(context.Options.Queues.RequestTimeoutMs, context.Stopping);
-        var declared = change is { IsDeletion: false, Definition: QueueDefinition { Topic: not null } queue } ? queue : null;
+        var declared = change is { IsDeletion: false, Replaces: null, Definition: QueueDefinition { Topic: not null } queue }
+            ? queue
+            : null;
         if (declared is not null && store.State.Removals.Contains(declared.Topic!))
         {
             await topics.ReconcileAsync(declared.Topic!).ConfigureAwait(false);

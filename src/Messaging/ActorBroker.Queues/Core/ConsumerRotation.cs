@@ -1,7 +1,14 @@
 namespace ActorBroker.Queues.Core;
 
 /// <param name="IsAutoAck">Whether a message is finished when it is delivered.</param>
-internal sealed record ConsumerTraits(bool IsAutoAck = false, bool IsExclusive = false, int Priority = 0);
+internal sealed record ConsumerTraits(bool IsAutoAck = false, bool IsExclusive = false, int Priority = 0)
+{
+    /// <summary>Gets the traits of a Service Bus receiver; null for a consumer whose messages return when it ends.</summary>
+    public BusAccess? Bus { get; init; }
+
+    /// <summary>Gets the position of a stream's consumer; null for the next message.</summary>
+    public StreamStart? Start { get; init; }
+}
 
 /// <summary>A consumer, or a client that gets messages on request, with the messages that it has not settled.</summary>
 internal sealed class MessageHolder(Guid id, ConsumerTraits traits)

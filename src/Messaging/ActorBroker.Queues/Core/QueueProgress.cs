@@ -2,6 +2,19 @@ using ActorBroker.Model.Services;
 
 namespace ActorBroker.Queues.Core;
 
+/// <summary>A core whose progress is stored.</summary>
+internal interface IProgressSource
+{
+    /// <summary>Gets the lowest offset that is not finished.</summary>
+    long StartOffset { get; }
+
+    /// <summary>Gets the lowest finished offset that the next leader must still be able to read.</summary>
+    long RetainedOffset => long.MaxValue;
+
+    /// <inheritdoc cref="QueueProgress.BeginWrite"/>
+    ShareProgressState BeginWrite();
+}
+
 /// <summary>What a durable queue has stored about its messages, and the changes that it has yet to store. It does no I/O.</summary>
 /// <remarks>
 /// Deliveries are not stored one by one. A leader reserves offsets ahead, and delivers only below the stored reservation. The next leader
@@ -14,7 +27,7 @@ internal sealed class QueueProgress
 
     private const int ReservedAhead = 8192;
 
-    private readonly long flaggedBelow;
+    private long flaggedBelow;
     private IReadOnlyList<ShareProgressRange> stored;
     private List<ShareProgressRange> changes = [];
     private long reservedBelow;
@@ -48,9 +61,23 @@ internal sealed class QueueProgress
     /// <summary>Returns whether an earlier leader may have delivered or dead-lettered a message.</summary>
     public bool WasReserved(long offset) => offset < flaggedBelow;
 
+    /// <summary>Reserves and flags the offsets that another cluster may have delivered. Call it before loading any entry.</summary>
+    public void AssumeDelivered(long end)
+    {
+        flaggedBelow = Math.Max(flaggedBelow, end);
+        if (end > requestedBelow)
+        {
+            changes.Add(new(requestedBelow, end - 1, IsFinished: false, 0));
+            (requestedBelow, IsUrgent) = (end, true);
+        }
+    }
+
     /// <summary>Applies what earlier leaders have stored about an entry.</summary>
     public void Restore(QueueEntry entry) =>
         (entry.Returns, entry.IsRedelivered) = (Find(entry.Offset).DeliveryCount, WasReserved(entry.Offset));
+
+    /// <summary>Returns how often a message was returned to earlier leaders.</summary>
+    public int ReturnsOf(long offset) => Find(offset).DeliveryCount;
 
     /// <summary>Drops the stored ranges once no offset below <paramref name="loadedEnd"/> is looked up again.</summary>
     public void Forget(long loadedEnd) => stored = loadedEnd >= flaggedBelow ? [] : stored;
@@ -75,9 +102,9 @@ internal sealed class QueueProgress
 
     public void Finish(long first, long last)
     {
-        if (changes is [.., { IsFinished: true } previous] && previous.Last + 1 == first)
+        if (changes is [.., { IsFinished: true } previous] && first <= previous.Last + 1 && last + 1 >= previous.First)
         {
-            changes[^1] = previous with { Last = last };
+            changes[^1] = previous with { First = Math.Min(first, previous.First), Last = Math.Max(last, previous.Last) };
         }
         else if (first <= last)
         {
@@ -85,8 +112,10 @@ internal sealed class QueueProgress
         }
     }
 
-    public void Return(QueueEntry entry) =>
-        changes.Add(new(entry.Offset, entry.Offset, IsFinished: false, (short)Math.Min(entry.Returns, FinishedCount - 1)));
+    public void Return(QueueEntry entry) => Return(entry.Offset, entry.Returns);
+
+    public void Return(long offset, int returns) =>
+        changes.Add(new(offset, offset, IsFinished: false, (short)Math.Min(returns, FinishedCount - 1)));
 
     /// <summary>Returns the changes to write. Only one write may be in flight, and a failed write ends the queue's term.</summary>
     public ShareProgressState BeginWrite(long startOffset, int finishedCount)

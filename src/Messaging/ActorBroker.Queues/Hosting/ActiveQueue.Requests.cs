@@ -1,9 +1,10 @@
+using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.Hosting;
 
-internal sealed partial class ActiveQueue
+internal sealed partial class ActiveQueue : IActiveQueue
 {
     private const int MaxPeekBytes = 8 << 20;
 
@@ -14,10 +15,13 @@ internal sealed partial class ActiveQueue
     {
         switch (message)
         {
+            case PublishMessages publish
+                when DelayLevels.LevelOf(queue) is { } level && DelayDetour.TryStart(services, mailbox, level, channel, publish):
+                break;
             case PublishMessages publish:
                 intake.Add(channel, publish);
                 break;
-            case SubscribeConsumer subscribe:
+            case SubscribeConsumer { Traits.Bus: null } subscribe:
                 Subscribe(channel, subscribe);
                 break;
             case GrantCredit grant when Owns(channel, grant.Holder):
@@ -37,7 +41,10 @@ internal sealed partial class ActiveQueue
             case CancelConsumer cancel:
                 Cancel(channel, cancel);
                 break;
-            case GetMessages or AwaitMessages or PeekMessages or DescribeQueue or PurgeQueue or RetireQueue:
+            case BusRequest or SubscribeConsumer { Traits.Bus: not null }:
+                channel.Reply(message, PeerReply.Failed(QueueError.NotAllowed, $"{queue.Name.AsQueue} is not a Service Bus entity"));
+                break;
+            case GetMessages or AwaitMessages or PeekMessages or DescribeQueue or PurgeQueue or RetireQueue or DrainConsumer:
                 usedMs = message is GetMessages or DescribeQueue { IsUse: true } ? services.NowMs : usedMs;
                 waiting.Add((channel, message, durable?.Log.StableOffset ?? 0));
                 break;
@@ -59,7 +66,15 @@ internal sealed partial class ActiveQueue
 
         (holders[request.Holder], abandonedMs) = (channel, long.MaxValue);
         core.Grant(request.Holder, request.Credit, request.Bytes);
-        channel.Reply(request, new());
+        if (durable is null || !queue.IsAutoDelete || WasConsumed)
+        {
+            channel.Reply(request, new());
+            return;
+        }
+
+        // Without a topic, the change cannot be mistaken for a declaration. If it fails, the next consumer repeats it.
+        services.Topology.ChangeAsync(new(queue with { WasConsumed = true, Topic = null }))
+            .ContinueWith(_ => mailbox.Post(() => channel.Reply(request, new())), TaskScheduler.Default);
     }
 
     private void Cancel(HostChannel channel, CancelConsumer request)
@@ -77,7 +92,8 @@ internal sealed partial class ActiveQueue
 
         if (before > 0 && core.ConsumerCount == 0)
         {
-            (usedMs, IsRetired) = (services.NowMs, queue.IsAutoDelete);
+            (usedMs, IsRetired) = (services.NowMs, queue.IsAutoDelete && durable?.Log.MayBeReplaced != true);
+            abandonedMs = queue.IsAutoDelete ? usedMs : long.MaxValue;
         }
 
         // A retired queue gets no end of this turn, in which it would send what its last consumer has rejected.
@@ -131,6 +147,9 @@ internal sealed partial class ActiveQueue
             case GetMessages get:
                 channel.Reply(get, Get(channel, get, nowMs));
                 break;
+            case DrainConsumer drain:
+                Drain(channel, drain);
+                break;
             case PeekMessages peek:
                 channel.Reply(peek, Peek(peek.MaxCount));
                 break;
@@ -152,6 +171,20 @@ internal sealed partial class ActiveQueue
         }
 
         return true;
+    }
+
+    private void Drain(HostChannel channel, DrainConsumer request)
+    {
+        if (Owns(channel, request.Holder))
+        {
+            core.Drain(request.Holder);
+            if (outgoing.Remove(request.Holder, out var batch))
+            {
+                channel.Notify(new DeliverMessages(request.Holder, [.. batch.Notes]) { Messages = batch.Messages });
+            }
+        }
+
+        channel.Reply(request, new());
     }
 
     private PeerReply Get(HostChannel channel, GetMessages request, long nowMs)

@@ -14,11 +14,11 @@ internal sealed class DeliveryBatch
     public long Bytes { get; private set; }
 
     /// <summary>Adds a message, and returns its footprint.</summary>
-    public int Add(QueueMessage message, long offset, int returns, bool isRedelivered)
+    public int Add(QueueMessage message, long offset, int returns, bool isRedelivered, BusDelivery? bus = null)
     {
         var bytes = message.Footprint;
         Messages.Add(message);
-        Notes.Add(new(offset, returns, isRedelivered, bytes));
+        Notes.Add(new(offset, returns, isRedelivered, bytes, bus));
         Bytes += bytes;
         return bytes;
     }

@@ -8,7 +8,8 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues.Hosting;
 
 /// <summary>Stores a durable queue's progress as the state of its share group, and frees the log below it.</summary>
-internal sealed class ProgressWriter(HostServices services, QueueMailbox mailbox, ILeaderLog log, QueueCore core, QueueProgress progress)
+internal sealed class ProgressWriter(
+    HostServices services, QueueMailbox mailbox, ILeaderLog log, IProgressSource core, QueueProgress progress)
 {
     /// <summary>How long acknowledgements are collected if no client waits for them. A failover in that time redelivers them.</summary>
     private const int LingerMs = 25;
@@ -84,7 +85,8 @@ internal sealed class ProgressWriter(HostServices services, QueueMailbox mailbox
 
     public void Trim(long nowMs)
     {
-        if (nowMs >= nextTrimMs && trimming.IsCompleted && storedStart is var start && start > log.StartOffset)
+        if (nowMs >= nextTrimMs && trimming.IsCompleted && Math.Min(storedStart, core.RetainedOffset) is var start
+            && start > log.StartOffset)
         {
             (trimming, nextTrimMs) = (services.TrimAsync(() => log.TrimAsync(start)), nowMs + TrimIntervalMs);
         }

@@ -16,7 +16,7 @@ internal sealed class QueueHost
     private readonly QueueMailbox mailbox;
     private readonly List<HostChannel> channels = [];
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private ActiveQueue? active;
+    private IActiveQueue? active;
     private volatile string? stopReason;
     private volatile bool isRetired;
     private volatile bool needsMaintenance;
@@ -40,6 +40,9 @@ internal sealed class QueueHost
 
     /// <summary>Gets whether the queue has stopped permanently, and waits for its deletion.</summary>
     public bool IsRetired => isRetired;
+
+    /// <summary>Gets whether another host may start. The next leader's read fences the last write of an earlier one.</summary>
+    public bool IsReplaceable => !isRetired && (closed.Task.IsCompleted || (IsStopped && log?.IsServing == false));
 
     /// <summary>Gets a task that completes when the host has stopped, and has made its last write.</summary>
     public Task Closed => closed.Task;
@@ -82,13 +85,16 @@ internal sealed class QueueHost
 
     private async Task LoadAsync()
     {
-        var loading = log is null ? null : ProgressWriter.LoadAsync(services, Queue, log);
+        var loading = log is null || Queue.IsStream ? null : ProgressWriter.LoadAsync(services, Queue, log);
         await (loading ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         mailbox.Post(() =>
         {
             if (stopReason is null && log?.IsServing != false)
             {
-                active = new(services, mailbox, Queue, log, loading?.GetAwaiter().GetResult());
+                var stored = loading?.GetAwaiter().GetResult();
+                active = Queue.IsStream ? new ActiveStream(services, mailbox, Queue, log!)
+                    : Queue.Bus is null ? new ActiveQueue(services, mailbox, Queue, log, stored)
+                    : new ActiveEntity(services, mailbox, Queue, log!, stored!);
                 channels.ForEach(static channel => channel.Notify(new QueueOpened()));
             }
         });

@@ -73,6 +73,7 @@ internal static class FieldJson
         "raw-string" => RawText.Decode(value.GetBytesFromBase64()),
         "float" => (object)float.Parse(value.GetString()!, CultureInfo.InvariantCulture),
         "double" => double.Parse(value.GetString()!, CultureInfo.InvariantCulture),
+        not null when TypedText.Types.Contains(type) => new TypedText(type, value.GetString()!),
         _ => value.GetString()!,
     };
 
@@ -132,6 +133,9 @@ internal static class FieldJson
             case string or byte[]:
                 json.WriteBase64StringValue(value as byte[] ?? RawText.Encode((string)value));
                 break;
+            case TypedText typed:
+                json.WriteStringValue(typed.Text);
+                break;
             case bool flag:
                 json.WriteBooleanValue(flag);
                 break;
@@ -164,6 +168,7 @@ internal static class FieldJson
         float => "float",
         double => "double",
         FieldDecimal => "decimal",
+        TypedText typed => typed.Type,
         _ => "timestamp",
     };
 }

@@ -5,7 +5,8 @@ namespace ActorBroker.Queues.Messages;
 /// <summary>An immutable list of typed fields, such as a message's headers or a queue's arguments.</summary>
 /// <remarks>
 /// A value is null, a Boolean, a signed or unsigned integer of up to 32 bits, a long, a float, a double, a string (see
-/// <see cref="RawText"/>), a byte array, a <see cref="FieldDecimal"/>, a <see cref="FieldTimestamp"/>, a table, or an object array.
+/// <see cref="RawText"/>), a byte array, a <see cref="FieldDecimal"/>, a <see cref="FieldTimestamp"/>, a <see cref="TypedText"/>,
+/// a table, or an object array.
 /// </remarks>
 [JsonConverter(typeof(FieldTableConverter))]
 internal sealed class FieldTable(KeyValuePair<string, object?>[] fields)

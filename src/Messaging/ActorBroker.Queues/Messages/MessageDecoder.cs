@@ -61,7 +61,7 @@ internal static class MessageDecoder
                 previous = ToMessage(previousKey, default, previousHeaders, defaultKey);
             }
 
-            var message = previous with { Body = record.Value.Bytes.ToArray() };
+            var message = record.Value.HasValue ? previous with { Body = record.Value.Bytes.ToArray() } : previous;
             messages.Add((MessageFacts.Of(message, record.Offset, record.Timestamp), message));
         });
         return messages;
@@ -126,6 +126,11 @@ internal static class MessageDecoder
                 : null;
         }
 
+        if (ApplyAmqp10(message, name, bytes) is { } extended)
+        {
+            return extended;
+        }
+
         if (bytes.Length > MaxShortBytes)
         {
             return null;
@@ -160,6 +165,31 @@ internal static class MessageDecoder
         };
     }
 
+    /// <summary>Applies the headers that AMQP 0-9-1 does not deliver, and that can therefore have any length.</summary>
+    private static QueueMessage? ApplyAmqp10(QueueMessage message, string name, ReadOnlySpan<byte> bytes)
+    {
+        var known = message.Properties;
+        var properties = name switch
+        {
+            Names.Subject => known with { Subject = RawText.Decode(bytes) },
+            Names.To => known with { To = RawText.Decode(bytes) },
+            Names.GroupId => known with { GroupId = RawText.Decode(bytes) },
+            Names.ReplyToGroupId => known with { ReplyToGroupId = RawText.Decode(bytes) },
+            Names.ScheduledTime when long.TryParse(bytes, CultureInfo.InvariantCulture, out var ms) => known with { ScheduledMs = ms },
+            Names.DeadLetterSource => known with { DeadLetterSource = RawText.Decode(bytes) },
+            Names.Sections => known with { Sections = bytes.ToArray() },
+            _ => null,
+        };
+        return name switch
+        {
+            Names.Origin when Guid.TryParse(bytes, out var origin) => message with { Origin = origin },
+            Names.Hops when ParseByte(bytes) is { } hops => message with { Hops = hops },
+            Names.Note when BusNote.TryParse(bytes) is { } note => message with { Note = note },
+            Names.Body when message is { Note.HidesBody: true, Body.IsEmpty: true } => message with { Body = bytes.ToArray() },
+            _ => properties is null ? null : message with { Properties = properties },
+        };
+    }
+
     /// <summary>Extends the list of the message that is being decoded. A copy for each header would take quadratic time.</summary>
     private static List<string> Append(IReadOnlyList<string> names, string name)
     {
@@ -187,6 +217,8 @@ internal static class MessageDecoder
             JsonValueKind.Undefined => untyped,
             JsonValueKind.String when type.ValueEquals("bytes") => bytes.ToArray(),
             JsonValueKind.String when type.ValueEquals("string") || type.ValueEquals("raw-string") => RawText.Decode(bytes),
+            JsonValueKind.String when untyped is string text && TypedText.Types.FirstOrDefault(type.ValueEquals) is { } name =>
+                new TypedText(name, text),
             _ => Read(bytes, type, untyped),
         };
     }

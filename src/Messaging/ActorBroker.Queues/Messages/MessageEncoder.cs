@@ -20,7 +20,7 @@ internal static class MessageEncoder
         {
             key = message.RoutingKey == previous?.RoutingKey ? key : RawText.Encode(message.RoutingKey);
             headers = previous is not null && HaveSameHeaders(previous, message) ? headers : HeadersOf(message);
-            builder.Append(timestampMs, key, message.Body, headers);
+            builder.Append(timestampMs, key, message.Note is { HidesBody: true } ? default(OptionalBytes) : message.Body, headers);
             previous = message;
         }
 
@@ -50,6 +50,15 @@ internal static class MessageEncoder
         Add(Names.UserId, properties.UserId);
         Add(Names.AppId, properties.AppId);
         Add(Names.ClusterId, properties.ClusterId);
+        Add(Names.Subject, properties.Subject);
+        Add(Names.To, properties.To);
+        Add(Names.GroupId, properties.GroupId);
+        Add(Names.ReplyToGroupId, properties.ReplyToGroupId);
+        AddNumber(Names.ScheduledTime, properties.ScheduledMs);
+        Add(Names.DeadLetterSource, properties.DeadLetterSource);
+        Add(Names.Origin, message.Origin?.ToString("N"));
+        AddNumber(Names.Hops, message.Hops == 0 ? null : message.Hops);
+        AddBinaryHeaders(headers, message);
         headers.AddRange(message.HiddenKeys.Select(static key => new RecordHeader(Names.HiddenKey, RawText.Encode(key))));
         headers.AddRange(message.ViaTopics.Select(static topic => new RecordHeader(Names.ViaTopic, RawText.Encode(topic))));
         Add(Names.Resent, message.IsResent ? "true" : null);
@@ -81,7 +90,22 @@ internal static class MessageEncoder
     private static bool HaveSameHeaders(QueueMessage one, QueueMessage other) =>
         one.Properties == other.Properties && one.Exchange == other.Exchange && one.IsResent == other.IsResent
         && one.HiddenKeys == other.HiddenKeys && one.ViaTopics == other.ViaTopics && one.Schedule == other.Schedule
-        && one.IsRepublished == other.IsRepublished;
+        && one.IsRepublished == other.IsRepublished && one.Origin == other.Origin && one.Hops == other.Hops
+        && one.Note is null && other.Note is null;
+
+    private static void AddBinaryHeaders(List<RecordHeader> headers, QueueMessage message)
+    {
+        if (message.Properties.Sections is { } sections)
+        {
+            headers.Add(new(Names.Sections, sections));
+        }
+
+        if (message.Note is { } note)
+        {
+            headers.Add(new(Names.Note, note.ToJson()));
+            headers.AddRange(note.HidesBody ? [new(Names.Body, message.Body)] : []);
+        }
+    }
 
     private static void AddApplicationHeaders(List<RecordHeader> headers, FieldTable table)
     {
@@ -92,6 +116,7 @@ internal static class MessageEncoder
             {
                 null => null,
                 string text => RawText.Encode(text),
+                TypedText other => RawText.Encode(other.Text),
                 byte[] raw => raw,
                 _ => FieldTable.AsInteger(value) is { } number ? Number(number) : FieldJson.Write(value, FieldJson.WriteValue),
             };

@@ -23,6 +23,18 @@ internal sealed record QueueMessage(string Exchange, string RoutingKey, MessageP
     /// <summary>Gets the destination of a message that waits in a delay queue.</summary>
     public MessageSchedule? Schedule { get; init; }
 
+    /// <summary>
+    /// Gets the id by which a Service Bus entity recognizes a repeated send. It covers the following messages without
+    /// one.
+    /// </summary>
+    public Guid? Origin { get; init; }
+
+    /// <summary>Gets how often Service Bus entities have forwarded the message.</summary>
+    public byte Hops { get; init; }
+
+    /// <summary>Gets what the message stands for in a Service Bus entity; null for a new, active message.</summary>
+    public BusNote? Note { get; init; }
+
     /// <summary>Gets an estimate of the memory that the message uses, for flow control.</summary>
     public int Footprint => OverheadBytes + Body.Length + (2 * RoutingKey.Length) + Properties.Footprint
         + SizeOf(HiddenKeys) + SizeOf(ViaTopics);
@@ -33,7 +45,7 @@ internal sealed record QueueMessage(string Exchange, string RoutingKey, MessageP
 /// <summary>The exchange that routes a delayed message when it is due.</summary>
 internal sealed record MessageSchedule(string VirtualHost, string Exchange, long DueMs, long DelayMs);
 
-/// <summary>The properties of AMQP's basic class; null where the publisher has set none.</summary>
+/// <summary>The properties of AMQP 0-9-1 and 1.0; null where the publisher has set none.</summary>
 internal sealed record MessageProperties
 {
     public static MessageProperties None { get; } = new();
@@ -68,11 +80,30 @@ internal sealed record MessageProperties
 
     public string? ClusterId { get; init; }
 
+    public string? Subject { get; init; }
+
+    public string? To { get; init; }
+
+    /// <summary>Gets AMQP 1.0's group id, which is Service Bus's session id.</summary>
+    public string? GroupId { get; init; }
+
+    public string? ReplyToGroupId { get; init; }
+
+    /// <summary>Gets the time at which Service Bus makes the message active, in milliseconds since 1970.</summary>
+    public long? ScheduledMs { get; init; }
+
+    /// <summary>Gets the path of the entity that has forwarded the message as its dead letter.</summary>
+    public string? DeadLetterSource { get; init; }
+
+    /// <summary>Gets the parts of an AMQP 1.0 message that have no other place, in that protocol's encoding.</summary>
+    public byte[]? Sections { get; init; }
+
     /// <summary>Gets the time to live in milliseconds; null if <see cref="Expiration"/> is missing or invalid.</summary>
     public long? TtlMs => ParseTtl(Expiration);
 
     public int Footprint => SizeOf(Headers) + SizeOf(ContentType) + SizeOf(ContentEncoding) + SizeOf(CorrelationId) + SizeOf(ReplyTo)
-        + SizeOf(MessageId) + SizeOf(Type) + SizeOf(UserId) + SizeOf(AppId) + SizeOf(ClusterId);
+        + SizeOf(MessageId) + SizeOf(Type) + SizeOf(UserId) + SizeOf(AppId) + SizeOf(ClusterId)
+        + SizeOf(Subject) + SizeOf(To) + SizeOf(GroupId) + SizeOf(ReplyToGroupId) + SizeOf(Sections);
 
     /// <summary>Accepts up to ten years, as RabbitMQ does.</summary>
     public static long? ParseTtl(string? text) =>
@@ -84,6 +115,7 @@ internal sealed record MessageProperties
     {
         null => 0,
         string text => 24 + (2 * text.Length),
+        TypedText typed => 32 + SizeOf(typed.Text),
         byte[] bytes => 24 + bytes.Length,
         FieldTable table => table.Fields.Sum(static field => 16 + SizeOf(field.Key) + SizeOf(field.Value)),
         object?[] items => items.Sum(static item => 8 + SizeOf(item)),

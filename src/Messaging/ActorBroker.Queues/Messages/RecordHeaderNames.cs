@@ -28,4 +28,15 @@ internal static class RecordHeaderNames
     public const string Resent = "amqp.resent";
     public const string Republished = "amqp.republished";
     public const string Schedule = "amqp.schedule";
+    public const string Subject = "amqp.subject";
+    public const string To = "amqp.to";
+    public const string GroupId = "amqp.group-id";
+    public const string ReplyToGroupId = "amqp.reply-to-group-id";
+    public const string ScheduledTime = "amqp.scheduled-time";
+    public const string DeadLetterSource = "amqp.dead-letter-source";
+    public const string Sections = "amqp.sections";
+    public const string Origin = "amqp.origin";
+    public const string Hops = "amqp.hops";
+    public const string Note = "amqp.note";
+    public const string Body = "amqp.body";
 }

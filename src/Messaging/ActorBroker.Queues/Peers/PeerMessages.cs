@@ -32,6 +32,21 @@ namespace ActorBroker.Queues.Peers;
 [JsonDerivedType(typeof(DescribeQueue), "describe")]
 [JsonDerivedType(typeof(PurgeQueue), "purge")]
 [JsonDerivedType(typeof(RetireQueue), "retire")]
+[JsonDerivedType(typeof(DrainConsumer), "drain")]
+[JsonDerivedType(typeof(ConsumerEnded), "consumer-ended")]
+[JsonDerivedType(typeof(SendToEntity), "bus-send")]
+[JsonDerivedType(typeof(ReserveSequences), "bus-reserve")]
+[JsonDerivedType(typeof(ChangeEntity), "bus-change")]
+[JsonDerivedType(typeof(RenewLocks), "bus-renew")]
+[JsonDerivedType(typeof(BrowseEntity), "bus-peek")]
+[JsonDerivedType(typeof(ReceiveDeferred), "bus-deferred")]
+[JsonDerivedType(typeof(DeleteOldMessages), "bus-delete")]
+[JsonDerivedType(typeof(ReplayDeadLetters), "bus-replay")]
+[JsonDerivedType(typeof(RenewSession), "bus-session")]
+[JsonDerivedType(typeof(GetSessionState), "bus-state")]
+[JsonDerivedType(typeof(ListSessions), "bus-sessions")]
+[JsonDerivedType(typeof(ClaimPartition), "hub-claim")]
+[JsonDerivedType(typeof(PartitionClaimed), "hub-claimed")]
 internal abstract record PeerMessage
 {
     /// <summary>Gets the number that matches a reply to its request on a queue's channel; 0 if no reply is wanted.</summary>
@@ -75,7 +90,18 @@ internal sealed record PeerReply : PeerMessage
 
     public SyncTopology? Position { get; init; }
 
+    public long[]? Sequences { get; init; }
+
+    /// <summary>Gets the indexes of the locks that have been lost.</summary>
+    public int[]? LostLocks { get; init; }
+
+    public long? LockedUntilMs { get; init; }
+
+    public string[]? SessionIds { get; init; }
+
     public static PeerReply Failed(QueueError error, string reason) => new() { Error = error, Reason = reason };
+
+    public static PeerReply Failed(QueueException error) => Failed(error.Kind, error.Message);
 
     public PeerReply ThrowIfFailed() => Error is { } error ? throw new QueueException(error, Reason ?? "") : this;
 }
@@ -106,11 +132,18 @@ internal sealed record QueueOpened : PeerMessage;
 /// <summary>Completes when the messages are stored, and sets the indexes of those that a full queue has rejected.</summary>
 internal sealed record PublishMessages : PeerMessage;
 
+/// <summary>For a session's consumer, completes when the session is locked, and sets its id and the end of its lock.</summary>
 internal sealed record SubscribeConsumer(Guid Holder, ConsumerTraits Traits, long Credit, long Bytes) : PeerMessage;
 
 internal sealed record GrantCredit(Guid Holder, long Credit, long Bytes) : PeerMessage;
 
 internal sealed record DeliverMessages(Guid Holder, DeliveryNote[] Notes) : PeerMessage;
+
+/// <summary>Withdraws a consumer's credit for messages, and completes after the deliveries that were possible with it.</summary>
+internal sealed record DrainConsumer(Guid Holder) : PeerMessage;
+
+/// <summary>Reports that the queue has ended a consumer.</summary>
+internal sealed record ConsumerEnded(Guid Holder, QueueError Error, string Reason) : PeerMessage;
 
 /// <summary>Completes when the result is stored, and sets the count to the number of messages that the holder had.</summary>
 /// <param name="Grant">Credit that takes effect in the same step.</param>
@@ -141,11 +174,13 @@ internal sealed record RetireQueue(bool IfUnused, bool IfEmpty) : PeerMessage;
 
 /// <param name="Returns">How often consumers have returned the message.</param>
 /// <param name="Bytes">What the delivery has used of the consumer's byte credit.</param>
+/// <param name="Bus">Null unless the queue is a Service Bus entity.</param>
 internal readonly record struct DeliveryNote(
     [property: JsonPropertyName("o")] long Offset,
     [property: JsonPropertyName("n")] int Returns,
     [property: JsonPropertyName("r")] bool IsRedelivered,
-    [property: JsonPropertyName("b")] int Bytes);
+    [property: JsonPropertyName("b")] int Bytes,
+    [property: JsonPropertyName("s")] BusDelivery? Bus = null);
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(PeerMessage))]

@@ -17,6 +17,9 @@ internal sealed record QueueStats(
 
     public DeadLetterLoss? LastLoss { get; init; }
 
+    /// <summary>Gets the counts of a Service Bus entity; null for other queues, and in <see cref="Empty"/>.</summary>
+    public BusCounts? Bus { get; init; }
+
     public static QueueStats Empty(Guid queue, int node) => new(queue, node, 0, 0, 0, 0, 0, null, new(), null);
 
     /// <summary>Returns <see cref="Problem"/>, or else a recent loss of dead letters.</summary>

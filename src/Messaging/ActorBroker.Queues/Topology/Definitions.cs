@@ -58,11 +58,21 @@ internal sealed record QueueDefinition(
     EntityName Name, Guid Id, bool IsDurable, bool IsAutoDelete, FieldTable Arguments, Guid? Connection = null, string? Topic = null,
     QueueHome? Home = null) : Definition
 {
+    /// <summary>Gets the settings of a Service Bus entity; null for any other queue.</summary>
+    public BusEntity? Bus { get; init; }
+
+    /// <summary>Gets whether a durable auto-delete queue has had a consumer, so that any later leader can delete it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasConsumed { get; init; }
+
     [JsonIgnore]
     public bool IsQuorum => Arguments[QueueArguments.Type] is "quorum";
 
     [JsonIgnore]
-    public string Type => IsQuorum ? "quorum" : "classic";
+    public bool IsStream => Arguments[QueueArguments.Type] is "stream";
+
+    [JsonIgnore]
+    public string Type => IsQuorum ? "quorum" : IsStream ? "stream" : "classic";
 
     public override string GetKey() => KeyOf("queue", Name.VirtualHost, Name.Name);
 }

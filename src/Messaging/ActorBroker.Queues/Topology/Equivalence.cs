@@ -29,7 +29,7 @@ internal static class Equivalence
     public static string TypeOf(object? value) => value switch
     {
         null => "void",
-        string => "longstr",
+        string or TypedText => "longstr",
         bool => "bool",
         sbyte => "byte",
         byte => "unsignedbyte",

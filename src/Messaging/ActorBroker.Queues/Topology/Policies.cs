@@ -14,7 +14,7 @@ internal static class Policies
     private static readonly string[] QueueKeys =
     [
         "expires", "message-ttl", "dead-letter-exchange", "dead-letter-routing-key", "dead-letter-strategy", "max-length",
-        "max-length-bytes", "overflow", "delivery-limit", "consumer-timeout",
+        "max-length-bytes", "overflow", "delivery-limit", "consumer-timeout", "max-age",
     ];
 
     /// <summary>The keys about placement and storage, which the cluster's own settings decide.</summary>
@@ -22,7 +22,7 @@ internal static class Policies
     [
         "queue-mode", "queue-version", "queue-leader-locator", "queue-master-locator", "target-group-size", "initial-cluster-size",
         "max-in-memory-length", "max-in-memory-bytes", "ha-mode", "ha-params", "ha-sync-mode", "ha-sync-batch-size",
-        "ha-promote-on-failure", "ha-promote-on-shutdown",
+        "ha-promote-on-failure", "ha-promote-on-shutdown", "stream-max-segment-size-bytes", "stream-filter-size-bytes",
     ];
 
     public static IReadOnlyList<string> Targets { get; } = ["all", "exchanges", "queues", "classic_queues", "quorum_queues", "streams"];
@@ -44,7 +44,7 @@ internal static class Policies
     public static bool IsImplemented(string key) => QueueKeys.Contains(key) || key == Exchanges.AlternateArgument || Hints.Contains(key);
 
     public static PolicyDefinition? Find(ImmutableDictionary<EntityName, PolicyDefinition> policies, QueueDefinition queue) =>
-        Find(policies, queue.Name, "queues", queue.IsQuorum ? "quorum_queues" : "classic_queues");
+        queue.Bus is not null ? null : Find(policies, queue.Name, "queues", queue.IsStream ? "streams" : $"{queue.Type}_queues");
 
     public static PolicyDefinition? Find(ImmutableDictionary<EntityName, PolicyDefinition> policies, ExchangeDefinition exchange) =>
         Find(policies, exchange.Name, "exchanges", "exchanges");

@@ -26,7 +26,7 @@ internal static class QueueArguments
     private static readonly string[] Compared =
     [
         Expires, MessageTtl, DeadLetterExchange, DeadLetterRoutingKey, DeadLetterStrategy, MaxLength, MaxLengthBytes, MaxPriority, Overflow,
-        SingleActiveConsumer, DeliveryLimit,
+        SingleActiveConsumer, DeliveryLimit, StreamArguments.MaxAge,
     ];
 
     /// <exception cref="QueueException">An argument is invalid, or asks for something that is not implemented.</exception>
@@ -46,13 +46,15 @@ internal static class QueueArguments
             throw QueueException.Invalid($"invalid arg '{DeadLetterRoutingKey}' for {name}: routing_key_but_no_dlx_defined");
         }
 
-        var unsupported = queue.IsQuorum ? [MaxPriority] : new[] { DeliveryLimit, DeadLetterStrategy };
+        var unsupported = queue.IsStream ? StreamArguments.Unsupported
+            : queue.IsQuorum ? [MaxPriority, .. StreamArguments.Exclusive]
+            : [DeliveryLimit, DeadLetterStrategy, .. StreamArguments.Exclusive];
         if (Array.Find(unsupported, key => arguments[key] is not null) is { } argument)
         {
             throw QueueException.Invalid($"invalid arg '{argument}' for {name} of queue type rabbit_{queue.Type}_queue");
         }
 
-        if (queue.IsQuorum && (queue.IsAutoDelete ? "auto-delete" : queue.Connection is not null ? "exclusive-owner"
+        if ((queue.IsQuorum || queue.IsStream) && (queue.IsAutoDelete ? "auto-delete" : queue.Connection is not null ? "exclusive-owner"
             : queue.IsDurable ? null : "non-durable") is { } property)
         {
             throw QueueException.Invalid($"invalid property '{property}' for {name}");
@@ -73,9 +75,9 @@ internal static class QueueArguments
         SingleActiveConsumer => value is bool ? null : Unacceptable(value),
         Overflow => value is "drop-head" or "reject-publish" or "reject-publish-dlx" ? null : "invalid_overflow",
         DeadLetterStrategy => value is "at-most-once" or "at-least-once" ? null : "invalid_dlx_strategy",
-        Type when value is "stream" => "streams are not implemented; bind the exchange to a Kafka topic instead",
-        Type => value is "classic" or "quorum" ? null : $"unsupported queue type '{value}'",
-        "x-max-age" or "x-stream-max-segment-size-bytes" or "x-stream-filter-size-bytes" => "streams are not implemented",
+        Type => value is "classic" or "quorum" or "stream" ? null : $"unsupported queue type '{value}'",
+        StreamArguments.MaxAge => StreamArguments.ParseAge(value) is null ? "invalid_max_age" : null,
+        StreamArguments.SegmentBytes or StreamArguments.FilterBytes => CheckInteger(value, 0, long.MaxValue),
         "x-message-deduplication" when value is not false => "message deduplication is not implemented",
         _ => null,
     };
@@ -91,7 +93,7 @@ internal static class QueueArguments
 
         Equivalence.Check(name, "durable", received.IsDurable, current.IsDurable);
         Equivalence.Check(name, "auto_delete", received.IsAutoDelete, current.IsAutoDelete);
-        if (current.IsQuorum != received.IsQuorum)
+        if (current.Type != received.Type)
         {
             Equivalence.CheckArgument(name, Type, received.Arguments, current.Arguments.With(Type, current.Type));
         }

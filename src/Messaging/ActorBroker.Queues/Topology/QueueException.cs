@@ -6,11 +6,30 @@ internal enum QueueError
     PreconditionFailed = 400,
     AccessRefused = 403,
     NotFound = 404,
+
+    /// <summary>The entity's kind or settings do not permit the operation.</summary>
+    NotAllowed = 405,
+
+    /// <summary>The entity's status does not permit the operation.</summary>
+    Disabled = 406,
+
+    /// <summary>No session became available in time.</summary>
+    TimedOut = 408,
+    AlreadyExists = 409,
+    MessageLockLost = 410,
+    SessionLockLost = 412,
+    TooLarge = 413,
+    MessageNotFound = 416,
+
+    /// <summary>Another client has the exclusive queue or the session, or has changed the entity meanwhile.</summary>
     ResourceLocked = 423,
     NotImplemented = 501,
 
     /// <summary>The operation timed out, and may have taken effect.</summary>
     Unavailable = 503,
+
+    /// <summary>The entity has reached its maximum size.</summary>
+    Full = 507,
 }
 
 /// <summary>A failed operation. Where RabbitMQ has the same error, the message is its text, because frameworks match on it.</summary>
@@ -22,6 +41,9 @@ internal sealed class QueueException(QueueError kind, string message)
     public static QueueException NoQueue(EntityName name) => new(QueueError.NotFound, $"no {name.AsQueue}");
 
     public static QueueException NoExchange(EntityName name) => new(QueueError.NotFound, $"no {name.AsExchange}");
+
+    /// <summary>Azure's JavaScript SDK recognizes the text.</summary>
+    public static QueueException NoEntity(string path) => new(QueueError.NotFound, $"The messaging entity '{path}' could not be found.");
 
     public static QueueException NoVirtualHost(string name) => new(QueueError.NotFound, $"vhost {name} not found");
 

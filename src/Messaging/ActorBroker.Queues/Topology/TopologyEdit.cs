@@ -4,7 +4,11 @@ namespace ActorBroker.Queues.Topology;
 
 /// <summary>Creates or replaces a definition, or deletes it. Repeating a change has no further effect.</summary>
 /// <param name="IfUnused">Whether an exchange is deleted only if it has no bindings.</param>
-internal sealed record TopologyChange(Definition Definition, bool IsDeletion = false, bool IfUnused = false);
+internal sealed record TopologyChange(Definition Definition, bool IsDeletion = false, bool IfUnused = false)
+{
+    /// <summary>Gets the revision of a Service Bus entity that the change updates; null if it creates the entity.</summary>
+    public Guid? Replaces { get; init; }
+}
 
 /// <summary>Decides a change against a state, and collects the records that store it. It does no I/O.</summary>
 /// <param name="isTopicNameTaken">Returns whether a topic exists that a new queue must not adopt.</param>
@@ -32,6 +36,15 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
                 break;
             case ExchangeDefinition exchange:
                 Declare(exchange);
+                break;
+            case QueueDefinition { Bus: not null } entity:
+                DeclareEntity(entity, change.Replaces);
+                break;
+            case QueueDefinition { WasConsumed: true } queue:
+                Put((State.Contains(queue) ? State.Queues[queue.Name] : throw QueueException.NoQueue(queue.Name)) with
+                {
+                    WasConsumed = true,
+                });
                 break;
             case QueueDefinition queue:
                 Declare(queue);
@@ -90,6 +103,32 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
         var isTaken = queue.Topic is { } topic
             && (State.QueuesByTopic.ContainsKey(topic) || State.Removals.Contains(topic) || isTopicNameTaken(topic));
         Put(isTaken ? queue with { Topic = ResourceNames.Alternative(queue) } : queue);
+    }
+
+    private void DeclareEntity(QueueDefinition entity, Guid? replaces)
+    {
+        var (settings, current) = (entity.Bus!, State.Queues.GetValueOrDefault(entity.Name));
+        if (replaces is null ? current?.Id == entity.Id : current?.Bus?.Revision == settings.Revision)
+        {
+            return;
+        }
+
+        if (replaces is not null)
+        {
+            Put(current?.Id != entity.Id ? throw QueueException.NoEntity(settings.Path)
+                : current.Bus!.Revision == replaces ? current with { Bus = settings }
+                : throw new QueueException(QueueError.ResourceLocked, $"The {settings.Description} was changed by another request."));
+        }
+        else if (current is not null)
+        {
+            throw new QueueException(QueueError.AlreadyExists, $"The messaging entity '{settings.Path}' already exists.");
+        }
+        else
+        {
+            Declare(settings.TopicPath is { } topic && State.FindEntity(topic)?.Bus?.Kind != BusKind.Topic
+                ? throw QueueException.NoEntity(topic)
+                : entity);
+        }
     }
 
     private void Bind(BindingDefinition binding)
@@ -164,7 +203,7 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
             _ => null,
         }),
         ExchangeDefinition exchange => State.BindingsFrom(exchange.Name).Concat(State.BindingsTo(exchange.Name, isQueue: false)),
-        QueueDefinition queue => State.BindingsTo(queue.Name, isQueue: true),
+        QueueDefinition queue => State.BindingsTo(queue.Name, isQueue: true).Concat<Definition>(State.SubscriptionsOf(queue.Name)),
         BindingDefinition { Source: var name } when !State.BindingsBySource.ContainsKey(name)
             && State.DeclaredExchanges.GetValueOrDefault(name) is { IsAutoDelete: true } source => [source],
         _ => [],

@@ -29,6 +29,9 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
     /// <summary>Gets the topics of deleted queues that are yet to be deleted.</summary>
     public ImmutableHashSet<string> Removals { get; private init; } = [];
 
+    /// <summary>Gets the names of the Service Bus subscriptions by the names of their topics.</summary>
+    private ImmutableDictionary<EntityName, ImmutableHashSet<EntityName>> Subscriptions { get; init; } = [];
+
     public int BindingCount { get; private init; }
 
     /// <summary>Gets the number of records that could not be read, and were skipped.</summary>
@@ -83,6 +86,15 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
             ? queue.Arguments.With(QueueArguments.Type, type)
             : queue.Arguments;
 
+    /// <summary>Returns a Service Bus entity by its path in any case, or another queue of the default virtual host by its name.</summary>
+    public QueueDefinition? FindEntity(string path) =>
+        Queues.GetValueOrDefault(BusEntity.NameOf(path)) is { Bus: not null } entity
+            ? entity
+            : Queues.GetValueOrDefault(new(VirtualHostDefinition.Default, path));
+
+    public IEnumerable<QueueDefinition> SubscriptionsOf(EntityName topic) =>
+        Subscriptions.GetValueOrDefault(topic, []).Select(name => Queues[name]);
+
     public QueueSettings SettingsOf(QueueDefinition queue) => QueueSettings.Of(queue, Policies.Find(AllPolicies, queue));
 
     public IEnumerable<BindingDefinition> BindingsFrom(EntityName exchange) => BindingsBySource.GetValueOrDefault(exchange)?.All ?? [];
@@ -102,6 +114,7 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
             {
                 Queues = state.Queues.Add(queue.Name, queue),
                 QueuesByTopic = queue.Topic is null ? state.QueuesByTopic : state.QueuesByTopic.SetItem(queue.Topic, queue),
+                Subscriptions = state.ChangeSubscriptions(queue, names => names.Add(queue.Name)),
             },
             BindingDefinition binding => state.WithBindings(
                 binding, state.BindingsBySource.GetValueOrDefault(binding.Source, BindingSet.Empty).Add(key, binding),
@@ -123,13 +136,30 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
         {
             VirtualHostDefinition host => state with { VirtualHosts = VirtualHosts.Remove(host.Name) },
             ExchangeDefinition exchange => state with { DeclaredExchanges = DeclaredExchanges.Remove(exchange.Name) },
-            QueueDefinition queue =>
-                state with { Queues = Queues.Remove(queue.Name), QueuesByTopic = QueuesByTopic.Remove(queue.Topic ?? "") },
+            QueueDefinition queue => state with
+            {
+                Queues = Queues.Remove(queue.Name),
+                QueuesByTopic = QueuesByTopic.Remove(queue.Topic ?? ""),
+                Subscriptions = ChangeSubscriptions(queue, names => names.Remove(queue.Name)),
+            },
             BindingDefinition binding => state.WithBindings(
                 binding, BindingsBySource[binding.Source].Remove(key, binding.RoutingKey), keys => keys.Remove(key), -1),
             PolicyDefinition policy => state with { AllPolicies = AllPolicies.Remove(policy.Name) },
             _ => state with { Removals = Removals.Remove(((TopicRemoval)definition).Topic) },
         };
+    }
+
+    private ImmutableDictionary<EntityName, ImmutableHashSet<EntityName>> ChangeSubscriptions(
+        QueueDefinition queue, Func<ImmutableHashSet<EntityName>, ImmutableHashSet<EntityName>> change)
+    {
+        if (queue.Bus?.TopicPath is not { } path)
+        {
+            return Subscriptions;
+        }
+
+        var topic = BusEntity.NameOf(path);
+        var names = change(Subscriptions.GetValueOrDefault(topic, []));
+        return names.IsEmpty ? Subscriptions.Remove(topic) : Subscriptions.SetItem(topic, names);
     }
 
     private TopologyState WithBindings(

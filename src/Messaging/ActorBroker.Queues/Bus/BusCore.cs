@@ -1,0 +1,320 @@
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues.Bus;
+
+/// <summary>Receives the effects of a <see cref="BusCore"/>. The methods must not call the core.</summary>
+internal interface IBusOutput
+{
+    /// <summary>Hands a message to a consumer, and returns its footprint. Without a lock, the message is about to be finished.</summary>
+    int Deliver(BusConsumer consumer, BusEntry entry);
+
+    /// <summary>Reports that a consumer has subscribed, and has its session if it wants one.</summary>
+    void OnAccepted(BusConsumer consumer);
+
+    /// <summary>Reports that a consumer was rejected, or has been ended.</summary>
+    void OnEnded(BusConsumer consumer, QueueException reason);
+}
+
+/// <summary>The state machine of a Service Bus entity's consumers. It does no I/O and has no clock.</summary>
+internal sealed class BusCore
+{
+    /// <summary>The number of entries that wait for a write, at which the timers wait too.</summary>
+    private const int MaxMoving = 4096;
+
+    private readonly BusStore store;
+    private readonly IBusOutput output;
+    private readonly int maxLocks;
+    private readonly Dictionary<Guid, BusConsumer> consumers = [];
+    private readonly ConsumerRotation[] rotations = [new(false, false), new(false, false), new(false, false)];
+
+    /// <summary>The consumers that name their session, and wait for the proof that this node is the leader.</summary>
+    private readonly List<BusConsumer> claims = [];
+
+    public BusCore(BusStore store, IBusOutput output, int maxLocks, Random random)
+    {
+        (this.store, this.output, this.maxLocks) = (store, output, maxLocks);
+        Locks = new(store, Counters, random);
+    }
+
+    public BusLocks Locks { get; }
+
+    public QueueCounters Counters { get; } = new();
+
+    public int ConsumerCount { get; private set; }
+
+    /// <summary>Gets the time at which <see cref="Advance"/> has work, unless it waits for a write.</summary>
+    public long NextDeadlineMs => Math.Min(
+        store.Index.MovingCount < MaxMoving ? store.Index.NextDue?.DeadlineMs ?? long.MaxValue : long.MaxValue,
+        store.Sessions.NextToExpire?.UntilMs ?? long.MaxValue);
+
+    /// <summary>Gets whether the last <see cref="Advance"/> has left something for after the next write of the progress.</summary>
+    public bool IsWaiting { get; private set; }
+
+    public BusConsumer? Find(Guid id) => consumers.GetValueOrDefault(id);
+
+    /// <summary>Adds a consumer. The output gets its acceptance or its end, for a session possibly later.</summary>
+    public void Subscribe(Guid id, ConsumerTraits traits, long nowMs)
+    {
+        // A node can restore a consumer before the end of its old channel has arrived.
+        Release(id);
+        var consumer = new BusConsumer(id, traits);
+        var rotation = rotations[(int)consumer.Part];
+        var error = BusEntityRules.FindReceiveError(store.Settings, consumer.Part, traits.Bus?.IsSession == true)
+            ?? (rotation.HasExclusive || (traits.IsExclusive && rotation.Count > 0)
+                ? new(QueueError.AccessRefused, $"{store.Settings.Description} in exclusive use")
+                : null);
+        if (error is not null)
+        {
+            output.OnEnded(consumer, error);
+            return;
+        }
+
+        (consumers[id], consumer.Holder.IsSubscribed) = (consumer, true);
+        ConsumerCount++;
+        if (traits.Bus is not { IsSession: true } access)
+        {
+            rotation.Add(consumer.Holder);
+            output.OnAccepted(consumer);
+        }
+        else if (access.SessionId is null)
+        {
+            store.Sessions.Wait(consumer, nowMs + access.WaitMs);
+        }
+        else
+        {
+            claims.Add(consumer);
+        }
+    }
+
+    public void Grant(Guid id, long messages, long bytes)
+    {
+        if (Find(id) is not { Holder: var holder } consumer)
+        {
+            return;
+        }
+
+        (holder.Credit, holder.ByteCredit) = (holder.Credit + messages, holder.ByteCredit + bytes);
+        if (consumer.Session is { } session)
+        {
+            store.Sessions.Update(session);
+        }
+        else if (consumer.Access?.IsSession != true)
+        {
+            rotations[(int)consumer.Part].Offer(holder);
+        }
+    }
+
+    /// <summary>Stops a consumer's deliveries. It keeps its messages and its session until it is released.</summary>
+    public void Cancel(Guid id)
+    {
+        if (Find(id) is { Holder.IsSubscribed: true } consumer)
+        {
+            if (consumer.Access?.IsSession != true)
+            {
+                rotations[(int)consumer.Part].Remove(consumer.Holder);
+            }
+
+            consumer.Holder.IsSubscribed = false;
+            ConsumerCount--;
+        }
+    }
+
+    /// <summary>Ends a consumer, its session's lock, and the locks that depend on it. Timed locks continue.</summary>
+    public void Release(Guid id)
+    {
+        if (Find(id) is { } consumer)
+        {
+            Remove(consumer, consumer.Access is null ? BusOutcome.Abandon : BusOutcome.Release);
+        }
+    }
+
+    /// <summary>Ends the consumers that the entity's new settings do not permit.</summary>
+    public void CheckConsumers()
+    {
+        foreach (var consumer in consumers.Values.Where(static one => one.Holder.IsSubscribed).ToList())
+        {
+            if (BusEntityRules.FindReceiveError(store.Settings, consumer.Part, consumer.Access?.IsSession == true) is { } error)
+            {
+                Release(consumer.Id);
+                output.OnEnded(consumer, error);
+            }
+        }
+    }
+
+    /// <summary>Returns the consumer with a session's lock.</summary>
+    /// <exception cref="QueueException">The lock is lost.</exception>
+    public BusConsumer RequireSession(Guid? id, long nowMs) =>
+        id is { } known && Find(known) is { Session: not null } consumer && consumer.UntilMs > nowMs ? consumer : throw SessionLost();
+
+    public long RenewSession(BusConsumer consumer, long nowMs)
+    {
+        store.Sessions.SetDeadline(consumer, nowMs + store.Settings.LockDurationMs);
+        return consumer.UntilMs;
+    }
+
+    /// <summary>Ends locks, activates and expires messages, grants sessions, and delivers.</summary>
+    public void Advance(long nowMs)
+    {
+        IsWaiting = false;
+        store.Strays.FindAll(static entry => !entry.IsFinished).ForEach(entry => Locks.DeadLetter(entry, BusRecords.MissingSession));
+        store.Strays.Clear();
+        while (store.Sessions.NextToExpire is { Session: not null } owner && owner.UntilMs <= nowMs)
+        {
+            Expire(owner);
+        }
+
+        while (store.Index.MovingCount < MaxMoving && store.Index.NextDue is { } entry && entry.DeadlineMs <= nowMs)
+        {
+            Locks.OnDue(entry);
+        }
+
+        GrantSessions(nowMs);
+        while (store.Sessions.NextToExpire is { } consumer && consumer.UntilMs <= nowMs)
+        {
+            Expire(consumer);
+        }
+
+        for (var part = Subqueue.Main; part <= Subqueue.TransferDeadLetters; part++)
+        {
+            DeliverFrom(part, nowMs);
+        }
+
+        while (store.Sessions.NextChanged is { } session && DeliverFrom(session, nowMs))
+        {
+            store.Sessions.MarkServed(session);
+        }
+    }
+
+    /// <summary>Returns whether a message may leave the entity now. If not, a write is requested that will allow it.</summary>
+    public bool MayHandOut(BusEntry entry)
+    {
+        var isAllowed = store.Progress.MayHandOut(entry.Offset, store.Ledger.End);
+        IsWaiting |= !isAllowed;
+        return isAllowed;
+    }
+
+    /// <summary>Returns the next message of a part if it can be delivered now.</summary>
+    public BusEntry? PeekReady(Subqueue part, long nowMs) =>
+        store.Index.ReadyIn(part).Min is { } entry && IsDeliverable(entry, nowMs) && MayHandOut(entry) ? entry : null;
+
+    /// <summary>Returns the holder of a client that gets messages on request.</summary>
+    public BusConsumer OpenHolder(Guid id) => Find(id) ?? (consumers[id] = new(id, new()));
+
+    /// <summary>Locks or finishes a message, and returns what <paramref name="deliver"/> has returned for it.</summary>
+    /// <param name="owner">The consumer with which the lock ends; null for a timed lock.</param>
+    public int HandOut(BusEntry entry, BusConsumer? owner, bool finishes, long nowMs, Func<BusEntry, int> deliver)
+    {
+        if (!finishes)
+        {
+            Locks.Lock(entry, owner, nowMs);
+        }
+
+        var bytes = deliver(entry);
+        Counters.Delivered++;
+        Counters.Redelivered += entry.IsRedelivered ? 1 : 0;
+        store.Index.Evict(entry);
+        if (finishes)
+        {
+            store.Finish(entry);
+        }
+
+        return bytes;
+    }
+
+    private static QueueException SessionLost() =>
+        new(QueueError.SessionLockLost, "The session lock has expired or was released. Accept the session again.");
+
+    /// <summary>An expired message can be first while the timers wait.</summary>
+    private bool IsDeliverable(BusEntry entry, long nowMs) => entry.DeadlineMs > nowMs && store.Index.LockedCount < maxLocks;
+
+    private void Expire(BusConsumer consumer)
+    {
+        var reason = consumer.Session is null ? new(QueueError.TimedOut, "No session became available in time.") : SessionLost();
+        Remove(consumer, BusOutcome.Abandon);
+        output.OnEnded(consumer, reason);
+    }
+
+    private void Remove(BusConsumer consumer, BusOutcome outcome)
+    {
+        Cancel(consumer.Id);
+        foreach (var entry in consumer.Held.Values.ToList())
+        {
+            Locks.Settle(entry, outcome, null, isLogged: false);
+        }
+
+        store.Sessions.Release(consumer);
+        claims.Remove(consumer);
+        consumers.Remove(consumer.Id);
+    }
+
+    private void GrantSessions(long nowMs)
+    {
+        if (store.Progress.NeedsConfirmation && (claims.Count > 0 || store.Sessions.NextMatch is not null))
+        {
+            store.Progress.IsUrgent = IsWaiting = true;
+            return;
+        }
+
+        for (; claims is [var consumer, ..]; claims.Remove(consumer))
+        {
+            if (store.Sessions.Open(consumer.Access!.SessionId!) is { Owner: null } session)
+            {
+                Accept(consumer, session, nowMs);
+            }
+            else
+            {
+                Remove(consumer, BusOutcome.Release);
+                output.OnEnded(
+                    consumer, new(QueueError.ResourceLocked, $"Another receiver has locked session '{consumer.Access.SessionId}'."));
+            }
+        }
+
+        while (store.Sessions.NextMatch is var (waiter, next))
+        {
+            Accept(waiter, next, nowMs);
+        }
+    }
+
+    private void Accept(BusConsumer consumer, MessageSession session, long nowMs)
+    {
+        store.Sessions.Lock(consumer, session, nowMs + store.Settings.LockDurationMs);
+        output.OnAccepted(consumer);
+    }
+
+    private void DeliverFrom(Subqueue part, long nowMs)
+    {
+        var rotation = rotations[(int)part];
+        if (rotation.Count > 0)
+        {
+            store.Progress.Reserve(store.Ledger.End);
+        }
+
+        while (rotation.Peek() is { } holder && PeekReady(part, nowMs) is { } entry)
+        {
+            var consumer = consumers[holder.Id];
+            rotation.Charge(holder, Deliver(consumer, entry, consumer.Access is null ? consumer : null, nowMs));
+        }
+    }
+
+    /// <returns>False if the deliveries must continue later, without another change of the session.</returns>
+    private bool DeliverFrom(MessageSession session, long nowMs)
+    {
+        while (session is { Owner: { Holder.HasCredit: true } consumer, Returning: 0, Ready.Min: { } entry })
+        {
+            if (!IsDeliverable(entry, nowMs) || !MayHandOut(entry))
+            {
+                return false;
+            }
+
+            var bytes = Deliver(consumer, entry, consumer, nowMs);
+            (consumer.Holder.Credit, consumer.Holder.ByteCredit) = (consumer.Holder.Credit - 1, consumer.Holder.ByteCredit - bytes);
+        }
+
+        return true;
+    }
+
+    private int Deliver(BusConsumer consumer, BusEntry entry, BusConsumer? owner, long nowMs) =>
+        HandOut(entry, owner, consumer.Holder.Traits.IsAutoAck, nowMs, handed => output.Deliver(consumer, handed));
+}

@@ -1,0 +1,29 @@
+using ActorBroker.Queues.Peers;
+
+namespace ActorBroker.Queues.Hosting;
+
+/// <summary>A loaded queue, as its host sees it. All members run in the queue's mailbox.</summary>
+internal interface IActiveQueue
+{
+    /// <summary>Gets whether the queue must be deleted, and accepts no more requests.</summary>
+    bool IsRetired { get; }
+
+    QueueStats Stats { get; }
+
+    /// <summary>Gets whether finished records are still in the log.</summary>
+    bool HasRecordsToFree { get; }
+
+    void Handle(HostChannel channel, PeerMessage message);
+
+    /// <summary>Ends the consumers of a channel that has ended.</summary>
+    void Detach(HostChannel channel);
+
+    /// <summary>Does everything that the requests and events of a turn have made possible.</summary>
+    /// <exception cref="IOException">The queue must be loaded again.</exception>
+    void EndTurn();
+
+    /// <summary>Frees finished records, and the caches of a queue that has been idle.</summary>
+    void Maintain(bool isIdle);
+
+    Task CloseAsync();
+}
