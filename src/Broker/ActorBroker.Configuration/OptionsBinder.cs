@@ -33,8 +33,11 @@ internal static class OptionsBinder
             Console = ConsoleBinder.Bind(read, options.Console),
             Amqp = options.Amqp with
             {
-                Tls = options.Amqp.TlsListener is null ? null : TlsBinder.Bind(read, "for AMQP", SecurityProtocol.Ssl),
+                Tls = (options.Amqp.TlsListener ?? options.Azure.AdministrationListener) is null
+                    ? null
+                    : TlsBinder.Bind(read, "for AMQP", SecurityProtocol.Ssl),
             },
+            Azure = options.Azure with { Keys = AzureKeysBinder.Bind(read) },
             Connect = ServiceBinder.Bind(read, options.Connect),
             Tiering = TieringBinder.Bind(read, options.Tiering),
             ClientMetrics = MonitoringBinder.Bind(read, options.ClientMetrics),

@@ -75,7 +75,7 @@ internal sealed class SettingsReader
         string[] starts = ["${env:", "${file:", "${dir:", "${directory:"];
         foreach (var (name, value) in values)
         {
-            foreach (var item in value.List ?? [value])
+            foreach (var item in value.List ?? value.Object?.Items.Values.ToList() ?? [value])
             {
                 if (Array.Find(starts, start => item.Text?.Contains(start, StringComparison.Ordinal) == true) is { } found)
                 {
@@ -195,6 +195,11 @@ internal sealed class SettingsReader
         Add(name, value, $"expected a list of strings, found {Found(value)}.");
         return [];
     }
+
+    /// <summary>Returns the fields of an object, with null for a value that is not text; null if the setting is not an object.</summary>
+    public List<(string Name, string? Text)>? OptionalFields(string name) =>
+        values.GetValueOrDefault(name)?.Object?.Items.Where(static field => !field.Value.IsNull)
+            .Select(static field => (field.Key, field.Value.Text)).ToList();
 
     /// <summary>The topic settings whose value is not Kafka's default, in Kafka's units.</summary>
     public Dictionary<string, string> TopicDefaults()

@@ -7,9 +7,12 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Amqp;
 
-/// <summary>Serves AMQP 0-9-1 over the queue service. See docs/reference/amqp.md.</summary>
-internal sealed class AmqpService : IConnectionService
+/// <summary>Serves AMQP 0-9-1, AMQP 1.0 and Service Bus's administration API on one port, by a client's first bytes.</summary>
+/// <remarks>See docs/reference/amqp.md and docs/reference/amqp-1.0.md.</remarks>
+/// <param name="createAmqp10">Creates a connection, with or without SASL. Its assembly is loaded by the first call.</param>
+internal sealed class AmqpService(Func<ClientEndpoint, ConnectionMailbox, bool, IPumpedConnection> createAmqp10) : IConnectionService
 {
+    private const string HttpService = "azure-administration";
     private const string UnsupportedProtocol = "UNSUPPORTED_PROTOCOL";
 
     private static readonly byte[] ProtocolHeader = [.. "AMQP"u8, 0, 0, 9, 1];
@@ -37,8 +40,13 @@ internal sealed class AmqpService : IConnectionService
         await (header switch
         {
             // Older clients of 0-9-1 announce themselves as 0-9.
-            [(byte)'A', (byte)'M', (byte)'Q', (byte)'P', .. [0, 0, 9, 1] or [1, 1, 0, 9]] => ServeAmqp091Async(connection),
-            _ => throw new ServiceException(400, UnsupportedProtocol, "The client does not speak AMQP 0-9-1."),
+            [(byte)'A', (byte)'M', (byte)'Q', (byte)'P', .. [0, 0, 9, 1] or [1, 1, 0, 9]] => PumpAsync(
+                connection, (endpoint, mailbox) =>
+                    new AmqpConnection(endpoint, mailbox, logger ??= endpoint.Context.Loggers.CreateLogger(AmqpTrace.Category))),
+            [(byte)'A', (byte)'M', (byte)'Q', (byte)'P', (0 or 3) and var layer, 1, 0, 0] =>
+                PumpAsync(connection, (endpoint, mailbox) => createAmqp10(endpoint, mailbox, layer == 3)),
+            _ when IsHttp(header) => connection.ServeHttpAsync(HttpService, header),
+            _ => throw new ServiceException(400, UnsupportedProtocol, "The client does not speak AMQP 0-9-1, AMQP 1.0 or HTTP."),
         }).ConfigureAwait(false);
     }
 
@@ -66,12 +74,20 @@ internal sealed class AmqpService : IConnectionService
         }
     }
 
-    private async Task ServeAmqp091Async(ServiceConnection connection)
+    private static bool IsHttp(byte[] header) =>
+        System.Text.Encoding.ASCII.GetString(header)
+            .Split(' ')[0] is "GET" or "PUT" or "POST" or "DELETE" or "HEAD" or "PATCH" or "OPTIONS";
+
+    private async Task PumpAsync(ServiceConnection connection, Func<ClientEndpoint, ConnectionMailbox, IPumpedConnection> create)
     {
         var context = connection.Context;
         var endpoint = new ClientEndpoint(
-            context, connection.RemoteEndPoint, connection.LocalEndPoint, connection.IsEncrypted, connection.AuthenticateAsync);
-        var pump = new ConnectionPump(connection.Stream, endpoint, logger ??= context.Loggers.CreateLogger(AmqpTrace.Category));
+            context, connection.RemoteEndPoint, connection.LocalEndPoint, connection.IsEncrypted, connection.AuthenticateAsync)
+        {
+            HasCertificate = connection.HasCertificate,
+            AdmitAsync = connection.AdmitAsync,
+        };
+        var pump = new ConnectionPump(connection.Stream, mailbox => create(endpoint, mailbox));
         (time, pumps[pump]) = (context.Time, true);
         CountConnections(+1);
         try

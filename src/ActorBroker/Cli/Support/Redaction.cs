@@ -37,6 +37,6 @@ internal static partial class Redaction
     [GeneratedRegex("\"\"\".*?\"\"\"|-----BEGIN.*?-----END[^-\n]*-----", RegexOptions.Singleline)]
     private static partial Regex Blocks();
 
-    [GeneratedRegex(@"^(\s*[\w.""-]*(?:password|passwd|secret|cookie|jaas|token|credential|users|\bkey\b)[\w.""-]*\s*[=:{])", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"^(\s*[\w.""-]*(?:password|passwd|secret|cookie|jaas|token|credential|users|\bkeys?\b|\bazure\b)[\w.""-]*\s*[=:{])", RegexOptions.IgnoreCase)]
     private static partial Regex Secret();
 }

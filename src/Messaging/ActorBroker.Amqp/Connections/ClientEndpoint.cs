@@ -11,5 +11,15 @@ internal sealed record ClientEndpoint(
     /// <summary>Gets the connection's name in RabbitMQ's format.</summary>
     public string Name { get; } = $"{Unmap(Remote)} -> {Unmap(Local)}";
 
+    /// <summary>Gets whether the client has presented a trusted certificate.</summary>
+    public bool HasCertificate { get; init; }
+
+    /// <summary>
+    /// Gets the function that returns the caller for the principal of a shared access key, which AMQP 1.0 verifies
+    /// itself.
+    /// </summary>
+    public Func<string, Task<Caller>> AdmitAsync { get; init; } = static _ =>
+        throw new NotSupportedException("The transport admits no keys.");
+
     public static IPEndPoint Unmap(IPEndPoint end) => end.Address.IsIPv4MappedToIPv6 ? new(end.Address.MapToIPv4(), end.Port) : end;
 }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using ActorBroker.Amqp.Channels;
 using ActorBroker.Amqp.Wire;
-using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Amqp.Connections;
 
@@ -14,7 +13,7 @@ internal sealed class ConnectionPump
 
     private readonly Stream stream;
     private readonly ConnectionMailbox mailbox;
-    private readonly AmqpConnection connection;
+    private readonly IPumpedConnection connection;
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Action onRead;
     private readonly Action onTick;
@@ -28,10 +27,10 @@ internal sealed class ConnectionPump
     private bool isWriting;
     private bool hasUnprocessedInput;
 
-    public ConnectionPump(Stream stream, ClientEndpoint endpoint, ILogger logger)
+    public ConnectionPump(Stream stream, Func<ConnectionMailbox, IPumpedConnection> create)
     {
         mailbox = new(EndTurn, error => connection!.Fail(error));
-        (this.stream, connection, onRead) = (stream, new(endpoint, mailbox, logger), OnRead);
+        (this.stream, connection, onRead) = (stream, create(mailbox), OnRead);
         onTick = () => connection.Tick(TickMs);
     }
 

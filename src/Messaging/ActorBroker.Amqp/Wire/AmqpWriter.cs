@@ -58,6 +58,20 @@ internal sealed class AmqpWriter
         length = IsMuted ? frameStart : length;
     }
 
+    /// <summary>Appends a whole frame that is encoded already, such as one of AMQP 1.0.</summary>
+    public void EncodedFrame(ReadOnlySpan<byte> head, ReadOnlySpan<byte> payload)
+    {
+        if (length >= SegmentBytes)
+        {
+            EndSegment();
+        }
+
+        if (!IsMuted)
+        {
+            Bytes(head).Bytes(payload);
+        }
+    }
+
     /// <summary>Discards the current frame.</summary>
     public void Cancel() => length = frameStart;
 
@@ -134,6 +148,7 @@ internal sealed class AmqpWriter
     public AmqpWriter Value(object? value) => value switch
     {
         string text => Letter('S').LongString(text),
+        TypedText typed => Letter('S').LongString(typed.Text),
         null => Letter('V'),
         bool flag => Letter('t').Flag(flag),
         sbyte number => Letter('b').Byte((byte)number),

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Net;
 using ActorBroker.Model;
+using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
 using ActorBroker.Services.Runtime.Access;
 using ActorBroker.Services.Runtime.Hosting;
@@ -13,7 +15,10 @@ internal sealed class ServiceConnection(
 {
     private readonly CancellationTokenSource closing = CancellationTokenSource.CreateLinkedTokenSource(instance.Stopping);
     private readonly long openedMs = instance.Context.Time.NowMs();
+    private readonly ConcurrentDictionary<string, Caller> admitted = [];
     private volatile VerifiedCredential? credential;
+    private volatile bool isHttp;
+    private volatile bool isAdmitted;
     private Caller? caller;
 
     /// <summary>Gets the decrypted bytes. One read and one write may be in progress concurrently.</summary>
@@ -25,6 +30,9 @@ internal sealed class ServiceConnection(
 
     public bool IsEncrypted => accepted.Endpoint.Handshake is not null;
 
+    /// <summary>Gets whether the client has presented a trusted certificate.</summary>
+    public bool HasCertificate => accepted.CertificatePrincipal is not null;
+
     /// <summary>Gets the service's context, which a handshake needs before the service has started.</summary>
     public ServiceContext Context => instance.Context;
 
@@ -34,17 +42,25 @@ internal sealed class ServiceConnection(
     /// </summary>
     public CancellationToken Closing => closing.Token;
 
+    /// <summary>Gets the HTTP host's entry for connections of other ports; null if the node has none.</summary>
+    public Func<AcceptedConnection, Task>? HttpHost { private get; init; }
+
+    /// <summary>Hands the connection to an HTTP service, and completes when it is closed. HTTP's timeouts then apply.</summary>
+    /// <param name="firstBytes">What the caller has read from <see cref="Stream"/>.</param>
+    public Task ServeHttpAsync(string service, ReadOnlyMemory<byte> firstBytes)
+    {
+        isHttp = true;
+        return (HttpHost ?? throw new NotSupportedException("These services have no HTTP host."))(
+            accepted with { FirstBytes = firstBytes, Endpoint = accepted.Endpoint with { Service = service } });
+    }
+
     /// <summary>Authenticates the client and starts the service. A later call renews the credential of the same principal.</summary>
     /// <param name="login">Null to use the client certificate, or the anonymous user if the node requires no authentication.</param>
     /// <returns>The caller, which is disposed with the connection.</returns>
     /// <exception cref="ServiceException">The client is rejected, or the service is unavailable.</exception>
     public async Task<Caller> AuthenticateAsync(ServiceLogin? login = null)
     {
-        if (authenticator.RequiresCertificate && accepted.CertificatePrincipal is null)
-        {
-            throw new ServiceException(401, "LOGIN_REQUIRED", $"The listener {authenticator.Listener.Name} requires a client certificate.");
-        }
-
+        DemandCertificate();
         var verified = authenticator.UsesSasl && login is { } given
             ? (await authenticator.VerifyAsync(given, accepted.Address).ConfigureAwait(false)).Credential
                 ?? throw new ServiceException(401, "SASL_AUTHENTICATION_FAILED", "The credentials are invalid.")
@@ -60,11 +76,22 @@ internal sealed class ServiceConnection(
         return caller ??= instance.Context.CreateCaller(verified.Principal, verified.Groups, accepted.Address);
     }
 
+    /// <summary>Accepts a principal that the service has verified itself, and starts the service. A connection can have several.</summary>
+    /// <remarks>The login timeout then does not apply. The service must stop acting for the principal when its credential ends.</remarks>
+    /// <inheritdoc cref="AuthenticateAsync"/>
+    public async Task<Caller> AdmitAsync(string principal)
+    {
+        DemandCertificate();
+        isAdmitted = true;
+        await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
+        return admitted.GetOrAdd(principal, name => instance.Context.CreateCaller(name, PrincipalGroups.None, accepted.Address));
+    }
+
     /// <summary>Cancels <see cref="Closing"/> if the client has no valid credential after the login timeout, or has lost it.</summary>
     public void CloseIfExpired(int loginTimeoutMs)
     {
         var time = instance.Context.Time;
-        if (credential is { } current ? !current.IsValid(time) : time.NowMs() - openedMs > loginTimeoutMs)
+        if (credential is { } current ? !current.IsValid(time) : !isHttp && !isAdmitted && time.NowMs() - openedMs > loginTimeoutMs)
         {
             _ = closing.CancelAsync(); // Unlike Cancel, this does not throw if the connection was just disposed.
         }
@@ -74,6 +101,15 @@ internal sealed class ServiceConnection(
     {
         await closing.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (caller is null ? Task.CompletedTask : supervisor.CloseAsync(caller)).ConfigureAwait(false);
+        await Task.WhenAll(admitted.Values.Select(supervisor.CloseAsync)).ConfigureAwait(false);
         closing.Dispose();
+    }
+
+    private void DemandCertificate()
+    {
+        if (authenticator.RequiresCertificate && accepted.CertificatePrincipal is null)
+        {
+            throw new ServiceException(401, "LOGIN_REQUIRED", $"The listener {authenticator.Listener.Name} requires a client certificate.");
+        }
     }
 }

@@ -49,8 +49,8 @@ public sealed class AmqpFrameTests(AmqpClusters clusters)
     }
 
     [Theory]
-    [InlineData("AMQP\0\u0001\0\0")]
-    [InlineData("GET / HTTP/1.1\r\n\r\n")]
+    [InlineData("AMQP\0\u0002\0\0")]
+    [InlineData("SSH-2.0-client\r\n")]
     public async Task Another_protocol_gets_the_supported_header(string greeting)
     {
         using var client = await RawAmqpClient.DialAsync(clusters.Single.Kafka.AmqpAddress.Port);

@@ -29,4 +29,11 @@ public sealed class RedactionTests
         Assert.Equal(
             "cluster.cookie = (hidden)\nnode.id=1\nlistener.name.SSL.ssl.keystore.password= (hidden)\nsasl.jaas.config= (hidden)\nfirst-users { (hidden)\ntls { key = \"(hidden)\" }\nlog-level = info", clean);
     }
+
+    [Theory]
+    [InlineData("azure.keys.app = hush")]
+    [InlineData("azure {\n  keys {\n    app = hush\n  }\n}")]
+    [InlineData("azure { keys.app = hush }")]
+    public void Shared_access_keys_do_not_leave_settings(string text) =>
+        Assert.DoesNotContain("hush", Redaction.Apply(text), StringComparison.Ordinal);
 }

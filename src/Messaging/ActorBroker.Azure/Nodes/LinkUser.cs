@@ -1,0 +1,27 @@
+using ActorBroker.Amqp.Channels;
+using ActorBroker.Queues;
+using ActorBroker.Queues.Entities;
+
+namespace ActorBroker.Azure.Nodes;
+
+/// <summary>A principal on one connection. The links of a connection have different users if their tokens have different keys.</summary>
+/// <param name="clientId">The client id for quotas.</param>
+internal sealed class LinkUser(ServiceContext context, Caller caller, QueueService queues, QueueSession session, string clientId)
+{
+    /// <summary>Gets the context of the AMQP service.</summary>
+    public ServiceContext Context => context;
+
+    /// <summary>Gets the caller, which is disposed with the connection, after its nodes have closed.</summary>
+    public Caller Caller => caller;
+
+    public QueueService Queues => queues;
+
+    public QueueSession Session => session;
+
+    public EntityDirectory Entities { get; } = new(queues, caller);
+
+    /// <summary>Gets the quota for sends to queues. While it is exceeded, the connection does not read.</summary>
+    public ConnectionQuota ProduceQuota { get; } = new(session, clientId, isProduce: true);
+
+    public ConnectionQuota FetchQuota { get; } = new(session, clientId, isProduce: false);
+}

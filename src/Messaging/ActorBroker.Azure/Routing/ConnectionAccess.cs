@@ -1,0 +1,173 @@
+using ActorBroker.Amqp.Connections;
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Azure.Nodes;
+using ActorBroker.Azure.Security;
+using ActorBroker.Azure.Wire;
+using ActorBroker.Queues;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Azure.Routing;
+
+/// <summary>The credentials of one connection: its SASL login, and the tokens that it has put on <c>$cbs</c>.</summary>
+/// <param name="client">The connection, which operators see once it has a user.</param>
+internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient client)
+{
+    /// <summary>The mechanism by which .NET's SDKs announce that tokens follow.</summary>
+    public const string ClaimsMechanism = "MSSBCBS";
+
+    private const int MaxPathLength = 1024;
+
+    private readonly SharedAccessKeys keys = new(endpoint.Context);
+    private readonly Dictionary<string, AccessGrant> grants = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<Caller, Task<LinkUser>> opening = [];
+    private readonly List<LinkUser> users = [];
+    private CancellationTokenRegistration queuesStopping;
+    private Caller? login;
+    private bool isLoginImplied;
+    private bool usesTokens;
+    private bool isListed;
+    private bool isClosed;
+
+    /// <summary>Gets the users that have been authenticated, in order.</summary>
+    public IReadOnlyList<LinkUser> Users => users;
+
+    /// <summary>Gets whether the client has presented valid credentials, or needs none.</summary>
+    public bool IsTrusted => users.Count > 0;
+
+    public string[] Mechanisms => ["PLAIN", ClaimsMechanism, "ANONYMOUS", .. endpoint.IsTls ? ["EXTERNAL"] : Array.Empty<string>()];
+
+    /// <summary>Verifies a SASL response. After a mechanism without credentials, links need tokens.</summary>
+    /// <exception cref="Exception">The client is rejected, or the node is unavailable.</exception>
+    public async Task LoginAsync(string mechanism, byte[] response)
+    {
+        usesTokens = mechanism == ClaimsMechanism;
+        if (!Mechanisms.Contains(mechanism))
+        {
+            throw Denied($"The SASL mechanism '{mechanism}' is not supported.");
+        }
+
+        if (mechanism == "PLAIN")
+        {
+            login = await LoginWithPasswordAsync(response);
+        }
+        else if (mechanism == "EXTERNAL" && endpoint.HasCertificate)
+        {
+            login = await endpoint.AuthenticateAsync(null);
+        }
+    }
+
+    /// <summary>Starts the services for a client that has logged in, or that needs no credentials.</summary>
+    public async Task OpenAsync()
+    {
+        if (login is null && !usesTokens && keys.IsOpen)
+        {
+            (login, isLoginImplied) = (await endpoint.AuthenticateAsync(null), true);
+        }
+
+        await (login is null ? Task.CompletedTask : UserOfAsync(login));
+    }
+
+    /// <summary>Verifies a token, and stores it for the links to a path and below. It replaces the path's earlier token.</summary>
+    public async Task PutTokenAsync(string path, string? token)
+    {
+        usesTokens = true;
+        var grant = path.Length <= MaxPathLength
+            ? keys.Verify(token, path)
+            : throw new ConditionException(Conditions.ArgumentError, $"An audience can have at most {MaxPathLength} characters.");
+        var maxTokens = endpoint.Context.Options.Amqp.MaxConsumers;
+        if (grants.Count >= maxTokens && !grants.ContainsKey(path)
+            && grants.Where(static one => one.Value.HasExpired).ToList().Count(one => grants.Remove(one.Key)) == 0)
+        {
+            throw ConditionException.OverLimit($"A connection can have at most {maxTokens} tokens (amqp.max-consumers).");
+        }
+
+        grants[path] = grant;
+        await UserOfAsync(grant);
+    }
+
+    /// <summary>Verifies a token that a single request carries.</summary>
+    public Task<LinkUser> VerifyAsync(string path, string token) => UserOfAsync(keys.Verify(token, path));
+
+    /// <summary>Returns the user for a path, and a check that throws when that user's token has expired without a renewal.</summary>
+    public async Task<(LinkUser User, Action Check)> AuthorizeAsync(string path)
+    {
+        if (path.Length > MaxPathLength)
+        {
+            throw new ConditionException(Conditions.InvalidField, $"An address can have at most {MaxPathLength} characters.");
+        }
+
+        if (FindGrant(path, null) is { } grant)
+        {
+            return (await UserOfAsync(grant), () => grant = !grant.HasExpired ? grant
+                : FindGrant(path, grant.Principal) ?? throw Denied($"ExpiredToken: The token for '{path}' has expired."));
+        }
+
+        return login is not null && !(isLoginImplied && usesTokens)
+            ? (await UserOfAsync(login), static () => { })
+            : throw Denied($"Unauthorized access to '{path}'. Put a valid token for it on $cbs, or authenticate with SASL PLAIN.");
+    }
+
+    public async Task CloseAsync()
+    {
+        isClosed = true;
+        await Task.WhenAll(users.ConvertAll(static user => user.Session.DisposeAsync().AsTask()));
+        queuesStopping.Unregister();
+    }
+
+    private static ConditionException Denied(string reason) => new(Conditions.Unauthorized, reason, 401);
+
+    private async Task<Caller> LoginWithPasswordAsync(byte[] response)
+    {
+        try
+        {
+            return await (System.Text.Encoding.UTF8.GetString(response).Split('\0') is [_, var name, var key]
+                && keys.FindPrincipal(name, key) is { } principal
+                    ? endpoint.AdmitAsync(principal)
+                    : new AmqpLogin(endpoint).AuthenticateAsync("PLAIN", response));
+        }
+        catch (AmqpException error)
+        {
+            throw Denied(error.Message);
+        }
+    }
+
+    private AccessGrant? FindGrant(string path, string? principal)
+    {
+        for (var scope = path; ; scope = scope[..Math.Max(0, scope.LastIndexOf('/'))])
+        {
+            if (grants.GetValueOrDefault(scope) is { HasExpired: false } grant && (principal ?? grant.Principal) == grant.Principal)
+            {
+                return grant;
+            }
+
+            if (scope is "")
+            {
+                return null;
+            }
+        }
+    }
+
+    private async Task<LinkUser> UserOfAsync(AccessGrant grant) => await UserOfAsync(await endpoint.AdmitAsync(grant.Principal));
+
+    private Task<LinkUser> UserOfAsync(Caller caller) =>
+        opening.GetValueOrDefault(caller) is { IsFaulted: false, IsCanceled: false } known
+            ? known
+            : opening[caller] = CreateUserAsync(caller);
+
+    private async Task<LinkUser> CreateUserAsync(Caller caller)
+    {
+        var context = endpoint.Context;
+        var queues = (await context.Services.GetAsync<QueueService>(QueueService.Name, context.Stopping))!;
+        await queues.Topology.GetCurrentAsync();
+        ObjectDisposedException.ThrowIf(isClosed, this);
+        var session = new QueueSession(queues, caller, VirtualHostDefinition.Default, isListed ? null : client);
+        if (!isListed)
+        {
+            queuesStopping = queues.Context.Stopping.Register(() => client.Disconnect("The node is stopping."));
+        }
+
+        isListed = true;
+        users.Add(new(context, caller, queues, session, ""));
+        return users[^1];
+    }
+}

@@ -1,0 +1,65 @@
+using ActorBroker.Azure.Messages;
+using ActorBroker.Azure.Nodes;
+using ActorBroker.Azure.Wire;
+
+namespace ActorBroker.Azure.Routing;
+
+/// <summary>The anonymous relay: a link without an address, whose messages name their destinations in <c>to</c>.</summary>
+internal sealed class RelayTarget(int maxBytes, Func<string, Task<Attachment<LinkTarget>>> open) : LinkTarget
+{
+    private const int MaxDestinations = 1000;
+
+    private readonly Dictionary<string, Attachment<LinkTarget>> destinations = [];
+    private readonly HashSet<LinkTarget> unflushed = [];
+
+    /// <summary>Completes when the transfers so far have been passed on, which keeps their order while a destination opens.</summary>
+    private Task passed = Task.CompletedTask;
+
+    public override int MaxMessageBytes => maxBytes;
+
+    public override void Receive(ReadOnlySpan<byte> payload, IIncomingDelivery delivery)
+    {
+        var fields = MessageSections.Split(payload).Properties.Items;
+        fields.Next();
+        fields.Next();
+        var address = fields.Next().Text
+            ?? throw new ConditionException(Conditions.InvalidField, "A message on a link without an address needs the property 'to'.");
+        passed = PassAsync(passed, address, payload.ToArray(), delivery);
+    }
+
+    public override void Flush()
+    {
+        foreach (var target in unflushed)
+        {
+            target.Flush();
+        }
+
+        unflushed.Clear();
+    }
+
+    public override Task CloseAsync() => Task.WhenAll(destinations.Values.Select(static one => one.Node.CloseAsync()));
+
+    private async Task PassAsync(Task previous, string address, byte[] payload, IIncomingDelivery delivery)
+    {
+        var isDelayed = !previous.IsCompleted || !destinations.ContainsKey(address);
+        await previous;
+        try
+        {
+            var destination = destinations.GetValueOrDefault(address) ?? (destinations.Count < MaxDestinations
+                ? destinations[address] = await open(address)
+                : throw ConditionException.OverLimit($"A link without an address can send to at most {MaxDestinations} addresses."));
+            destination.Check();
+            destination.Node.Receive(payload, delivery);
+            unflushed.Add(destination.Node);
+        }
+        catch (Exception error)
+        {
+            delivery.Complete(error);
+        }
+
+        if (isDelayed)
+        {
+            Flush();
+        }
+    }
+}

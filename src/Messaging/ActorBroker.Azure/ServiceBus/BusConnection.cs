@@ -1,0 +1,33 @@
+using ActorBroker.Azure.Nodes;
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Azure.ServiceBus;
+
+/// <summary>What the Service Bus links of one connection share.</summary>
+internal sealed class BusConnection(ConnectionErrors errors, int maxMessageBytes)
+{
+    private readonly Dictionary<(Guid Entity, string Id), (string Link, QueueReceiver Receiver)> sessions = [];
+
+    public ConnectionErrors Errors => errors;
+
+    public OpenTransactions Transactions { get; } = new(maxMessageBytes);
+
+    public void AddSession(string id, string link, QueueReceiver receiver) => sessions[(receiver.Queue.Id, id)] = (link, receiver);
+
+    /// <summary>Removes a session, unless another link has locked it meanwhile.</summary>
+    public void RemoveSession(string id, QueueReceiver receiver)
+    {
+        if (sessions.GetValueOrDefault((receiver.Queue.Id, id)).Receiver == receiver)
+        {
+            sessions.Remove((receiver.Queue.Id, id));
+        }
+    }
+
+    /// <summary>Returns the receiver that has locked a session.</summary>
+    /// <param name="link">The name of the receiver's link, if the client has stated it.</param>
+    public QueueReceiver FindSession(QueueDefinition entity, string id, string? link) =>
+        sessions.TryGetValue((entity.Id, id), out var owner) && (link is null or "" || link == owner.Link)
+            ? owner.Receiver
+            : throw new QueueException(QueueError.SessionLockLost, $"The lock of the session '{id}' is lost. Accept the session again.");
+}

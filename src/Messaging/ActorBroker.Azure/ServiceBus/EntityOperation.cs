@@ -1,0 +1,196 @@
+using ActorBroker.Azure.Messages;
+using ActorBroker.Azure.Nodes;
+using ActorBroker.Azure.Wire;
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Entities;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+using Amqp.Types;
+
+namespace ActorBroker.Azure.ServiceBus;
+
+/// <summary>One request to the management node of a Service Bus entity.</summary>
+internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subqueue part, ManagementRequest request, BusConnection bus)
+{
+    private const string SessionId = "session-id";
+    private const string LockTokens = "lock-tokens";
+    private const string SequenceNumbers = "sequence-numbers";
+    private const string MessageCount = "message-count";
+
+    /// <summary>The start of the year 9999. The SDKs ask for sessions with active messages by their latest possible time.</summary>
+    private const long LatestTimeMs = 253_370_764_800_000;
+
+    private readonly RequestFields fields = new(request.Body as Map);
+
+    /// <summary>Gets the receiver of the session that the request names.</summary>
+    private QueueReceiver Session => bus.FindSession(entity.Queue, fields.Text(SessionId), request.Text("associated-link-name"));
+
+    private QueueReceiver? OptionalSession => fields.Has(SessionId) ? Session : null;
+
+    public Task<ManagementResponse> RunAsync()
+    {
+        var settings = entity.Queue.Bus ?? throw new QueueException(
+            QueueError.NotAllowed, $"Only a Service Bus entity has a management node, which the {entity.Queue.Name.AsQueue} is not.");
+        return request.Operation switch
+        {
+            "com.microsoft:schedule-message" => ScheduleAsync(),
+            "com.microsoft:cancel-scheduled-message" => CancelScheduledAsync(),
+            "com.microsoft:update-disposition" => SettleAsync(),
+            "com.microsoft:set-session-state" => SetSessionStateAsync(),
+            "com.microsoft:renew-lock" => RenewLocksAsync(),
+            "com.microsoft:renew-session-lock" => RenewSessionAsync(),
+            "com.microsoft:peek-message" => PeekAsync(),
+            "com.microsoft:get-session-state" => GetSessionStateAsync(),
+            "com.microsoft:get-message-sessions" => ListSessionsAsync(),
+            "com.microsoft:enumerate-rules" => Task.FromResult(new RuleOperations(user, settings).List(fields)),
+            "com.microsoft:receive-by-sequence-number" => ReceiveDeferredAsync(),
+            _ when request.TransactionId is not null => throw NotTransactional(),
+            "com.microsoft:batch-delete-messages" => DeleteAsync(),
+            "com.microsoft:add-rule" => new RuleOperations(user, settings).AddAsync(fields),
+            "com.microsoft:remove-rule" => new RuleOperations(user, settings).RemoveAsync(fields),
+            var other => throw ConditionException.Unsupported($"The management operation '{other}' is not supported."),
+        };
+    }
+
+    private static DateTime TimeOf(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms).UtcDateTime;
+
+    private ConditionException NotTransactional() =>
+        ConditionException.Unsupported($"The management operation '{request.Operation}' cannot be part of a transaction.");
+
+    /// <summary>Runs an operation now, or adds it to the request's transaction.</summary>
+    private async Task<ManagementResponse> ChangeAsync(Func<Task> direct, Func<EntityTransaction, Task> enlisted)
+    {
+        await (request.TransactionId is { } id ? bus.Transactions.RunAsync(id, isReported: true, enlisted) : direct());
+        return new();
+    }
+
+    private async Task<ManagementResponse> ScheduleAsync()
+    {
+        var messages = Array.ConvertAll(fields.Maps("messages"), entry => SectionDecoder.Decode(
+            entry.OptionalBytes("message") ?? throw RequestFields.Invalid("message", "binary"), entity.Queue.Name.Name));
+        user.ProduceQuota.Add(messages.Sum(static message => (long)message.Footprint - QueueMessage.OverheadBytes));
+        long[] sequences = [];
+        await (part == Subqueue.Main
+            ? ChangeAsync(
+                async () => sequences = await entity.ScheduleAsync(messages),
+                async work => sequences = await work.ScheduleAsync(entity, messages))
+            : throw new QueueException(QueueError.NotAllowed, "Messages cannot be sent to a dead-letter queue."));
+        return new(new() { [SequenceNumbers] = sequences });
+    }
+
+    private Task<ManagementResponse> CancelScheduledAsync()
+    {
+        var sequences = fields.Integers(SequenceNumbers);
+        return ChangeAsync(() => entity.CancelScheduledAsync(sequences), work =>
+        {
+            work.CancelScheduled(entity, sequences);
+            return Task.CompletedTask;
+        });
+    }
+
+    private Task<ManagementResponse> SettleAsync()
+    {
+        var outcome = fields.Text("disposition-status") switch
+        {
+            "completed" => BusOutcome.Complete,
+            "abandoned" => BusOutcome.Abandon,
+            "suspended" => BusOutcome.DeadLetter,
+            "defered" or "deferred" => BusOutcome.Defer,
+            "released" => BusOutcome.Release,
+            _ => throw RequestFields.Invalid("disposition-status", "completed, abandoned, suspended, defered or released"),
+        };
+        var changed = new Map();
+        foreach (var (name, value) in fields.OptionalMap("properties-to-modify") ?? [])
+        {
+            changed[MapLookup.AsText(name) ?? name] = value;
+        }
+
+        foreach (var (field, name) in new[] { ("deadletter-reason", EntitySource.ReasonProperty),
+            ("deadletter-description", EntitySource.DescriptionProperty) })
+        {
+            if (outcome == BusOutcome.DeadLetter && fields.OptionalText(field) is { } text)
+            {
+                changed[name] = text;
+            }
+        }
+
+        var (properties, session) = (FieldValues.ReadTable(changed), OptionalSession);
+        var settlements = Array.ConvertAll(fields.Guids(LockTokens), token => new LockSettlement(token, outcome, properties));
+        return ChangeAsync(
+            async () => _ = await entity.SettleAsync(settlements, session) is [] ? 0 : throw EntitySource.LockLost(),
+            work => work.SettleAsync(entity, settlements, session));
+    }
+
+    private Task<ManagementResponse> SetSessionStateAsync()
+    {
+        var (session, state) = (Session, fields.OptionalBytes("session-state"));
+        user.ProduceQuota.Add(state?.Length ?? 0);
+        return ChangeAsync(() => entity.SetSessionStateAsync(session, state), work =>
+        {
+            work.SetSessionState(entity, session, state);
+            return Task.CompletedTask;
+        });
+    }
+
+    private async Task<ManagementResponse> RenewLocksAsync()
+    {
+        var tokens = fields.Guids(LockTokens);
+        return new(new() { ["expirations"] = Enumerable.Repeat(TimeOf(await entity.RenewLocksAsync(tokens)), tokens.Length).ToArray() });
+    }
+
+    private async Task<ManagementResponse> RenewSessionAsync() =>
+        new(new() { ["expiration"] = TimeOf(await entity.RenewSessionAsync(Session)) });
+
+    private async Task<ManagementResponse> GetSessionStateAsync() =>
+        new(new() { ["session-state"] = await entity.GetSessionStateAsync(Session) });
+
+    private async Task<ManagementResponse> PeekAsync() =>
+        await entity.PeekAsync(part, fields.Integer("from-sequence-number"), fields.Count(MessageCount), fields.OptionalText(SessionId))
+            is { Length: > 0 } found
+            ? MessagesOf(found)
+            : ManagementResponse.NoContent;
+
+    private async Task<ManagementResponse> ReceiveDeferredAsync()
+    {
+        var deletes = fields.Has("receiver-settle-mode") && fields.Integer("receiver-settle-mode") == 0;
+        return deletes && request.TransactionId is not null
+            ? throw NotTransactional()
+            : MessagesOf(await entity.ReceiveDeferredAsync(part, fields.Integers(SequenceNumbers), deletes, OptionalSession));
+    }
+
+    private async Task<ManagementResponse> ListSessionsAsync()
+    {
+        var (afterMs, skip) = (fields.OptionalTimeMs("last-updated-time"), fields.Count("skip"));
+        return await entity.ListSessionsAsync(afterMs < LatestTimeMs ? afterMs : null, skip, fields.Count("top")) is { Length: > 0 } ids
+            ? new(new() { ["skip"] = int.CreateSaturating((long)skip + ids.Length), ["sessions-ids"] = ids })
+            : ManagementResponse.NoContent;
+    }
+
+    private async Task<ManagementResponse> DeleteAsync()
+    {
+        var count = fields.Has(SessionId)
+            ? throw ConditionException.Unsupported(
+            "Messages cannot be deleted in batches from one session. Receive and delete them instead.")
+            : await entity.DeleteMessagesAsync(
+            part, fields.Count(MessageCount), fields.OptionalTimeMs("enqueued-time-utc") ?? long.MaxValue);
+        return new(new() { [MessageCount] = (int)count });
+    }
+
+    private ManagementResponse MessagesOf(QueueDelivery[] deliveries) => new(new() { ["messages"] = deliveries.Select(EntryOf).ToList() });
+
+    private Map EntryOf(QueueDelivery delivery)
+    {
+        var (entry, stamp) = (new Map(), EntitySource.StampOf(delivery, entity.Queue));
+        if (delivery.Note.Bus!.LockToken is var token && token != Guid.Empty)
+        {
+            // Python's SDK reads the annotation, and the others read the entry.
+            (entry["lock-token"], stamp) = (token, stamp with { DeliveryAnnotations = new() { [new Symbol("x-opt-lock-token")] = token } });
+        }
+
+        var encoded = SectionEncoder.Encode(delivery.Message, stamp).ToArray();
+        user.FetchQuota.Add(encoded.Length);
+        entry["message"] = encoded;
+        return entry;
+    }
+}

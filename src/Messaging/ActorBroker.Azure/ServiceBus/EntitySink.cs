@@ -1,0 +1,163 @@
+using ActorBroker.Azure.Nodes;
+using ActorBroker.Client;
+using ActorBroker.Queues;
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Entities;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Azure.ServiceBus;
+
+/// <summary>Sends to a Service Bus entity or an ordinary queue. The transfers of a turn share one request.</summary>
+internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnection bus) : MessageSink
+{
+    private const int MaxRequestBytes = 512 * 1024;
+
+    private readonly string name = entity.Queue.Name.Name;
+    private readonly List<(IReadOnlyList<QueueMessage> Messages, IIncomingDelivery Delivery)> collected = [];
+    private EntityHandle entity = entity;
+    private SessionPublisher? publisher;
+    private long collectedBytes;
+
+    public override int MaxMessageBytes { get; } = entity.MaxMessageBytes;
+
+    protected override string DefaultKey => name;
+
+    protected override bool SupportsTransactions => true;
+
+    public override void Send(IReadOnlyList<QueueMessage> messages, IIncomingDelivery delivery)
+    {
+        var bytes = 0L;
+        for (var index = 0; index < messages.Count; index++)
+        {
+            bytes += messages[index].Footprint;
+        }
+
+        user.ProduceQuota.Add(bytes - ((long)QueueMessage.OverheadBytes * messages.Count));
+        if (delivery.TransactionId is { } transaction)
+        {
+            _ = delivery.CompleteAfterAsync(bus.Transactions.RunAsync(transaction, !delivery.IsSettled, work =>
+            {
+                work.Send(Current(), messages);
+                return Task.CompletedTask;
+            }));
+            return;
+        }
+
+        if (collectedBytes + bytes > MaxRequestBytes)
+        {
+            Flush();
+        }
+
+        collected.Add((messages, delivery));
+        collectedBytes += bytes;
+    }
+
+    public override void Flush()
+    {
+        if (collected.Count == 0)
+        {
+            return;
+        }
+
+        var transfers = collected.ToArray();
+        collected.Clear();
+        collectedBytes = 0;
+        if (TrySend(transfers) is { } error)
+        {
+            // One invalid transfer must not fail the others.
+            foreach (var transfer in transfers)
+            {
+                if ((transfers.Length == 1 ? error : TrySend([transfer])) is { } own)
+                {
+                    transfer.Delivery.Complete(own);
+                }
+            }
+        }
+    }
+
+    public override void Check()
+    {
+        Current().Demand(AclOperation.Write);
+        if (!entity.Exists)
+        {
+            throw QueueException.NoEntity(entity.Queue.Bus?.Path ?? name);
+        }
+    }
+
+    /// <summary>Follows an entity that was deleted and created again, because the client may send before it sees the link end.</summary>
+    private EntityHandle Current() => entity = !entity.Exists && user.Queues.Topology.State.FindEntity(name) is { Connection: null } created
+        ? new(user.Queues, user.Session.Permissions, created)
+        : entity;
+
+    /// <returns>The error with which all transfers were refused, and are therefore not completed.</returns>
+    private QueueException? TrySend((IReadOnlyList<QueueMessage> Messages, IIncomingDelivery Delivery)[] transfers)
+    {
+        List<QueueMessage> messages = new(transfers.Length);
+        Array.ForEach(transfers, transfer => messages.AddRange(transfer.Messages));
+        try
+        {
+            if (Current().Queue.Bus is null)
+            {
+                entity.CheckSend(messages);
+                Publish(transfers);
+            }
+            else
+            {
+                var deliveries = Array.ConvertAll(transfers, static transfer => transfer.Delivery);
+                entity.Send(messages, error => Array.ForEach(deliveries, delivery => delivery.Complete(error)));
+            }
+
+            return null;
+        }
+        catch (QueueException error)
+        {
+            return error;
+        }
+    }
+
+    /// <summary>An ordinary queue with a length limit can reject some messages of a request, so each has its own result.</summary>
+    private void Publish((IReadOnlyList<QueueMessage> Messages, IIncomingDelivery Delivery)[] transfers)
+    {
+        publisher ??= user.Session.CreatePublisher();
+        var probe = new QueueMessage("", name, MessageProperties.None, default);
+        var route = publisher.Route(ref probe) is { Count: > 0 } found ? found : throw QueueException.NoEntity(name);
+        foreach (var (messages, delivery) in transfers)
+        {
+            var result = new TransferResult(delivery, messages.Count);
+            for (var index = 0; index < messages.Count; index++)
+            {
+                // Dead letters are routed by this key, as if the default exchange had routed the message.
+                var message = messages[index];
+                publisher.Publish(
+                    route, message.RoutingKey is "" ? message with { RoutingKey = name } : message, new MessageResult(result));
+            }
+        }
+
+        publisher.Flush();
+    }
+
+    private sealed class TransferResult : Publication
+    {
+        private readonly IIncomingDelivery delivery;
+
+        public TransferResult(IIncomingDelivery delivery, int messages)
+        {
+            this.delivery = delivery;
+            Expect(messages);
+        }
+
+        protected override void OnCompleted(PublishOutcome outcome, string? reason) => delivery.Complete(outcome switch
+        {
+            PublishOutcome.Stored => null,
+            PublishOutcome.Overflowed => new QueueException(QueueError.Full, reason!),
+            PublishOutcome.Failed => new QueueException(QueueError.NotAllowed, reason!),
+            _ => new QueueException(QueueError.Unavailable, reason!),
+        });
+    }
+
+    private sealed class MessageResult(Publication transfer) : Publication
+    {
+        protected override void OnCompleted(PublishOutcome outcome, string? reason) => transfer.Complete(outcome, reason);
+    }
+}

@@ -1,0 +1,221 @@
+using ActorBroker.Azure.Messages;
+using ActorBroker.Azure.Nodes;
+using ActorBroker.Azure.Wire;
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Entities;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+using Amqp.Framing;
+using Amqp.Transactions;
+using Amqp.Types;
+
+namespace ActorBroker.Azure.ServiceBus;
+
+/// <summary>Receives from a Service Bus entity, one of its dead-letter queues, or one of its sessions.</summary>
+internal sealed class EntitySource(
+    LinkUser user, EntityHandle entity, ISourceLink link, BusConnection bus) : ReceiverSource(user, entity, link)
+{
+    public const string ReasonProperty = "DeadLetterReason";
+    public const string DescriptionProperty = "DeadLetterErrorDescription";
+
+    private const long DefaultWaitMs = 60_000;
+    private const long MaxWaitMs = 86_400_000;
+
+    private readonly List<(LockSettlement Settlement, IOutgoingDelivery? Delivery, DeliveryState? Echo)> collected = [];
+    private string? sessionId;
+    private long sessionEndMs;
+
+    public override bool HasLockTokens => true;
+
+    /// <remarks>The end of a session's lock frees its messages anyway.</remarks>
+    protected override bool CanReturn => base.CanReturn && sessionId is null;
+
+    private QueueReceiver? Session => sessionId is null ? null : Receiver;
+
+    /// <summary>Returns the result that confirms an outcome: the same type, without an error.</summary>
+    public static Outcome EchoOf(DeliveryState? outcome) => outcome switch
+    {
+        Accepted => FrameWriter.Accepted,
+        Rejected => new Rejected(),
+        Released => new Released(),
+        _ => new Modified { UndeliverableHere = outcome is Modified { UndeliverableHere: true } },
+    };
+
+    public static DeliveryStamp StampOf(in QueueDelivery delivery, QueueDefinition entity)
+    {
+        var note = delivery.Note.Bus!;
+        return new()
+        {
+            DeliveryCount = delivery.Note.Returns,
+            IsRedelivered = delivery.IsRedelivered,
+            Sequence = note.Sequence,
+            EnqueuedMs = note.EnqueuedMs,
+            LockedUntilMs = note.LockedUntilMs > 0 ? note.LockedUntilMs : null,
+            State = note.State == BusState.Deferred ? 1 : note.State == BusState.Scheduled ? 2 : 0,
+            TtlMs = note.TtlMs,
+            DefaultKey = entity.Name.Name,
+        };
+    }
+
+    public static QueueException LockLost() => new(
+        QueueError.MessageLockLost, "The lock supplied is invalid. Either the lock expired, or the message has already been settled.");
+
+    public async Task<LinkSource> OpenAsync(Subqueue part)
+    {
+        var source = (Source)Link.Request.Source;
+        CheckSource(source, hasSessions: true);
+        var isSession = source.FilterSet.TryFind(SessionFilter, out var filter);
+        var waitMs = Math.Clamp(MapLookup.AsInteger(Link.Request.Properties.Find("com.microsoft:timeout")) ?? DefaultWaitMs, 0, MaxWaitMs);
+        try
+        {
+            var reply = await SubscribeAsync(new(part, isSession, MapLookup.AsText(filter), waitMs));
+            if (reply.SessionIds is [var id])
+            {
+                (sessionId, sessionEndMs) = (id, reply.LockedUntilMs!.Value);
+                bus.AddSession(id, Link.Request.LinkName, Receiver);
+            }
+
+            return this;
+        }
+        catch (QueueException error) when (isSession && error.Kind == QueueError.ResourceLocked)
+        {
+            throw new ConditionException(Conditions.SessionCannotBeLocked, error.Message);
+        }
+    }
+
+    public override void Describe(Attach response, Source source)
+    {
+        if (sessionId is not null)
+        {
+            source.FilterSet = new() { [new Symbol(SessionFilter)] = sessionId };
+            response.Properties = new()
+            {
+                [new Symbol("com.microsoft:locked-until-utc")] = DateTimeOffset.FromUnixTimeMilliseconds(sessionEndMs).UtcTicks,
+            };
+        }
+    }
+
+    public override void Settle(IOutgoingDelivery delivery, DeliveryState? outcome, bool isSettled)
+    {
+        if (outcome is TransactionalState state)
+        {
+            Track(EnlistAsync(delivery, state, isSettled));
+            return;
+        }
+
+        try
+        {
+            collected.Add((SettlementOf(delivery, outcome), delivery, isSettled ? null : EchoOf(outcome)));
+        }
+        catch (ConditionException error) when (!isSettled)
+        {
+            delivery.Report(bus.Errors.Reject(error));
+        }
+    }
+
+    public override Task CloseAsync()
+    {
+        if (sessionId is not null)
+        {
+            bus.RemoveSession(sessionId, Receiver);
+        }
+
+        return base.CloseAsync();
+    }
+
+    protected override int Send(in QueueDelivery delivery)
+    {
+        var token = delivery.Note.Bus!.LockToken;
+        return Link.Send(delivery.Message, StampOf(delivery, Receiver.Queue), token, IsPreSettled ? null : token);
+    }
+
+    protected override void FlushSettlements()
+    {
+        if (collected.Count > 0)
+        {
+            foreach (var chunk in collected.Chunk(EntityHandle.MaxCount))
+            {
+                Track(SettleAsync(chunk));
+            }
+
+            collected.Clear();
+        }
+    }
+
+    protected override void Return(QueueDelivery[] deliveries)
+    {
+        collected.AddRange(deliveries.Select(static one =>
+            (new LockSettlement(one.Note.Bus!.LockToken, BusOutcome.Release), default(IOutgoingDelivery), default(DeliveryState))));
+        FlushSettlements();
+    }
+
+    private static LockSettlement SettlementOf(IOutgoingDelivery delivery, DeliveryState? outcome)
+    {
+        var token = (Guid)delivery.State;
+        return outcome switch
+        {
+            Accepted => new(token, BusOutcome.Complete),
+            Released => new(token, BusOutcome.Release),
+            Rejected rejected => new(token, BusOutcome.DeadLetter, PropertiesOf(rejected.Error)),
+            Modified modified => new(
+                token, modified.UndeliverableHere
+                    ? BusOutcome.Defer
+                    : BusOutcome.Abandon, FieldValues.ReadTable(modified.MessageAnnotations)),
+            _ => new(token, BusOutcome.Abandon),
+        };
+    }
+
+    /// <summary>Azure's SDKs put the properties into the error. Another client's error itself is the reason.</summary>
+    private static FieldTable? PropertiesOf(Error? error)
+    {
+        var properties = FieldValues.ReadTable(error?.Info);
+        if (error?.Condition?.ToString() is { } condition and not "com.microsoft:dead-letter" && properties?[ReasonProperty] is null)
+        {
+            properties = (properties ?? FieldTable.Empty).With(ReasonProperty, condition).With(DescriptionProperty, error.Description);
+        }
+
+        return properties is null
+            ? null
+            : new([.. properties.Fields.Where(static field => field is not { Key: ReasonProperty or DescriptionProperty, Value: null })]);
+    }
+
+    private async Task SettleAsync((LockSettlement Settlement, IOutgoingDelivery? Delivery, DeliveryState? Echo)[] settled)
+    {
+        var (lost, failure) = (Array.Empty<int>(), default(Rejected));
+        try
+        {
+            lost = await Entity.SettleAsync(Array.ConvertAll(settled, static one => one.Settlement), Session);
+        }
+        catch (Exception error)
+        {
+            failure = bus.Errors.Reject(error);
+        }
+
+        foreach (var index in lost)
+        {
+            settled[index].Echo = bus.Errors.Reject(LockLost());
+        }
+
+        foreach (var (_, delivery, echo) in settled)
+        {
+            delivery?.Report(failure ?? echo ?? FrameWriter.Accepted);
+        }
+    }
+
+    private async Task EnlistAsync(IOutgoingDelivery delivery, TransactionalState state, bool isSettled)
+    {
+        var echo = EchoOf(state.Outcome);
+        try
+        {
+            await bus.Transactions.RunAsync(
+                state.TxnId, !isSettled, work => work.SettleAsync(Entity, [SettlementOf(delivery, state.Outcome)], Session),
+                committed: () => delivery.Report(echo));
+            delivery.Report(new TransactionalState { TxnId = state.TxnId, Outcome = echo }, isFinal: false);
+        }
+        catch (Exception error)
+        {
+            delivery.Report(bus.Errors.Reject(error), isFinal: false);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+namespace ActorBroker.Configuration.Tests;
+
+public sealed class AzureKeysTests
+{
+    private const string Key = "a+b//c==";
+
+    [Fact]
+    public void Keys_from_all_sources_are_merged_and_hidden()
+    {
+        var sources = new SettingSources
+        {
+            Sets = [$"azure.keys.App={Key}"],
+            Overrides = [$"azure.keys.reader={Key}"],
+            Environment = new Dictionary<string, string> { ["ACTORBROKER__AZURE__KEYS__MY_JOB"] = Key },
+        };
+
+        var loaded = OptionsLoader.Load(sources);
+
+        Assert.Equal(["App", "my-job", "reader"], loaded.Options.Azure.Keys.Keys.Order(StringComparer.Ordinal));
+        Assert.All(loaded.Options.Azure.Keys.Values, static key => Assert.Equal(Key, key.Value));
+        Assert.DoesNotContain(
+            Key, Assert.Single(SettingsComparison.Compare(loaded, sources).Settings).ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_list_keeps_the_case_of_names_in_an_environment_variable()
+    {
+        var environment = new Dictionary<string, string> { ["ACTORBROKER__AZURE__KEYS"] = $"App:{Key},Other:x" };
+
+        Assert.Equal(["App", "Other"], OptionsLoader.Load(new() { Environment = environment }).Options.Azure.Keys.Keys);
+    }
+
+    [Theory]
+    [InlineData("azure.keys.a.b=hush")]
+    [InlineData("azure.keys.a=")]
+    [InlineData("azure.keys=hush")]
+    [InlineData("azure.keys=a:hush,A:hush")]
+    public void An_invalid_key_is_reported_without_its_value(string assignment)
+    {
+        var problem = Assert.Single(Assert.Throws<OptionsException>(() => OptionsLoader.Load(new() { Sets = [assignment] })).Problems);
+
+        Assert.Contains("azure.keys", problem, StringComparison.Ordinal);
+        Assert.DoesNotContain("hush", problem, StringComparison.Ordinal);
+    }
+}
