@@ -1,0 +1,149 @@
+using ActorBroker.Client;
+using ActorBroker.Model;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Messages;
+
+namespace ActorBroker.Services.Runtime;
+
+/// <summary>Requests for single partitions, which the producer and the consumer do not offer. This class is thread-safe.</summary>
+/// <remarks>Requests to a leader are retried until the timeout, and then fail with a <see cref="KafkaException"/>.</remarks>
+internal sealed class PartitionClient : IAsyncDisposable
+{
+    private const int RequestTimeoutMs = 5000;
+    private const int FetchBytes = 256 * 1024;
+
+    private readonly ConsumerOptions options;
+    private readonly ClusterClient cluster;
+
+    public PartitionClient(Caller caller, string clientId, int timeoutMs)
+    {
+        options = new()
+        {
+            BootstrapServers = caller.BootstrapServers,
+            Connect = caller.Connect,
+            ClientId = clientId,
+            RequestTimeoutMs = RequestTimeoutMs,
+            ApiTimeoutMs = timeoutMs,
+        };
+        cluster = new(options, autoCreateTopics: false);
+    }
+
+    /// <summary>Returns a topic's partitions as one node knows them, in a single attempt; none if the topic is unknown.</summary>
+    public async Task<IReadOnlyList<PartitionDescription>> DescribeAsync(int node, string topic, CancellationToken cancellation)
+    {
+        // The in-process transport connects by node id, so the host name appears only in messages.
+        var address = new BrokerAddress(node, $"node-{node}", 0);
+        var connection = await cluster.ConnectAsync(address, ConnectionPurpose.Coordinator, cancellation).ConfigureAwait(false);
+        var request = new MetadataRequest { Topics = [new() { Name = topic }], AllowAutoTopicCreation = false };
+        var response = await connection.SendAsync<MetadataResponse>(request, cancellation).ConfigureAwait(false);
+        return ClusterSnapshot.From(response).Topics[topic].Partitions;
+    }
+
+    /// <summary>Looks up an offset of each partition, with read_committed. It is -1 if no record matches.</summary>
+    public async Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(
+        IEnumerable<TopicPartition> partitions, OffsetSpec spec, CancellationToken cancellation)
+    {
+        var specs = partitions.ToDictionary(static partition => partition, _ => spec);
+        var listings = await OffsetLookup.ListAsync(cluster, specs, readCommitted: true, cancellation).ConfigureAwait(false);
+        foreach (var listing in listings)
+        {
+            KafkaException.ThrowIf(listing.Error, $"failed to look up an offset of {listing.Partition}");
+        }
+
+        return listings.ToDictionary(static listing => listing.Partition, static listing => listing.Offset);
+    }
+
+    /// <summary>Returns the last committed record below the end offset; null if the range has none.</summary>
+    public async Task<ConsumeResult?> FindLastAsync(TopicPartition partition, long start, long end, CancellationToken cancellation)
+    {
+        // The log can end with transaction markers and aborted records.
+        for (var distance = 1L; end > start; distance *= 8)
+        {
+            var (from, last) = (Math.Max(start, end - distance), default(ConsumeResult));
+            for (var next = from; next < end;)
+            {
+                var fetched = await FetchAsync(partition, next, cancellation).ConfigureAwait(false);
+                while (fetched.TryNext(out var record) && record.Offset < end)
+                {
+                    last = record;
+                }
+
+                next = fetched.NextFetchOffset > next ? fetched.NextFetchOffset : end;
+            }
+
+            if (last is not null)
+            {
+                return last;
+            }
+
+            end = from;
+        }
+
+        return null;
+    }
+
+    public Task<long> NewProducerIdAsync(CancellationToken cancellation) => cluster.RetryAsync(
+        async token =>
+        {
+            var request = new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = int.MaxValue };
+            var connection = await cluster.ConnectAnyAsync(token).ConfigureAwait(false);
+            var response = await connection.SendAsync<InitProducerIdResponse>(request, token).ConfigureAwait(false);
+            KafkaException.ThrowIf(response.ErrorCode, "failed to get a producer id");
+            return response.ProducerId;
+        },
+        cancellation);
+
+    /// <summary>Appends a batch with acks=all, and returns the milliseconds for which the caller's quota requires a pause.</summary>
+    public Task<int> ProduceAsync(TopicPartition partition, byte[] batch, CancellationToken cancellation) => AtLeaderAsync(
+        partition,
+        ConnectionPurpose.General,
+        async leader =>
+        {
+            var data = new ProduceRequest.PartitionProduceData { Index = partition.Partition, Records = new MemoryRecords(batch) };
+            var request = new ProduceRequest
+            {
+                Acks = (short)Acks.All,
+                TimeoutMs = RequestTimeoutMs,
+                TopicData = [new() { Name = partition.Topic, PartitionData = [data] }],
+            };
+            var response = await leader.SendAsync<ProduceResponse>(request, cancellation).ConfigureAwait(false);
+            var result = response.Responses[0].PartitionResponses[0];
+            KafkaException.ThrowIf(
+                result.ErrorCode, $"failed to write to {partition}: {result.ErrorMessage ?? result.ErrorCode.Message()}");
+            return response.ThrottleTimeMs;
+        },
+        cancellation);
+
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
+
+    private Task<FetchedRecords> FetchAsync(TopicPartition partition, long offset, CancellationToken cancellation) => AtLeaderAsync(
+        partition,
+        ConnectionPurpose.Fetch,
+        async leader =>
+        {
+            var wanted = new FetchRequest.FetchPartition
+            {
+                Partition = partition.Partition, FetchOffset = offset, PartitionMaxBytes = FetchBytes,
+            };
+            var request = new FetchRequest { IsolationLevel = 1, Topics = [new() { Topic = partition.Topic, Partitions = [wanted] }] };
+            var data = (await leader.SendAsync<FetchResponse>(request, cancellation).ConfigureAwait(false))
+                .Responses.FirstOrDefault()?.Partitions.FirstOrDefault()
+                ?? throw new KafkaException(ErrorCode.ThrottlingQuotaExceeded, $"the read of {partition} was throttled");
+            KafkaException.ThrowIf(data.ErrorCode, $"failed to read {partition} at offset {offset}");
+            var bytes = data.Records is not { } batches ? default : batches.TryGetMemory(out var memory) ? memory : batches.ToArray();
+            return new FetchedRecords(partition, bytes, offset, data.AbortedTransactions, options);
+        },
+        cancellation);
+
+    private Task<T> AtLeaderAsync<T>(
+        TopicPartition partition, ConnectionPurpose purpose, Func<BrokerConnection, Task<T>> send, CancellationToken cancellation) =>
+        cluster.RetryAsync(
+            async token =>
+            {
+                await cluster.GetTopicAsync(partition.Topic, token).ConfigureAwait(false);
+                var leader = cluster.Snapshot.LeaderOf(partition.Topic, partition.Partition)
+                    ?? throw new KafkaException(ErrorCode.LeaderNotAvailable, $"{partition} has no leader");
+                return await send(await cluster.ConnectAsync(leader, purpose, token).ConfigureAwait(false)).ConfigureAwait(false);
+            },
+            cancellation);
+}
