@@ -58,8 +58,15 @@ public sealed class AmqpCluster : IAsyncDisposable
         return factory;
     }
 
-    public Task<IConnection> ConnectAsync(int node = 0, string user = "guest", string password = "guest") =>
-        CreateFactory(node, user, password).CreateConnectionAsync();
+    /// <summary>Returns a connection that the node has opened.</summary>
+    public async Task<IConnection> ConnectAsync(int node = 0, string user = "guest", string password = "guest")
+    {
+        // RabbitMQ.Client 7 returns once it has sent connection.open, without waiting for the response.
+        var connection = await CreateFactory(node, user, password).CreateConnectionAsync();
+        await using var channel = await connection.CreateChannelAsync();
+        await channel.CloseAsync();
+        return connection;
+    }
 
     /// <summary>Creates ACLs that allow a user operations on a topic name, and waits until all nodes have them.</summary>
     public async Task AllowAsync(string user, string resource, params AclOperation[] operations)
