@@ -14,6 +14,9 @@ internal sealed class TopologyStore(ServiceContext context, PeerNetwork peers) :
     /// <summary>A node that has not run for this long may have been fenced, and left out of a change.</summary>
     private const int MaxPauseMs = 1000;
 
+    /// <summary>How long a committed change may take to arrive by the long poll, which is much cheaper than a read.</summary>
+    private const int MaxPollWaitMs = 50;
+
     private static readonly Backoff Retries = new(10, 250);
 
     private long checkedMs;
@@ -26,6 +29,7 @@ internal sealed class TopologyStore(ServiceContext context, PeerNetwork peers) :
         {
             Replicas = context.Options.Queues.ReplicationFactor,
             MaxBatchBytes = SegmentBytes,
+            AppliesPolls = true,
             SizeHint = "Delete some of the bindings first.",
 
             // Short-lived queues leave many records, which every node replays after a change of the leader.
@@ -88,10 +92,20 @@ internal sealed class TopologyStore(ServiceContext context, PeerNetwork peers) :
         }
     });
 
-    public Task<TopologyState> CatchUpAsync(SyncTopology wanted, CancellationToken cancellation) =>
-        State is var state && state.Term == wanted.Term && state.Position >= wanted.Position
-            ? Task.FromResult(state)
-            : Topic.ReadAsync(cancellation);
+    public async Task<TopologyState> CatchUpAsync(SyncTopology wanted, CancellationToken cancellation)
+    {
+        if (IsBehind())
+        {
+            using var timeout = context.Time.Timeout(MaxPollWaitMs, cancellation);
+            await Topic.Changed.UntilAsync(() => !IsBehind(), timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return State is var state && state.Term == wanted.Term && state.Position >= wanted.Position
+            ? state
+            : await Topic.ReadAsync(cancellation).ConfigureAwait(false);
+
+        bool IsBehind() => State is var known && known.Term == wanted.Term && known.Position < wanted.Position;
+    }
 
     public void Dispose() => Topic.Dispose();
 

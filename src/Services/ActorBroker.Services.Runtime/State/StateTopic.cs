@@ -197,7 +197,7 @@ internal sealed class StateTopic<TState>(
             try
             {
                 if (TermOf(partition) != known.Term
-                    || (partition is not null && await client.PollAsync(partition, known.Position, stopping).ConfigureAwait(false)))
+                    || (partition is not null && await PollAsync(partition, known, stopping).ConfigureAwait(false)))
                 {
                     await (state.Position > known.Position ? Task.CompletedTask : ReadAsync(stopping)).ConfigureAwait(false);
                 }
@@ -211,6 +211,30 @@ internal sealed class StateTopic<TState>(
                 await Task.WhenAll(ReadAsync(stopping), Task.Delay(MetadataPoll, context.Time, stopping)).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>Waits briefly for new records, and returns whether a read must fetch them.</summary>
+    private async Task<bool> PollAsync(StatePartition partition, TState known, CancellationToken stopping)
+    {
+        if (!options.AppliesPolls)
+        {
+            return await client.PollAsync(partition, known.Position, stopping).ConfigureAwait(false);
+        }
+
+        // Even a replaced leader returns only committed records.
+        var fetch = await client.FetchAsync(partition, known.Position, isPoll: true, stopping).ConfigureAwait(false);
+        if (fetch.HighWatermark <= known.Position || !ReferenceEquals(state, known))
+        {
+            return false;
+        }
+
+        if (context.Dormancy.Error is not null || new StateRead<TState>(known, known.Term, edit).Accept(fetch) is not { } next)
+        {
+            return true;
+        }
+
+        Publish(latest => ReferenceEquals(latest, known) ? next : latest);
+        return false;
     }
 
     private async Task ServeReadsAsync(CancellationToken stopping)

@@ -58,14 +58,18 @@ internal sealed class StateTopicClient : IDisposable
     /// <summary>Waits briefly for a record at an offset, and returns whether there is one.</summary>
     public async Task<bool> PollAsync(StatePartition partition, long offset, CancellationToken cancellation)
     {
-        var data = await SendFetchAsync(partition, offset, isPoll: true, cancellation).ConfigureAwait(false);
+        var data = await SendFetchAsync(partition, offset, isPoll: true, maxBytes: 1, cancellation).ConfigureAwait(false);
         KafkaException.ThrowIf(data.ErrorCode);
         return data.HighWatermark > offset;
     }
 
-    public async Task<StateFetch> FetchAsync(StatePartition partition, long offset, CancellationToken cancellation)
+    public Task<StateFetch> FetchAsync(StatePartition partition, long offset, CancellationToken cancellation) =>
+        FetchAsync(partition, offset, isPoll: false, cancellation);
+
+    /// <param name="isPoll">Whether to wait briefly for a record.</param>
+    public async Task<StateFetch> FetchAsync(StatePartition partition, long offset, bool isPoll, CancellationToken cancellation)
     {
-        var data = await SendFetchAsync(partition, offset, isPoll: false, cancellation).ConfigureAwait(false);
+        var data = await SendFetchAsync(partition, offset, isPoll, FetchBytes, cancellation).ConfigureAwait(false);
         if (data.ErrorCode == ErrorCode.OffsetOutOfRange)
         {
             var start = await ListOffsetAsync(partition, OffsetSpec.Earliest, cancellation).ConfigureAwait(false);
@@ -103,11 +107,11 @@ internal sealed class StateTopicClient : IDisposable
     }
 
     private async Task<FetchResponse.PartitionData> SendFetchAsync(
-        StatePartition partition, long offset, bool isPoll, CancellationToken cancellation)
+        StatePartition partition, long offset, bool isPoll, int maxBytes, CancellationToken cancellation)
     {
         var wanted = new FetchRequest.FetchPartition
         {
-            CurrentLeaderEpoch = partition.LeaderEpoch, FetchOffset = offset, PartitionMaxBytes = isPoll ? 1 : FetchBytes,
+            CurrentLeaderEpoch = partition.LeaderEpoch, FetchOffset = offset, PartitionMaxBytes = maxBytes,
         };
         var request = new FetchRequest
         {

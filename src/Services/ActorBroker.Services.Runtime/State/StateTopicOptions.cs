@@ -23,6 +23,12 @@ internal sealed record StateTopicOptions(string Name, string ClientId)
     /// <summary>Gets whether the records of aborted transactions are skipped.</summary>
     public bool ReadsCommitted { get; init; }
 
+    /// <summary>
+    /// Gets whether the long poll applies its records itself, without a confirmed read. Editors then run concurrently,
+    /// and <see cref="StateTopic{TState}.OnRead"/> is not called for those records.
+    /// </summary>
+    public bool AppliesPolls { get; init; }
+
     /// <summary>Gets whether the topic is read while its service is dormant.</summary>
     public bool ReadsMirror { get; init; }
 
