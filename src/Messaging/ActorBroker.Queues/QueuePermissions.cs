@@ -7,7 +7,8 @@ namespace ActorBroker.Queues;
 /// Checks RabbitMQ's permissions as Kafka ACLs on topic names: configure is Create or Delete, and write and read are
 /// the same.
 /// </summary>
-internal sealed class QueuePermissions(Caller caller)
+/// <param name="node">The node of a connection, which can outlast the node's knowledge of the ACLs.</param>
+internal sealed class QueuePermissions(Caller caller, IServiceNode? node = null)
 {
     /// <summary>The name under which a user may route to any queue through the default exchange.</summary>
     private const string DefaultExchange = "amq.default";
@@ -37,6 +38,12 @@ internal sealed class QueuePermissions(Caller caller)
         }
         catch (ServiceException)
         {
+            // A node denies everything while it rejoins the cluster. Clients do not retry after a denial.
+            if (node is not null && (!node.Health.IsReady || caller.Allows(operation, AclResourceType.Topic, resource)))
+            {
+                throw new QueueException(QueueError.Unavailable, $"failed to check access to {description}: the node is not ready");
+            }
+
             var permission = operation is AclOperation.Write ? "write" : operation is AclOperation.Read ? "read" : "configure";
             var user = caller.Principal[(caller.Principal.IndexOf(':', StringComparison.Ordinal) + 1)..];
             throw new QueueException(

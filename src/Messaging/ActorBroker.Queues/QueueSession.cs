@@ -21,7 +21,7 @@ internal sealed partial class QueueSession : IAsyncDisposable
 
     public QueueSession(QueueService service, Caller caller, string virtualHost, IMessagingClient? client)
     {
-        (this.service, this.caller, VirtualHost, Permissions) = (service, caller, virtualHost, new(caller));
+        (this.service, this.caller, VirtualHost, Permissions) = (service, caller, virtualHost, new(caller, service.Context.Node));
         if (client is not null)
         {
             connection = Guid.NewGuid();

@@ -7,6 +7,7 @@ import time
 
 import pika
 from cluster import NODES, peers_of
+from pika.adapters.utils.connection_workflow import AMQPConnectorException
 from protocol import Partition
 from trial import Scenario
 from waiting import expect, require, retry
@@ -14,6 +15,7 @@ from waiting import expect, require, retry
 QUEUES = ["a", "b", "c"]
 AMQP_PORT_DISTANCE = 50
 MAX_RESUME_SECONDS = 20
+CONNECTION_ERRORS = (pika.exceptions.AMQPError, AMQPConnectorException, OSError)
 
 
 def connect(cluster, node):
@@ -46,7 +48,7 @@ class Load:
 
     def publish(self, node):
         while self.publishing:
-            with contextlib.suppress(pika.exceptions.AMQPError, OSError), connect(self.cluster, node) as connection:
+            with contextlib.suppress(*CONNECTION_ERRORS), connect(self.cluster, node) as connection:
                 channel = connection.channel()
                 channel.tx_select() if node == 3 else channel.confirm_delivery()
                 for queue in itertools.takewhile(lambda _: self.publishing, itertools.cycle(QUEUES)):
@@ -62,7 +64,7 @@ class Load:
 
     def consume(self, node):
         while self.consuming:
-            with contextlib.suppress(pika.exceptions.AMQPError, OSError), connect(self.cluster, node) as connection:
+            with contextlib.suppress(*CONNECTION_ERRORS), connect(self.cluster, node) as connection:
                 channel, latest = connection.channel(), {}
                 channel.basic_qos(prefetch_count=20)
                 for queue in [*QUEUES, "dead"]:

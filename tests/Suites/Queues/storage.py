@@ -16,6 +16,8 @@ class Node:
     def __init__(self, directory):
         settings = {"amqp.listener": "127.0.0.1:{port+300}", "console.enabled": "false"}
         self.launcher = Launcher(directory, free_port(300), 1, settings)
+
+    def start(self):
         self.launcher.start()
         self.connect()
 
@@ -127,6 +129,7 @@ def run():
     with tempfile.TemporaryDirectory(prefix="queues.") as directory:
         node = Node(directory)
         try:
+            node.start()
             for check in CHECKS:
                 try:
                     check(node)

@@ -25,6 +25,24 @@ public sealed class DelayLevelsTests
     }
 
     [Fact]
+    public void A_shortened_schedule_keeps_its_due_time_and_is_not_late_again()
+    {
+        var random = new Random(1);
+        for (var round = 0; round < 10_000; round++)
+        {
+            var delayMs = random.NextInt64(1, 1L << random.Next(1, 40));
+            var (schedule, nowMs) = (new MessageSchedule("/", "x", delayMs, delayMs), random.NextInt64(delayMs));
+            var level = DelayLevels.Next(schedule, 0)!.Value;
+            if (DelayLevels.IsLate(schedule, level, nowMs))
+            {
+                var shortened = DelayLevels.Shorten(schedule, nowMs);
+                var next = DelayLevels.Next(shortened, nowMs)!.Value;
+                Assert.True(shortened.DueMs == delayMs && next <= level && !DelayLevels.IsLate(shortened, next, nowMs));
+            }
+        }
+    }
+
+    [Fact]
     public void A_late_message_skips_the_levels_whose_time_has_passed() =>
         Assert.Equal(7, DelayLevels.Next(new("/", "x", 5000, 5000), 4900));
 }

@@ -31,7 +31,7 @@ internal static class ManagementErrors
         "operator-policies" or "operator-policy" => "Set the limits in a policy.",
         "vhost-limits" or "limits" => "Set queues.max-queues and amqp.max-connections, which apply to all virtual hosts.",
         "parameters" or "global-parameters" => "Runtime parameters have no equivalent. Use the node's settings.",
-        "stream" => "Bind the exchange to amq.kafka.TOPIC, and read that topic with a Kafka client.",
+        "stream" => "Read a stream over AMQP 0-9-1, or read its topic with a Kafka client.",
         "rebalance" => "Queues move with their topics. Use actorbroker reassign or actorbroker elect.",
         "health" or "healthchecks" => "Use /health/ready for probes, and actorbroker doctor for a diagnosis.",
         "nodes" or "vhosts" or "queues" or "feature-flags" or "deprecated-features" or "extensions" or "reset" or "traces" =>

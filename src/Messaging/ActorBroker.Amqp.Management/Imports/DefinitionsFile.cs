@@ -132,18 +132,12 @@ internal sealed class DefinitionsFile
     {
         var policy = EntityJson.ReadPolicy(NameOf(entry, "name"), entry);
         var (host, name) = policy.Name;
-        if (policy.ApplyTo is "streams")
-        {
-            Skip("policies", name, host, "Streams are not implemented.", "stream");
-            return;
-        }
-
         var unknown = policy.Settings.Fields.Select(static field => field.Key).Where(static key => !Policies.IsImplemented(key)).ToList();
         var rest = unknown.Aggregate(policy.Settings, static (settings, key) => settings.Without(key));
         foreach (var key in unknown)
         {
             var reason = $"The key '{key}' is not implemented, so the policy is {(rest.Count > 0 ? "imported without it" : "skipped")}.";
-            Skip("policies", name, host, reason, key.StartsWith("max-age", StringComparison.Ordinal) ? "stream" : key);
+            Skip("policies", name, host, reason, key);
         }
 
         if (unknown is [] || rest.Count > 0)
@@ -178,8 +172,6 @@ internal sealed class DefinitionsFile
         var queue = EntityJson.ReadQueue(NameOf(entry, "name"), entry, isDurable: true);
         var reason = queue switch
         {
-            _ when queue.Arguments[QueueArguments.Type] is "stream" =>
-                $"Streams are not implemented. {ManagementErrors.AlternativeTo("stream")}",
             _ when queue.Arguments[QueueArguments.Type] is "rabbit_mqtt_qos0_queue" or "mqtt_qos0" => "It belongs to an MQTT session.",
             _ when queue.Arguments["x-message-deduplication"] is not (null or false) =>
                 "Deduplication is not implemented. Remove the argument, and deduplicate in the consumer.",

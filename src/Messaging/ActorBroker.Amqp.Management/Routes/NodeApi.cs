@@ -113,7 +113,7 @@ internal static class NodeApi
         [
             ("implicit_default_bindings", "Every queue is bound to the default exchange"),
             ("quorum_queue", "Queues of type quorum"),
-            ("stream_queue", "At-least-once dead lettering, for which NServiceBus checks this flag. Streams are not implemented"),
+            ("stream_queue", "Streams over AMQP 0-9-1, and at-least-once dead lettering"),
             ("virtual_host_metadata", "A description and a default queue type for each virtual host"),
         ];
         return call.WriteAsync(new JsonArray(

@@ -35,6 +35,8 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
 
     public bool IsQuorum { get; } = receiver.Queue.IsQuorum;
 
+    public bool IsStream { get; } = receiver.Queue.IsStream;
+
     /// <summary>Gets or sets whether more messages can arrive. The receiver is closed when this is false and all are settled.</summary>
     public bool IsActive { get; set; } = true;
 

@@ -105,6 +105,11 @@ internal sealed partial class ChannelConsumers
             var headers = properties.Headers ?? FieldTable.Empty;
             properties = properties with { Headers = headers.With("x-delivery-count", (long)delivery.Note.Returns) };
         }
+        else if (consumer.IsStream)
+        {
+            var headers = properties.Headers ?? FieldTable.Empty;
+            properties = properties with { Headers = headers.With(ConsumerArguments.StreamOffset, delivery.Note.Offset) };
+        }
 
         services.WriteContent(number, properties, delivery.Message.Body.Span);
     }

@@ -93,7 +93,10 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
 
         var receiver = await services.Session.OpenReceiverAsync(name);
         CheckNewConsumer(method, receiver.Queue);
-        var traits = new ConsumerTraits(method.IsAutoAck, method.IsExclusive, ConsumerArguments.PriorityOf(method.Arguments));
+        var traits = new ConsumerTraits(method.IsAutoAck, method.IsExclusive, ConsumerArguments.PriorityOf(method.Arguments))
+        {
+            Start = ConsumerArguments.StartOf(method.Arguments, services.NowMs),
+        };
         var limit = PrefetchOf(receiver.Queue, method.IsAutoAck);
         var consumer = new ChannelConsumer(channel, receiver, new(tag, name, limit, traits, method.Arguments));
         consumer.CheckedMs = services.NowMs;
@@ -120,9 +123,16 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
     private void CheckNewConsumer(BasicConsume method, QueueDefinition queue)
     {
         ConsumerArguments.Validate(method.Arguments, queue);
-        if (globalPrefetch > 0 && queue.IsQuorum)
+        if (globalPrefetch > 0 && (queue.IsQuorum || queue.IsStream))
         {
             throw new AmqpException(ReplyCode.NotImplemented, $"{queue.Name.AsQueue} does not support global qos");
+        }
+
+        if (queue.IsStream && (prefetch == 0 || method.IsAutoAck))
+        {
+            throw method.IsAutoAck
+                ? new(ReplyCode.NotImplemented, $"automatic acknowledgement not supported by stream queues {queue.Name.AsQueue}")
+                : AmqpException.Invalid($"consumer prefetch count is not set for stream {queue.Name.AsQueue}");
         }
 
         if (services.ConsumerCount >= services.Options.MaxConsumers)

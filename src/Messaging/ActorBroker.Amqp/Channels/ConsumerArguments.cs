@@ -1,4 +1,5 @@
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 
@@ -7,6 +8,9 @@ namespace ActorBroker.Amqp.Channels;
 /// <summary>Validates the arguments of basic.consume. Unknown arguments have no effect, as in RabbitMQ.</summary>
 internal static class ConsumerArguments
 {
+    /// <summary>The argument with a stream consumer's start, and the header with a delivery's offset.</summary>
+    public const string StreamOffset = "x-stream-offset";
+
     private const string Priority = "x-priority";
 
     /// <exception cref="AmqpException">An argument is invalid, or asks for something that is not implemented.</exception>
@@ -16,12 +20,16 @@ internal static class ConsumerArguments
         {
             var problem = name switch
             {
+                Priority when queue.IsStream => "every consumer of a stream gets every message",
                 Priority when FieldTable.AsInteger(value) is null => $"\"expected integer, got {Equivalence.TypeOf(value)}\"",
                 QueueArguments.ConsumerTimeout => QueueArguments.FindProblem(name, value),
 
                 // It concerns mirrored queues, which RabbitMQ 4 has removed. A consumer survives a change of the leader.
                 "x-cancel-on-ha-failover" when value is not bool => $"{{unacceptable_type,{Equivalence.TypeOf(value)}}}",
-                "x-stream-offset" or "x-stream-filter" or "x-stream-match-unfiltered" => "streams are not implemented",
+                StreamOffset when !queue.IsStream => "the queue is not a stream",
+                StreamOffset when StartOf(arguments, 0) is null =>
+                    "expected first, last, next, an offset, a timestamp or an age such as 1h",
+                "x-stream-filter" or "x-stream-match-unfiltered" => "stream filters are not implemented; filter in the consumer",
                 "x-credit" => "consumer credit is not implemented; use basic.qos instead",
                 _ => null,
             };
@@ -33,6 +41,17 @@ internal static class ConsumerArguments
     }
 
     public static int PriorityOf(FieldTable arguments) => int.CreateSaturating(FieldTable.AsInteger(arguments[Priority]) ?? 0);
+
+    /// <summary>Returns where a stream's consumer starts; null if the argument is missing or invalid.</summary>
+    public static StreamStart? StartOf(FieldTable arguments, long nowMs) => arguments[StreamOffset] switch
+    {
+        "first" => new(0),
+        "last" => StreamStart.Last,
+        "next" => StreamStart.Next,
+        FieldTimestamp time => new(0, 1000 * Math.Clamp(time.Seconds, 0, long.MaxValue / 1000)),
+        var value when StreamArguments.ParseAge(value) is { } ageMs => new(0, nowMs - ageMs),
+        var value => FieldTable.AsInteger(value) is >= 0 and var offset ? new(offset) : null,
+    };
 
     public static long? TimeoutOf(FieldTable arguments) => FieldTable.AsInteger(arguments[QueueArguments.ConsumerTimeout]);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using ActorBroker.Model;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
@@ -9,6 +10,8 @@ namespace ActorBroker.Queues.Clients;
 /// <summary>Passes replies to a requester on any node without a queue, at most once. This class is thread-safe.</summary>
 internal sealed class DirectReplies(ServiceContext context, PeerNetwork peers)
 {
+    private static readonly Backoff Retries = new(10, 250);
+
     private readonly ConcurrentDictionary<string, Action<QueueMessage>> inboxes = [];
 
     /// <summary>Returns the routing key that reaches the callback through the default exchange. The callback must not block.</summary>
@@ -21,7 +24,22 @@ internal sealed class DirectReplies(ServiceContext context, PeerNetwork peers)
 
     public void Close(string address) => inboxes.TryRemove(address, out _);
 
-    public async Task<bool> ExistsAsync(string address) => (await CallAsync(new(address)).ConfigureAwait(false)).Count > 0;
+    /// <summary>Returns whether a requester is still there. One on a fenced node counts as gone.</summary>
+    /// <exception cref="QueueException">The requester's node is live, but has been unreachable for the request timeout.</exception>
+    public async Task<bool> ExistsAsync(string address)
+    {
+        var deadlineMs = context.Time.NowMs() + context.Options.Queues.RequestTimeoutMs;
+        for (var failures = 1; ; failures++)
+        {
+            var reply = await CallAsync(new(address)).ConfigureAwait(false);
+            if (reply.Error is null || context.Stopping.IsCancellationRequested || context.Time.NowMs() >= deadlineMs)
+            {
+                return reply.ThrowIfFailed().Count > 0;
+            }
+
+            await Task.Delay(Retries.Delay(failures), context.Time).ConfigureAwait(false);
+        }
+    }
 
     /// <summary>A reply to a requester that has left is confirmed too, as in RabbitMQ.</summary>
     public void Send(string address, QueueMessage message, Publication publication) =>

@@ -57,10 +57,16 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
     }
 
     /// <summary>Moves a delayed message to its next level.</summary>
-    public void Delay(int level, QueueMessage message, Publication publication)
+    public void Delay(int level, QueueMessage message, Publication publication) => Delay([(level, message)], publication);
+
+    /// <summary>Moves delayed messages to their next levels, with one result for all of them.</summary>
+    public void Delay(ReadOnlySpan<(int Level, QueueMessage Message)> moves, Publication publication)
     {
-        publication.Expect(1);
-        Add(outlets.Queues.OfDelayLevel(level), message, publication);
+        publication.Expect(moves.Length);
+        foreach (var (level, message) in moves)
+        {
+            Add(outlets.Queues.OfDelayLevel(level), message, publication);
+        }
     }
 
     public void Flush()

@@ -19,6 +19,12 @@ internal static class DelayLevels
     /// <summary>The bits below this one share the queue of level 0.</summary>
     private const int LowestBit = 5;
 
+    /// <summary>How late a message may enter a level. The messages ahead of it can make it leave that much too late.</summary>
+    private const int MaxLatenessMs = 2048;
+
+    /// <summary>The unit of a shortened delay. Messages that are due together then mostly keep a common path.</summary>
+    private const int ShortenedUnitMs = MaxLatenessMs / 2;
+
     /// <summary>Gets the settings under which a delay queue hands every expired message on.</summary>
     public static QueueSettings Settings { get; } = new() { DeadLetterExchange = "" };
 
@@ -46,6 +52,14 @@ internal static class DelayLevels
 
         return schedule.DueMs > nowMs ? 0 : null;
     }
+
+    /// <summary>Returns whether a message that enters a level now could wait behind others that leave much later.</summary>
+    public static bool IsLate(MessageSchedule schedule, int level, long nowMs) =>
+        1L << level > MaxLatenessMs && nowMs + (1L << level) - LeavesAt(schedule, level) > MaxLatenessMs;
+
+    /// <summary>Returns the schedule of a late message as if it had been published now, with the same due time.</summary>
+    public static MessageSchedule Shorten(MessageSchedule schedule, long nowMs) =>
+        schedule with { DelayMs = (Math.Max(0, schedule.DueMs - nowMs) + ShortenedUnitMs - 1) / ShortenedUnitMs * ShortenedUnitMs };
 
     /// <summary>Returns the time at which a message leaves a level. Time spent between levels does not add up.</summary>
     public static long LeavesAt(MessageSchedule schedule, int level) => schedule.DueMs - (schedule.DelayMs & ((1L << level) - 1));

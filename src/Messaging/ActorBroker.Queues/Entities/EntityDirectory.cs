@@ -10,7 +10,7 @@ namespace ActorBroker.Queues.Entities;
 /// <remarks>Paths ignore case. Every operation checks the user's ACLs, and fails with a <see cref="QueueException"/>.</remarks>
 internal sealed class EntityDirectory(QueueService service, Caller caller)
 {
-    private readonly QueuePermissions permissions = new(caller);
+    private readonly QueuePermissions permissions = new(caller, service.Context.Node);
 
     /// <summary>Opens an entity, or any other queue that is not exclusive; null if it does not exist.</summary>
     /// <param name="operation">What the user must be allowed to do, whether or not it exists.</param>

@@ -7,13 +7,16 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues.Hosting;
 
 /// <summary>A loaded queue: the shell that connects its core to its log and its channels. It runs in the queue's mailbox.</summary>
-internal sealed partial class ActiveQueue
+internal sealed partial class ActiveQueue : IActiveQueue
 {
     /// <summary>The reads of the log in one turn, after which other work on the thread pool may run.</summary>
     private const int MaxReadsInTurn = 16;
 
     /// <summary>How long an auto-delete queue waits for the consumers of a node whose channel has failed.</summary>
     private const int AutoDeleteGraceMs = 5000;
+
+    /// <summary>How long an auto-delete queue waits for the consumers that it had before a failover or a restart.</summary>
+    private const int ReturnGraceMs = 60_000;
 
     /// <summary>How long an unused queue outlives its deadline while its dead letters are not yet stored.</summary>
     private const int DeadLetterGraceMs = 60_000;
@@ -39,6 +42,11 @@ internal sealed partial class ActiveQueue
     {
         (this.services, this.mailbox, this.queue, usedMs, deliver) = (services, mailbox, queue, services.NowMs, Deliver);
         var (options, progress) = (services.Options, log is null ? null : new QueueProgress(stored!.Ranges, log.EndOffset));
+        if (log is not null && services.Context.Node.FindMirror(queue.Topic!)?.SwitchOffsets.GetValueOrDefault(0) is > 0 and var copied)
+        {
+            progress!.AssumeDelivered(Math.Min(copied, log.EndOffset));
+        }
+
         var start = log is null ? 0 : Math.Max(stored!.StartOffset, log.StartOffset);
         core = new(FindSettings(), start, progress, options.MaxUnacknowledged, options.PriorityWindow);
         durable = log is null ? null : new(log, progress!, new(queue, log, core, progress!), new(services, mailbox, log, core, progress!));
@@ -59,6 +67,8 @@ internal sealed partial class ActiveQueue
         IsBlocked = intake.Blocker is not null,
         LastLoss = deadLetters?.LastLoss,
     };
+
+    private bool WasConsumed => queue.IsAutoDelete && services.Topology.State.Queues.GetValueOrDefault(queue.Name)?.WasConsumed == true;
 
     private DeadLetterSender DeadLetters => deadLetters ??= new(services, mailbox, queue, core, durable?.Progress, Read);
 
@@ -92,12 +102,10 @@ internal sealed partial class ActiveQueue
             mailbox.Post();
         }
 
+        var endMs = FindEndMs(nowMs);
+        IsRetired |= endMs <= nowMs;
         durable?.Writer.EndTurn(nowMs);
         ReportMemory();
-        var endMs = core.ConsumerCount > 0 ? long.MaxValue : Math.Min(abandonedMs, usedMs + core.Settings.ExpiresMs ?? long.MaxValue);
-        overdueMs = endMs <= nowMs ? Math.Min(overdueMs, nowMs) : long.MaxValue;
-        endMs = endMs <= nowMs && HasDeadLetters(nowMs) ? overdueMs + DeadLetterGraceMs : endMs;
-        IsRetired |= endMs <= nowMs;
 
         // A head that has already expired waits for a write or a load, which brings its own turn.
         mailbox.WakeAt(Math.Min(endMs, core.NextExpiryMs > nowMs ? core.NextExpiryMs : long.MaxValue), nowMs);
@@ -139,6 +147,26 @@ internal sealed partial class ActiveQueue
     {
         ReportMemory(0);
         return IsRetired || durable is null ? Task.CompletedTask : durable.Writer.CloseAsync();
+    }
+
+    /// <summary>Returns the time at which an unused queue is deleted.</summary>
+    private long FindEndMs(long nowMs)
+    {
+        if (core.ConsumerCount == 0 && abandonedMs == long.MaxValue && WasConsumed)
+        {
+            abandonedMs = nowMs + ReturnGraceMs;
+        }
+
+        var endMs = core.ConsumerCount > 0 ? long.MaxValue : Math.Min(abandonedMs, usedMs + core.Settings.ExpiresMs ?? long.MaxValue);
+        overdueMs = endMs <= nowMs ? Math.Min(overdueMs, nowMs) : long.MaxValue;
+        if (endMs <= nowMs && durable?.Progress is { NeedsConfirmation: true } progress)
+        {
+            // The consumers may have moved to another leader. Only a successful write proves that they have not.
+            progress.IsUrgent = true;
+            return long.MaxValue;
+        }
+
+        return endMs <= nowMs && HasDeadLetters(nowMs) ? overdueMs + DeadLetterGraceMs : endMs;
     }
 
     /// <summary>Returns whether dead letters are on their way, or may be after the next load or write.</summary>

@@ -108,7 +108,8 @@ internal sealed class DeadLetterSender(
         }
 
         var headers = message.Properties.Headers ?? FieldTable.Empty;
-        headers = headers.With(MessageRouter.DelayHeader, headers[MessageRouter.DelayHeader] is int ms ? (object)-ms : -schedule.DelayMs);
+        var negated = headers[MessageRouter.DelayHeader] is int ms ? (object)-ms : -MessageRouter.DelayOf(message);
+        headers = headers.With(MessageRouter.DelayHeader, negated);
         var due = message with { Schedule = null, Properties = message.Properties with { Headers = headers } };
         return (MessageRouter.Route(state, exchange, due), due);
     }

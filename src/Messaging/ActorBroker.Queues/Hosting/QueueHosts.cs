@@ -49,7 +49,7 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
         foreach (var (id, host) in hosts)
         {
             var exists = services.Topology.State.Contains(host.Queue);
-            if (!exists || (host is { IsRetired: false, Closed.IsCompleted: true }))
+            if (!exists || host.IsReplaceable)
             {
                 host.Stop("it was deleted");
                 hosts.TryRemove(KeyValuePair.Create(id, host));
@@ -60,7 +60,9 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
             }
             else
             {
-                host.Maintain(havePoliciesChanged);
+                // The host may have been loaded before this node had read that the queue has had a consumer.
+                var isAbandoned = host.Stats?.Consumers == 0 && state.Queues.GetValueOrDefault(host.Queue.Name)?.WasConsumed == true;
+                host.Maintain(havePoliciesChanged || isAbandoned);
             }
         }
 
@@ -86,14 +88,15 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
     }
 
     private static bool MayExpire(TopologyState state, QueueDefinition queue) =>
-        queue.Arguments[QueueArguments.Expires] is not null || Policies.Find(state.AllPolicies, queue)?.Settings["expires"] is not null;
+        queue.WasConsumed || queue.Bus?.IdleTimeoutMs is not null || queue.Arguments[QueueArguments.Expires] is not null
+        || Policies.Find(state.AllPolicies, queue)?.Settings["expires"] is not null;
 
     private QueueHost? Open(QueueDefinition queue)
     {
         lock (gate)
         {
-            // A stopped host answers until its last write has ended, so that the next one reads that.
-            if (hosts.TryGetValue(queue.Id, out var host) && (host.IsRetired || !host.Closed.IsCompleted))
+            // Within one leader epoch, a stopped host responds until its last write has ended, so that the next one reads that.
+            if (hosts.TryGetValue(queue.Id, out var host) && !host.IsReplaceable)
             {
                 return host;
             }

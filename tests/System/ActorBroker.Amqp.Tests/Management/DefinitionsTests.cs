@@ -17,7 +17,7 @@ public sealed class DefinitionsTests(AmqpClusters clusters)
          'queues':[
           {'name':'billing','vhost':'HOST','durable':true,'type':'rabbit_quorum_queue','arguments':{'x-delivery-limit':5}},
           {'name':'mail','vhost':'HOST','durable':true,'auto_delete':false,'arguments':{'x-queue-type':'undefined','x-max-priority':3}},
-          {'name':'history','vhost':'HOST','durable':true,'auto_delete':false,'arguments':{'x-queue-type':'stream'}}],
+          {'name':'history','vhost':'HOST','durable':true,'auto_delete':false,'arguments':{'x-message-deduplication':true}}],
          'exchanges':[
           {'name':'orders','vhost':'HOST','type':'topic','durable':true,'auto_delete':false,'arguments':{}},
           {'name':'shards','vhost':'HOST','type':'x-consistent-hash','durable':true,'auto_delete':false,'internal':false,'arguments':{}}],

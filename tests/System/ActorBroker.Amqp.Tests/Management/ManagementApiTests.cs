@@ -156,7 +156,7 @@ public sealed class ManagementApiTests(AmqpClusters clusters)
     [InlineData("PUT queues/%2F/q", "{", 400, "Invalid JSON")]
     [InlineData("PUT queues/%2F/q", "{'durable':3}", 400, "'durable' must be true or false")]
     [InlineData("PUT queues/%2F/q", "{'arguments':{'x':'\\ud800'}}", 400, "invalid Unicode")]
-    [InlineData("PUT queues/%2F/q", "{'arguments':{'x-queue-type':'stream'}}", 400, "streams are not implemented")]
+    [InlineData("PUT queues/%2F/q", "{'arguments':{'x-max-age':'7D'}}", 400, "invalid arg 'x-max-age'")]
     [InlineData("PUT policies/%2F/p", "{'pattern':'(','definition':{'max-length':1}}", 400, "not a valid regular expression")]
     [InlineData("POST exchanges/%2F/amq.topic/publish", "{'routing_key':'','payload':'?','payload_encoding':'base64'}", 400,
         "not valid Base64")]

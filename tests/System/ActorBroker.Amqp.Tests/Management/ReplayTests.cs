@@ -64,6 +64,23 @@ public sealed class ReplayTests(AmqpClusters clusters)
     }
 
     [Fact]
+    public async Task A_replayed_message_starts_a_new_history_so_that_its_old_path_is_not_a_cycle()
+    {
+        using var api = await InNewHostAsync(clusters.Single);
+        await api.DeclareAsync("dead");
+        await api.DeclareAsync("second", $"{{'x-message-ttl':0,{ToDead}}}");
+        await api.DeclareAsync("first", "{'x-message-ttl':0,'x-dead-letter-exchange':'','x-dead-letter-routing-key':'second'}");
+        await api.PublishAsync("first", "x");
+        await api.WaitForReadyAsync("dead", 1);
+
+        Assert.Equal(1, (int)(await api.ExpectAsync(200, "POST queues/@/dead/replay", "{'destination':'first'}"))["replayed"]!);
+
+        await Eventually.Holds(async () => await api.PeekAsync("dead") is ["x"]);
+        var deaths = (await api.GetAsync("queues/@/dead/peek"))[0]!["properties"]!["headers"]!["x-death"];
+        Assert.Equal(["second 1", "first 1"], Rows(deaths, "queue", "count"));
+    }
+
+    [Fact]
     public async Task A_replay_ends_although_its_messages_die_again()
     {
         using var api = await InNewHostAsync(clusters.Single);

@@ -41,6 +41,25 @@ public sealed class AmqpLimitTests(LimitedNode node) : IClassFixture<LimitedNode
     }
 
     [Fact]
+    public async Task A_compressed_Kafka_record_cannot_exceed_the_size_of_a_message()
+    {
+        await using var connection = await cluster.ConnectAsync();
+        var channel = await connection.CreateChannelAsync();
+        var queue = await channel.DurableAsync();
+        await using var producer = new Client.KafkaProducer(new Client.ProducerOptions
+        {
+            BootstrapServers = cluster.Kafka.BootstrapServers, Compression = Records.CompressionCodec.Gzip, MaxRequestBytes = 8 << 20,
+        });
+
+        var error = await Assert.ThrowsAnyAsync<Client.KafkaException>(
+            () => producer.ProduceAsync(new Client.ProducerRecord($"queue.{queue}", null, new string('x', 3 << 20))));
+        await producer.ProduceAsync(new Client.ProducerRecord($"queue.{queue}", null, "small"));
+
+        Assert.Contains("max.decompressed.message.bytes", error.Message);
+        Assert.Equal("small", await channel.DrainAsync(queue));
+    }
+
+    [Fact]
     public async Task Dead_letters_reach_a_consumer_while_they_fill_the_transient_memory()
     {
         await using var connection = await cluster.ConnectAsync();

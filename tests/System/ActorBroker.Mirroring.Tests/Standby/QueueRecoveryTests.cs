@@ -96,6 +96,55 @@ public sealed class QueueRecoveryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_failover_reports_a_dead_letter_that_was_not_mirrored()
+    {
+        await east.DeclareAsync("dead");
+        await east.DeclareAsync("work", ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", "dead"));
+        await east.PublishAsync("dead", "earlier");
+        await east.PublishAsync("work", "rejected");
+        await LinkAsync("--topics .*");
+        foreach (var topic in (string[])[Main, "queue.work", "queue.dead", $"{Main}-delay-22"])
+        {
+            await clusters.CaughtUpAsync(topic);
+        }
+
+        await new LinksShell(West).LinksAsync("--pause --topic queue.dead");
+        await east.Channel.BasicRejectAsync((await east.Channel.BasicGetAsync("work", autoAck: false))!.DeliveryTag, requeue: false);
+        await ExpectProgressAsync(West, start: 1, lag: 0, "queue.work");
+
+        // The round that copies this progress has started after the dead letter was stored, and so has its checkpoint.
+        await east.TakeAsync("jobs");
+        await ExpectProgressAsync(West, start: 1, lag: 1);
+        await East.Nodes[0].KillAsync();
+
+        var output = await new LinksShell(West).LinksAsync("--failover --yes");
+
+        Assert.Contains("Dead letters that left queue.work shortly before the failover", output, StringComparison.Ordinal);
+        Assert.Contains("Delayed messages that moved on", output, StringComparison.Ordinal);
+        Assert.Contains("missing from the mirrors of queue.dead (at least 1)", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_message_whose_delivery_the_link_has_not_copied_is_flagged()
+    {
+        await LinkAsync("--topics .*");
+        await clusters.CaughtUpAsync(Main);
+        await clusters.CaughtUpAsync("queue.fed");
+        await ExpectFeedAsync(West);
+        await new LinksShell(West).LinksAsync("--pause");
+        Assert.Equal("old", await east.TakeTextAsync("fed"));
+        await East.Nodes[0].KillAsync();
+
+        await new LinksShell(West).LinksAsync("--failover --yes");
+
+        await using var west = await ConnectWhenAwakeAsync();
+        await west.PublishAsync("fed", "new");
+        Assert.Equal(
+            [("old", true), ("new", false)],
+            (await west.TakeAsync("fed", 2)).Select(static message => (QueueUser.TextOf(message), message.Redelivered)));
+    }
+
+    [Fact]
     public async Task A_mirror_skips_the_messages_that_the_source_has_finished_meanwhile()
     {
         await LinkAsync("--topics .*");
@@ -150,9 +199,9 @@ public sealed class QueueRecoveryTests : IAsyncLifetime
         Assert.Equal("kept", await west.TakeTextAsync("fed"));
     }
 
-    private static Task ExpectProgressAsync(TestKafka cluster, long start, long lag) =>
+    private static Task ExpectProgressAsync(TestKafka cluster, long start, long lag, string group = Jobs) =>
         Eventually.Holds(async () =>
-            await cluster.Admin.ListShareGroupOffsetsAsync(Jobs) is [var found] && (found.StartOffset, found.Lag) == (start, lag));
+            await cluster.Admin.ListShareGroupOffsetsAsync(group) is [var found] && (found.StartOffset, found.Lag) == (start, lag));
 
     private static Task ExpectFeedAsync(TestKafka cluster, long offset = 2) => Eventually.Holds(async () =>
         (await cluster.Admin.ListGroupsAsync())

@@ -1,0 +1,10 @@
+namespace ActorBroker.Queues.Core;
+
+/// <summary>Where a consumer of a stream starts. A position outside the log stands for its nearer end.</summary>
+/// <param name="SinceMs">The time of the first message, which takes precedence over the offset.</param>
+internal sealed record StreamStart(long Offset, long? SinceMs = null)
+{
+    public static StreamStart Last { get; } = new(-1);
+
+    public static StreamStart Next { get; } = new(-2);
+}
