@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using ActorBroker.Azure.Administration.Emulator;
 using ActorBroker.Http.Hosting;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Services;
@@ -77,7 +78,10 @@ internal sealed class LoadedHost : IAsyncDisposable
             ObjectDisposedException.ThrowIf(isStopping, this);
             if (!protocols.TryGetValue(port.Service!, out var host))
             {
-                host = protocols[port.Service!] = new(services, port.Service!, protocol.MaxConnections, protocol.LoginTimeoutMs);
+                host = protocols[port.Service!] = new(services, port.Service!, protocol.MaxConnections, protocol.LoginTimeoutMs)
+                {
+                    HttpHost = accepted => Http.ServeAsync(accepted),
+                };
             }
 
             host.Listener.Accept(connection, endpoint);
@@ -122,6 +126,10 @@ internal sealed class LoadedHost : IAsyncDisposable
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public Task<string?> FindBusyQueueAsync() => LoadedQueues.FindBusyAsync(services);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public Task<List<string>> ImportAzureConfigAsync(byte[] file, CancellationToken cancellation) =>
+        LoadedQueues.ImportAsync(services, file, cancellation);
 
     /// <inheritdoc cref="HostedServices.ListAsync"/>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -173,6 +181,21 @@ internal sealed class LoadedHost : IAsyncDisposable
             }
         }
 
+        public static async Task<List<string>> ImportAsync(ServiceHost services, byte[] file, CancellationToken cancellation)
+        {
+            try
+            {
+                var queues = (await services.GetAsync<QueueService>(QueueService.Name, cancellation).ConfigureAwait(false))!;
+                var results = await new EmulatorImport(queues, queues.Context.Self, file).RunAsync(isDryRun: false, cancellation)
+                    .ConfigureAwait(false);
+                return [.. from one in results where one.Outcome == ImportOutcome.Rejected select $"{one.Kind} {one.Name}: {one.Detail}"];
+            }
+            catch (ServiceException error)
+            {
+                return [error.Message];
+            }
+        }
+
         public static Task<string?> FindBusyAsync(ServiceHost services) =>
             services[QueueService.Name].Current is { Started.Task.IsCompleted: true, Stopping.IsCancellationRequested: false } running
                 ? QueueSettling.FindBusyAsync((QueueService)running.Service)
@@ -185,13 +208,20 @@ internal sealed class LoadedHost : IAsyncDisposable
         private readonly Task<HttpHost> starting = Task.Run(() => HttpHost.StartAsync(
             services,
             from entry in catalog
-            where entry.Prefix is not null
-            select new ServiceMount(entry.Name, entry.Prefix!, entry.Name == ConsoleService.Name) { ListenerSetting = entry.ListenerSetting }));
+            where entry.Prefix is not null || entry.IsExclusive
+            select new ServiceMount(entry.Name, entry.Prefix ?? "", entry.Name == ConsoleService.Name)
+            {
+                ListenerSetting = entry.ListenerSetting,
+                IsExclusive = entry.IsExclusive,
+            }));
 
         public bool IsFaulted => starting.IsFaulted;
 
         public async Task ServeAsync(Socket connection, ServiceEndpoint endpoint) =>
             (await starting.ConfigureAwait(false)).Listener.Accept(connection, endpoint);
+
+        public async Task ServeAsync(AcceptedConnection accepted) =>
+            await (await starting.ConfigureAwait(false)).ServeAsync(accepted).ConfigureAwait(false);
 
         public async Task ServeAsync(Stream channel) => (await starting.ConfigureAwait(false)).Serve(channel);
 

@@ -43,7 +43,9 @@ internal sealed class NodeServices : IAsyncDisposable
         {
             if (service.Listener is { } listener)
             {
-                Report(service.Name, service.ListenerSetting, listener, Open(() => OpenHttp(listener, service.Name)));
+                Report(service.Name, service.ListenerSetting, listener, Open(() => service.IsExclusive
+                    ? OpenExclusive(listener, service)
+                    : OpenHttp(listener, service.Name)));
             }
 
             foreach (var (address, tls) in service.Protocol?.Ports ?? [])
@@ -107,6 +109,14 @@ internal sealed class NodeServices : IAsyncDisposable
             ? loaded.Result.FindBusyQueueAsync()
             : Task.FromResult<string?>(null);
 
+    /// <summary>Imports an emulator's Config.json as the node itself, and describes what was rejected.</summary>
+    public async Task<List<string>> ImportAzureConfigAsync(byte[] file, CancellationToken cancellation)
+    {
+        Task<List<string>>? importing = null;
+        await UseHostAsync(loaded => Task.FromResult(importing = loaded.ImportAzureConfigAsync(file, cancellation)), null).ConfigureAwait(false);
+        return await (importing ?? throw new IOException("The node's services are stopping or failed to start.")).ConfigureAwait(false);
+    }
+
     /// <summary>Stops the services. Call it before stopping the node, so that they can flush and commit.</summary>
     public ValueTask DisposeAsync()
     {
@@ -146,6 +156,12 @@ internal sealed class NodeServices : IAsyncDisposable
         var port = new ServicePort(address) { Service = service, Encryption = httpEncryption };
         WarnAboutExposure(port, address, isRestricted: address != configured);
         return port;
+    }
+
+    private ServicePort OpenExclusive(HostPort address, ServiceEntry service)
+    {
+        var encryption = Encrypt(service.ListenerTls, isHttp: true);
+        return new(address) { Service = service.Name, Encryption = encryption };
     }
 
     private ServicePort OpenProtocol(HostPort address, TlsOptions? tls, ServiceEntry service)

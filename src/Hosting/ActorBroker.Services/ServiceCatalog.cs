@@ -1,5 +1,7 @@
 using ActorBroker.Amqp;
 using ActorBroker.Amqp.Management;
+using ActorBroker.Azure.Administration;
+using ActorBroker.Azure.Connections;
 using ActorBroker.Backup.Remote.Scheduling;
 using ActorBroker.Connect.Hosting;
 using ActorBroker.Model.Options;
@@ -37,7 +39,7 @@ internal static class ServiceCatalog
             ActivationTopic = options.Queues.Topic,
         },
         new("amqp", null, (options.Amqp.Listener ?? options.Amqp.TlsListener) is not null && options.Node.Roles.HasFlag(NodeRoles.Broker),
-            static _ => new AmqpService())
+            static _ => new AmqpService(static (endpoint, mailbox, usesSasl) => new Amqp10Connection(endpoint, mailbox, usesSasl)))
         {
             Protocol = new([.. PortsOf(options.Amqp)], options.Amqp.MaxConnections),
         },
@@ -45,6 +47,16 @@ internal static class ServiceCatalog
         {
             Listener = options.Amqp.ManagementListener,
             ListenerSetting = "amqp.management-listener",
+        },
+        new("azure-administration", null,
+            (options.Amqp.Listener ?? options.Amqp.TlsListener ?? options.Azure.AdministrationListener) is not null
+                && options.Node.Roles.HasFlag(NodeRoles.Broker),
+            static _ => new AdministrationService())
+        {
+            IsExclusive = true,
+            Listener = options.Azure.AdministrationListener,
+            ListenerSetting = "azure.administration-listener",
+            ListenerTls = options.Amqp.Tls,
         },
         new("backup", null, options.Backup.Store is not null && options.Node.Roles.HasFlag(NodeRoles.Broker),
             static node => new BackupService(() => node()?.Image?.Credentials

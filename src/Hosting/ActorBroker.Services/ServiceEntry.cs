@@ -5,7 +5,7 @@ namespace ActorBroker.Services;
 
 /// <summary>Declares a service without loading its assembly.</summary>
 /// <param name="Name">The name in logs and metrics, which is also that of its settings section.</param>
-/// <param name="Prefix">The path prefix on the console's port; null for a service without HTTP routes.</param>
+/// <param name="Prefix">The path prefix on the console's port; null for a service without HTTP routes there.</param>
 /// <param name="Create">Creates the <see cref="INodeService"/>. Naming that type here would load the runtime.</param>
 internal sealed record ServiceEntry(string Name, string? Prefix, bool IsEnabled, Func<Func<BrokerNode?>, object> Create)
 {
@@ -14,6 +14,12 @@ internal sealed record ServiceEntry(string Name, string? Prefix, bool IsEnabled,
 
     /// <summary>Gets the setting that <see cref="Listener"/> comes from.</summary>
     public string ListenerSetting { get; init; } = $"{Name}.listener";
+
+    /// <summary>Gets whether the service has HTTP routes only on its own ports, and authenticates their requests itself.</summary>
+    public bool IsExclusive { get; init; }
+
+    /// <summary>Gets the certificates of an exclusive service's <see cref="Listener"/>. Other services use the console's.</summary>
+    public TlsOptions? ListenerTls { get; init; }
 
     /// <summary>Gets the ports and limits of a <see cref="Runtime.Listeners.IConnectionService"/>; null for other services.</summary>
     public ServiceProtocol? Protocol { get; init; }

@@ -49,12 +49,12 @@ internal static class AtomXml
     {
         try
         {
-            request.Http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = MaxBodyBytes;
+            // Kestrel can skip a body that was rejected by its declared length, and so keep the connection.
+            request.Http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize =
+                request.Http.Request.ContentLength > MaxBodyBytes ? throw TooLarge() : MaxBodyBytes;
 
             // Python declares its encoding as "utf8", which an XmlReader on bytes rejects.
-            var text = request.Http.Request.ContentLength > MaxBodyBytes
-                ? throw TooLarge()
-                : Utf8.GetString(await request.ReadBodyAsync()).TrimStart('\uFEFF');
+            var text = Utf8.GetString(await request.ReadBodyAsync()).TrimStart('\uFEFF');
             return Parse(text) is { Name.LocalName: "entry" } entry && entry.Child("content")?.Children().ToList() is [var description]
                 ? description
                 : throw QueueException.Invalid("The body must be an Atom entry with one description, such as a QueueDescription.");

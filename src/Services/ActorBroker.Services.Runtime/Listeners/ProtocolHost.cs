@@ -31,6 +31,9 @@ internal sealed class ProtocolHost : IDisposable
 
     public ServiceListener Listener { get; }
 
+    /// <inheritdoc cref="ServiceConnection.HttpHost"/>
+    public Func<AcceptedConnection, Task>? HttpHost { get; init; }
+
     public void Dispose() => checks.Dispose();
 
     private void CloseExpired(int loginTimeoutMs)
@@ -48,7 +51,7 @@ internal sealed class ProtocolHost : IDisposable
             return;
         }
 
-        var connection = new ServiceConnection(accepted, supervisor, instance, host.Authenticator);
+        var connection = new ServiceConnection(accepted, supervisor, instance, host.Authenticator) { HttpHost = HttpHost };
         await using (connection.ConfigureAwait(false))
         {
             connections[connection] = true;

@@ -106,4 +106,7 @@ internal sealed record AcceptedConnection(Stream Stream, Socket Socket, ServiceE
     public IPAddress Address => RemoteEndPoint.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : RemoteEndPoint.Address;
 
     public string? CertificatePrincipal { get; init; }
+
+    /// <summary>Gets the bytes that were read from <see cref="Stream"/> to recognize the protocol.</summary>
+    public ReadOnlyMemory<byte> FirstBytes { get; init; }
 }
