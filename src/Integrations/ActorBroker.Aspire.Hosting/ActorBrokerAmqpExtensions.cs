@@ -5,8 +5,8 @@ namespace Aspire.Hosting;
 /// <summary>Extension methods for a cluster's queues.</summary>
 public static class ActorBrokerAmqpExtensions
 {
-    private const string Endpoint = "amqp";
-    private const string ManagementEndpoint = "amqp-management";
+    internal const string Endpoint = "amqp";
+    internal const string ManagementEndpoint = "amqp-management";
     private const int ContainerPort = 5672;
     private const int ContainerManagementPort = 15672;
 

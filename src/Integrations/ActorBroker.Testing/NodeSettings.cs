@@ -59,11 +59,17 @@ internal static class NodeSettings
             Cluster = loaded.Cluster is { Cookie: "" } && wanted.Brokers > 1
                 ? loaded.Cluster with { Cookie = Guid.NewGuid().ToString("N") }
                 : loaded.Cluster,
+            Azure = wanted.Amqp ? loaded.Azure with { Keys = WithUserKeys(loaded.Azure.Keys, wanted) } : loaded.Azure,
             Network = loaded.Network with { CheckAdvertised = false },
             Sql = wanted.DataDirectory is null && loaded.Sql.StateDir is null ? loaded.Sql with { StateInMemory = true } : loaded.Sql,
             Storage = loaded.Storage with { Scrub = loaded.Storage.Scrub with { Enabled = false } },
         };
     }
+
+    /// <summary>Returns a key for each user, in their order, and then the other configured keys.</summary>
+    private static Dictionary<string, Secret> WithUserKeys(IReadOnlyDictionary<string, Secret> configured, TestKafkaOptions wanted) =>
+        wanted.Users.Keys.Union(configured.Keys, StringComparer.OrdinalIgnoreCase).ToDictionary(
+            static name => name, name => configured.GetValueOrDefault(name) ?? new(Guid.NewGuid().ToString("N")), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Those of one node.</summary>
     /// <param name="port">Where clients find it; 0 for any.</param>

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Text;
 using ActorBroker.Node;
 using ActorBroker.Storage.Files;
 using ActorBroker.Testing.Timing;
@@ -56,6 +57,10 @@ public sealed partial class TestKafka : IAsyncDisposable
     /// <inheritdoc cref="AmqpAddress" path="/exception"/>
     public Uri AmqpManagementAddress => nodes[0].AmqpManagementAddress;
 
+    /// <summary>Gets the first node's <see cref="TestNode.AzureConnectionString"/>. Every node serves all entities and hubs.</summary>
+    /// <inheritdoc cref="AmqpAddress" path="/exception"/>
+    public string AzureConnectionString => nodes[0].AzureConnectionString;
+
     /// <summary>Gets the nodes, ordered by id. Ids start at 1.</summary>
     public IReadOnlyList<TestNode> Nodes => nodes;
 
@@ -79,7 +84,7 @@ public sealed partial class TestKafka : IAsyncDisposable
     /// <summary>
     /// Starts a cluster, and completes when all nodes have joined and serve clients and the configured topics exist.
     /// </summary>
-    /// <exception cref="ArgumentException">The options are invalid.</exception>
+    /// <exception cref="ArgumentException">The options are invalid, or a <c>Config.json</c> has an entity that is.</exception>
     /// <exception cref="Configuration.OptionsException">
     /// A setting is unknown or has an invalid value. The message suggests a correction.
     /// </exception>
@@ -157,6 +162,11 @@ public sealed partial class TestKafka : IAsyncDisposable
         };
     }
 
+    /// <summary>Returns the first node's connection string for a user, or for a key of <c>azure.keys</c>.</summary>
+    /// <exception cref="ArgumentException">The cluster has neither a user nor a key with that name.</exception>
+    /// <inheritdoc cref="AmqpAddress" path="/exception"/>
+    public string AzureConnectionStringOf(string user) => nodes[0].AzureConnectionStringOf(user);
+
     /// <summary>Files in memory that nodes have open; none after <see cref="DisposeAsync"/>.</summary>
     internal int OpenFiles => memory?.OpenCount ?? 0;
 
@@ -205,6 +215,15 @@ public sealed partial class TestKafka : IAsyncDisposable
             foreach (var made in await Admin.CreateTopicsAsync(options.Topics, cancellation: limit.Token).ConfigureAwait(false))
             {
                 made.ThrowIfFailed();
+            }
+        }
+
+        foreach (var path in options.AzureConfigs)
+        {
+            var file = TextInput.ReadBytes(path, TextInput.MaxDataBytes).ToArray();
+            if (await nodes[0].ImportAzureConfigAsync(file, limit.Token).ConfigureAwait(false) is [_, ..] rejected)
+            {
+                throw new ArgumentException($"Failed to import {path}:\n{string.Join('\n', rejected)}");
             }
         }
     }

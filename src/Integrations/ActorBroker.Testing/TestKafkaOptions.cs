@@ -16,6 +16,7 @@ public sealed class TestKafkaOptions
 
     private readonly List<NewTopic> topics = [];
     private readonly List<AclBinding> acls = [];
+    private readonly List<string> azureConfigs = [];
     private readonly Dictionary<string, string> configs = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> users = new(StringComparer.Ordinal);
 
@@ -41,8 +42,9 @@ public sealed class TestKafkaOptions
     public bool Http { get; set; }
 
     /// <summary>
-    /// Gets or sets whether each node serves RabbitMQ's clients at <see cref="TestNode.AmqpAddress"/>, and its
-    /// management API at <see cref="TestNode.AmqpManagementAddress"/>. The default is false.
+    /// Gets or sets whether each node serves RabbitMQ's clients at <see cref="TestNode.AmqpAddress"/>, its management
+    /// API at <see cref="TestNode.AmqpManagementAddress"/>, and Azure's SDKs for Service Bus and Event Hubs at
+    /// <see cref="TestKafka.AzureConnectionString"/>. The default is false.
     /// </summary>
     public bool Amqp { get; set; }
 
@@ -72,6 +74,8 @@ public sealed class TestKafkaOptions
     internal IReadOnlyList<NewTopic> Topics => topics;
 
     internal IReadOnlyList<AclBinding> Acls => acls;
+
+    internal IReadOnlyList<string> AzureConfigs => azureConfigs;
 
     internal IReadOnlyDictionary<string, string> Configs => configs;
 
@@ -108,6 +112,19 @@ public sealed class TestKafkaOptions
     public TestKafkaOptions Config(string name, string value)
     {
         configs[name] = value;
+        return this;
+    }
+
+    /// <summary>
+    /// Adds the <c>Config.json</c> of Microsoft's emulator for Service Bus or Event Hubs, whose entities and hubs are
+    /// created at startup. It also sets <see cref="Amqp"/>.
+    /// </summary>
+    /// <param name="path">The path of the file.</param>
+    public TestKafkaOptions AzureConfig(string path)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        azureConfigs.Add(path);
+        Amqp = true;
         return this;
     }
 

@@ -27,8 +27,12 @@ public sealed class TestNode
 
     /// <param name="optionsAt">With which it starts, by the port for clients.</param>
     /// <param name="environmentOn">What it has of this process, by its disk.</param>
-    /// <param name="port">Where clients find it; 0 for any, which only a node alone may have: others start again by themselves when their cluster went on without them.</param>
-    internal TestNode(int id, IFileSystem files, Func<int, BrokerOptions> optionsAt, Func<IFileSystem, NodeEnvironment> environmentOn, int port)
+    /// <param name="port">
+    /// Where clients find it; 0 for any, which only a node alone may have: others start again by themselves when their
+    /// cluster went on without them.
+    /// </param>
+    internal TestNode(
+        int id, IFileSystem files, Func<int, BrokerOptions> optionsAt, Func<IFileSystem, NodeEnvironment> environmentOn, int port)
     {
         (Id, Port) = (id, port);
         disk = new NodeDisk(files);
@@ -45,7 +49,8 @@ public sealed class TestNode
     /// <summary>Gets the base URL of the console and the HTTP APIs, which stays the same across restarts.</summary>
     /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Http"/> is not set.</exception>
     public Uri HttpAddress => httpAddress
-        ?? throw new InvalidOperationException($"Node {Id} has no HTTP port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Http)}");
+        ?? throw new InvalidOperationException(
+            $"Node {Id} has no HTTP port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Http)}");
 
     /// <summary>
     /// Gets the <c>amqp</c> URI, or with TLS the <c>amqps</c> URI, without credentials. It stays the same across
@@ -57,6 +62,15 @@ public sealed class TestNode
     /// <summary>Gets the base URL of RabbitMQ's management API, which stays the same across restarts.</summary>
     /// <inheritdoc cref="AmqpAddress" path="/exception"/>
     public Uri AmqpManagementAddress => AmqpAddresses.Management;
+
+    /// <summary>
+    /// Gets the connection string for Azure's Service Bus and Event Hubs SDKs, including the administration client. It
+    /// has the key of the first user, or else the first of <c>azure.keys</c>, or else that of Microsoft's emulator.
+    /// </summary>
+    /// <inheritdoc cref="AmqpAddress" path="/exception"/>
+    public string AzureConnectionString => optionsAt(Port).Azure.Keys.Keys.FirstOrDefault() is { } first
+        ? AzureConnectionStringOf(first)
+        : ConnectionStringOf("RootManageSharedAccessKey", "SAS_KEY_VALUE");
 
     internal bool HasAmqp { get; init; }
 
@@ -220,6 +234,23 @@ public sealed class TestNode
 
     /// <inheritdoc cref="NodeServices.FindBusyQueueAsync"/>
     internal Task<string?> FindBusyQueueAsync() => services?.FindBusyQueueAsync() ?? Task.FromResult<string?>(null);
+
+    /// <inheritdoc cref="NodeServices.ImportAzureConfigAsync"/>
+    internal Task<List<string>> ImportAzureConfigAsync(byte[] file, CancellationToken cancellation) =>
+        services!.ImportAzureConfigAsync(file, cancellation);
+
+    internal string AzureConnectionStringOf(string user)
+    {
+        var keys = optionsAt(Port).Azure.Keys;
+        return keys.TryGetValue(user, out var key)
+            ? ConnectionStringOf(user, key.Value)
+            : throw new ArgumentException(
+                $"The cluster was started without user '{user}'{TestKafkaOptions.Nearest(user, keys.Keys)}", nameof(user));
+    }
+
+    private string ConnectionStringOf(string name, string key) =>
+        $"Endpoint=sb://127.0.0.1:{AmqpAddress.Port};SharedAccessKeyName={name};SharedAccessKey={key}"
+        + (AmqpAddress.Scheme == "amqp" ? ";UseDevelopmentEmulator=true" : "");
 
     private BrokerOptions WithAmqp(BrokerOptions options)
     {

@@ -31,6 +31,23 @@ public sealed class AmqpEndpointTests
     }
 
     [Fact]
+    public async Task Azure_s_SDKs_get_a_connection_string_for_the_AMQP_port()
+    {
+        var kafka = application.AddActorBroker("messaging").WithProgram(GetType().Assembly.Location);
+
+        var bus = kafka.AddAzureMessaging("bus", "Config.json").Resource;
+
+        var endpoint = kafka.Resource.Annotations.OfType<EndpointAnnotation>().Single(static one => one.Name == "amqp");
+        endpoint.AllocatedEndpoint = new AllocatedEndpoint(endpoint, "localhost", endpoint.Port!.Value);
+        Assert.Equal(
+            $"Endpoint=sb://localhost:{endpoint.Port};SharedAccessKeyName=RootManageSharedAccessKey;SharedAccessKey=SAS_KEY_VALUE;"
+            + "UseDevelopmentEmulator=true",
+            await bus.ConnectionStringExpression.GetValueAsync(default));
+        Assert.Equal($"127.0.0.1:{endpoint.Port}", Resources.Setting(await Resources.ArgumentsOf(kafka.Resource), "amqp.listener"));
+        Assert.Same(kafka.Resource, kafka.AddAzureMessaging("hubs").Resource.Parent);
+    }
+
+    [Fact]
     public async Task Only_the_first_container_opens_the_ports()
     {
         var kafka = application.AddActorBrokerContainer("messaging").WithAmqp().WithBrokers(2);
