@@ -11,11 +11,21 @@ internal static class QueueInventory
 {
     public static IEnumerable<InventoryObject> Of(TopologyState state, QueueServiceOptions options) =>
         state.Queues.Values.Where(static queue => queue is { Topic: not null, Name.VirtualHost: not VirtualHostDefinition.Hidden })
-            .Select(static queue => new InventoryObject(
+            .Select(queue => new InventoryObject(
                 InventoryObject.Queue,
                 queue.Topic!,
-                [new(Reads, InventoryResourceType.Topic, queue.Topic!), new(Owns, InventoryResourceType.Group, queue.Topic!)]))
+                [
+                    new(Reads, InventoryResourceType.Topic, queue.Topic!), new(Owns, InventoryResourceType.Group, queue.Topic!),
+                    .. InventoryResource.Topics(Writes, DestinationsOf(state, queue).Select(static next => next.Topic).OfType<string>()),
+                ]))
             .Concat(ListExchanges(state, options));
+
+    /// <summary>Returns the queues to which a Service Bus entity passes messages: its subscriptions and forwarding targets.</summary>
+    public static IEnumerable<QueueDefinition> DestinationsOf(TopologyState state, QueueDefinition queue) => queue.Bus is not { } entity
+        ? []
+        : state.SubscriptionsOf(queue.Name).OrderBy(static subscription => subscription.Name.Name, StringComparer.Ordinal)
+            .Concat(new[] { entity.ForwardTo, entity.ForwardDeadLettersTo }.OfType<string>().Select(state.FindEntity).OfType<QueueDefinition>())
+            .DistinctBy(static next => next.Id);
 
     private static IEnumerable<InventoryObject> ListExchanges(TopologyState state, QueueServiceOptions options)
     {

@@ -13,11 +13,15 @@ internal sealed class QueueMetrics(QueueService service)
 
     private const int MaxFindings = 20;
 
-    private IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Queues => service.Hosts.Active.Where(static one => !IsDelay(one.Queue));
+    /// <summary>Gets the clients' queues. The messages that a stream retains are not a backlog.</summary>
+    private IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Queues => service.Hosts.Active.Where(static one => !IsDelay(one.Queue))
+        .Select(static one => one.Queue.IsStream ? (one.Queue, one.Stats with { Ready = 0 }) : one);
 
     /// <summary>Gets the durable queues that most need attention.</summary>
     private IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Labeled => Queues.Where(static one => one.Queue.Topic is not null)
-        .OrderByDescending(static one => (one.Stats.Counters.Dropped > 0, one.Stats.Ready + one.Stats.Unacknowledged, one.Queue.Id))
+        .OrderByDescending(static one => (
+            one.Stats.Counters.Dropped + (one.Stats.Bus?.DeadLetters ?? 0) + (one.Stats.Bus?.TransferDeadLetters ?? 0) > 0,
+            one.Stats.Ready + one.Stats.Unacknowledged, one.Queue.Id))
         .Take(MaxLabeledQueues);
 
     public void Register()
@@ -50,6 +54,9 @@ internal sealed class QueueMetrics(QueueService service)
         QueueGauge("consumers", static stats => stats.Consumers, "Consumers, by queue");
         QueueGauge("head.age.seconds", stats => Math.Max(0, service.Shared.NowMs - stats.HeadEnqueuedMs ?? 0) / 1000,
             "How long the next message has waited, by queue");
+        EntityGauge("dead.letters", static counts => counts.DeadLetters + counts.TransferDeadLetters, "Dead letters, by Service Bus entity");
+        EntityGauge("scheduled", static counts => counts.Scheduled, "Scheduled messages, by Service Bus entity");
+        EntityGauge("deferred", static counts => counts.Deferred, "Deferred messages, by Service Bus entity");
         QueueCounter("published", static stats => stats.Counters.Published, "Messages added, by queue");
         QueueCounter("acknowledged", static stats => stats.Counters.Acknowledged, "Messages acknowledged, by queue");
         QueueCounter("dropped", static stats => stats.Counters.Dropped, "Messages dropped, by queue");
@@ -64,14 +71,17 @@ internal sealed class QueueMetrics(QueueService service)
         void QueueGauge(string name, Func<QueueStats, long> read, string description) =>
             meter.CreateObservableGauge($"actorbroker.queue.{name}", () => Measure(read), description: description);
 
+        void EntityGauge(string name, Func<BusCounts, long> read, string description) => meter.CreateObservableGauge(
+            $"actorbroker.queue.{name}", () => Measure(stats => read(stats.Bus!), onlyEntities: true), description: description);
+
         void QueueCounter(string name, Func<QueueStats, long> read, string description) =>
             meter.CreateObservableCounter($"actorbroker.queue.{name}", () => Measure(read), description: description);
     }
 
     private static bool IsDelay(QueueDefinition queue) => queue.Name.VirtualHost == VirtualHostDefinition.Hidden;
 
-    private IEnumerable<Measurement<long>> Measure(Func<QueueStats, long> read) =>
-        Labeled.Select(
+    private IEnumerable<Measurement<long>> Measure(Func<QueueStats, long> read, bool onlyEntities = false) =>
+        Labeled.Where(one => !onlyEntities || one.Stats.Bus is not null).Select(
             one => new Measurement<long>(read(one.Stats), new("vhost", one.Queue.Name.VirtualHost), new("queue", one.Queue.Name.Name)));
 
     private IEnumerable<string> FindProblems()

@@ -12,8 +12,16 @@ export interface Queue extends Named {
     policy: string | null; effective_policy_definition: Fields; node?: string; problem?: string | null; consumers?: number;
     messages?: number; messages_ready?: number; messages_unacknowledged?: number; message_bytes_ready?: number;
     head_message_enqueued_at?: number | null; consumer_details?: Consumer[];
-    message_stats?: Record<"publish" | "ack" | "dead_letter" | "drop" | "reject_publish", number>;
+    message_stats?: Record<"publish" | "ack" | "dead_letter" | "drop" | "reject_publish", number>; service_bus?: Entity;
 }
+/** What a Service Bus queue, topic or subscription has in addition. A list has neither its rules nor its destinations. */
+export interface Entity {
+    kind: "queue" | "topic" | "subscription"; path: string; settings: Record<string, string>; topic?: string; subscriptions?: number;
+    rules?: Rule[]; destinations?: string[];
+    counts?: Record<"total" | "active" | "deferred" | "scheduled" | "dead_letters" | "transfer_dead_letters" | "sessions", number>;
+}
+export interface Rule { name: string; filter: string; action: string | null }
+export type Subqueue = "" | "dead-letters" | "transfer-dead-letters";
 export interface Exchange extends Named { type: string; durable: boolean; auto_delete: boolean; internal: boolean; arguments: Fields;
     policy: string | null; topic: string | null }
 export interface Binding { vhost: string; source: string; destination: string; destination_type: "queue" | "exchange";
@@ -21,7 +29,8 @@ export interface Binding { vhost: string; source: string; destination: string; d
 export interface Connection extends Named { user: string; node: string; state: string; channels: number; connected_at: number;
     user_provided_name: string | null; client_properties: Fields }
 export interface QueueMessage { exchange: string; routing_key: string; redelivered: boolean; payload: string; payload_bytes: number;
-    payload_encoding: string; properties: Fields & { headers?: Fields } }
+    message_count: number; payload_encoding: string; properties: Fields & { headers?: Fields };
+    service_bus?: Fields & { sequence_number: number; state: string } }
 export interface Replay { replayed: number; skipped: number; failure: string | null; queues: { name: string; messages: number }[];
     reasons: { reason: string; messages: number }[] }
 
@@ -45,6 +54,12 @@ export const fieldsText = (fields: Fields): string =>
 
 export const lifetimeOf = (queue: Queue): string =>
     (queue.exclusive ? "exclusive" : queue.durable ? "durable" : "transient") + (queue.auto_delete ? ", auto-delete" : "");
+
+export const typeOf = (queue: Queue): string =>
+    (queue.service_bus ? `Service Bus ${queue.service_bus.kind}` : `${queue.type}, ${lifetimeOf(queue)}`);
+
+export const deadLettersOf = ({ service_bus: entity }: Queue): number | null =>
+    (entity?.counts ? entity.counts.dead_letters + entity.counts.transfer_dead_letters : null);
 
 /** Returns the latest entry of a message's x-death header. Any publisher can set that header, so its shape is checked. */
 export function deathOf(message: QueueMessage): { queue: string; reason: string } | null {

@@ -2,11 +2,14 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { request } from "../api/client";
 import { forget, useApi } from "../api/hooks";
-import { type Consumer, fieldsText, lifetimeOf, managementPath, mayChangeQueues, type Named, type Queue, type Replay } from "../api/queues";
+import {
+    type Consumer, fieldsText, managementPath, mayChangeQueues, type Named, type Queue, queueLink, type Replay, type Subqueue, typeOf,
+} from "../api/queues";
 import { route } from "../router";
 import { ago, bytes, count, none, plural, visible } from "../ui/format";
 import { ActionDialog, DeleteDialog, Dialog, Facts, Field, Page, Section, Show, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
+import { EntityCounts, EntitySections } from "./QueueEntity";
 import { Bindings } from "./QueueExchanges";
 import { QueueMessages } from "./QueueMessages";
 
@@ -23,45 +26,65 @@ export function QueuePage({ vhost, name }: Named): JSX.Element {
     const loaded = useApi<Queue>(path, 2000);
     const [dialog, setDialog] = useState<"replay" | "purge" | "delete" | null>(null);
     const [changes, setChanges] = useState(0);
+    const [part, setPart] = useState<Subqueue>("");
     const close = () => setDialog(null);
     const changed = () => {
         setChanges((before) => before + 1);
         loaded.reload();
     };
     const queue = loaded.data;
+    const entity = queue?.service_bus;
+    const purged = {
+        "": { noun: "ready message", count: queue?.messages_ready },
+        "dead-letters": { noun: "dead letter", count: entity?.counts?.dead_letters },
+        "transfer-dead-letters": { noun: "transfer dead letter", count: entity?.counts?.transfer_dead_letters },
+    }[part];
     const under = (
         <>
             <a href="/queues">Queues</a> · virtual host {visible(vhost)}
-            {queue && <> · {queue.type}, {lifetimeOf(queue)} · <QueueState queue={queue} /></>}
+            {queue && <> · {typeOf(queue)} · <QueueState queue={queue} /></>}
         </>
     );
     const actions = queue && !queue.exclusive && mayChangeQueues() && (
         <>
-            <button type="button" disabled={!queue.messages_ready} onClick={() => setDialog("replay")}>Replay dead letters</button>
-            <button type="button" class="danger" disabled={!queue.messages_ready} onClick={() => setDialog("purge")}>Purge</button>
+            <button type="button" disabled={!(entity ? entity.counts?.dead_letters : queue.messages_ready)}
+                onClick={() => setDialog("replay")}>
+                Replay dead letters
+            </button>
+            <button type="button" class="danger" disabled={!purged.count} onClick={() => setDialog("purge")}>
+                {part ? `Purge ${purged.noun}s` : "Purge"}
+            </button>
             <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>
         </>
     );
     return (
         <Page title={visible(name)} under={under} actions={actions}>
-            <Show of={loaded}>{(shown) => <Details queue={shown} path={path} changes={changes} />}</Show>
-            {dialog === "replay" && <ReplayDialog path={path} name={name} changed={changed} onClose={close} />}
+            <Show of={loaded}>
+                {(shown) => (
+                    <Details queue={shown} path={path}>
+                        <QueueMessages key={`${changes} ${part}`} path={path} queue={shown} part={part} onPart={setPart} />
+                    </Details>
+                )}
+            </Show>
+            {dialog === "replay" && <ReplayDialog path={path} name={name} isEntity={Boolean(entity)} changed={changed} onClose={close} />}
             {dialog === "purge" && (
                 <ActionDialog title={`Purge queue ${visible(name)}`} act="Purge" danger done={`Purged queue ${name}`} onClose={close}
-                    work={() => request("DELETE", `${path}/contents`).then(changed)}>
-                    <p>This permanently deletes {plural(queue?.messages_ready ?? 0, "ready message")}. Those that consumers hold remain.</p>
+                    work={() => request("DELETE", `${path}/contents?subqueue=${part}`).then(changed)}>
+                    <p>This permanently deletes {plural(purged.count ?? 0, purged.noun)}. Those that consumers hold remain.</p>
                 </ActionDialog>
             )}
             {dialog === "delete" && (
-                <DeleteDialog kind="queue" name={name} work={() => request("DELETE", path).then(forget)} then="/queues" onClose={close}
-                    loses="Its messages and bindings are permanently deleted, and its consumers are canceled." />
+                <DeleteDialog kind={entity?.kind ?? "queue"} name={name} work={() => request("DELETE", path).then(forget)} then="/queues"
+                    onClose={close} loses={entity?.kind === "topic"
+                        ? "Its subscriptions and their messages are permanently deleted."
+                        : "Its messages and bindings are permanently deleted, and its consumers are canceled."} />
             )}
         </Page>
     );
 }
 
-function Details({ queue, path, changes }: { queue: Queue; path: string; changes: number }): JSX.Element {
-    const { message_stats: totals, policy, topic } = queue;
+function Details({ queue, path, children }: { queue: Queue; path: string; children: JSX.Element }): JSX.Element {
+    const { message_stats: totals, policy, topic, service_bus: entity } = queue;
     const facts = [
         { name: "Ready", value: count(queue.messages_ready) },
         { name: "Unacknowledged", value: count(queue.messages_unacknowledged) },
@@ -76,25 +99,34 @@ function Details({ queue, path, changes }: { queue: Queue; path: string; changes
                 <div class="failure" role="alert"><p><strong>This queue has a problem:</strong> {visible(queue.problem)}.</p></div>
             )}
             <Facts facts={facts} />
+            {entity && <EntityCounts entity={entity} />}
             <dl class="pairs">
+                {entity?.topic && (
+                    <><dt>Subscribes to</dt><dd><a href={queueLink(queue.vhost, entity.topic)}>{visible(entity.topic)}</a></dd></>
+                )}
                 <dt>Stored in</dt>
                 <dd>{topic ? <a href={route("topics", topic)}>{topic}</a> : "memory"}</dd>
                 <dt>Node</dt><dd>{queue.node ?? none}</dd>
-                <dt>Arguments</dt><dd class="text">{visible(fieldsText(queue.arguments))}</dd>
-                <dt>Policy</dt>
-                <dd class="text">{policy ? visible(`${policy}: ${fieldsText(queue.effective_policy_definition)}`) : none}</dd>
+                {!entity && (
+                    <>
+                        <dt>Arguments</dt><dd class="text">{visible(fieldsText(queue.arguments))}</dd>
+                        <dt>Policy</dt>
+                        <dd class="text">{policy ? visible(`${policy}: ${fieldsText(queue.effective_policy_definition)}`) : none}</dd>
+                    </>
+                )}
                 <dt>Since it was loaded</dt>
                 <dd>
                     {count(totals?.publish)} published, {count(totals?.ack)} acknowledged, {count(totals?.dead_letter)} dead-lettered,
                     {" "}{count(totals?.reject_publish)} rejected while full
                 </dd>
             </dl>
-            <QueueMessages key={changes} path={path} ready={queue.messages_ready ?? 0} />
+            {children}
+            {entity && <EntitySections entity={entity} vhost={queue.vhost} />}
             <Bindings title="Bindings" path={`${path}/bindings`} end="source" />
             <Section title="Consumers">
                 <Table label="Consumers" rows={queue.consumer_details ?? []} columns={consumerColumns}
                     rowKey={(consumer) => `${consumer.channel_details.name} ${consumer.consumer_tag}`}
-                    empty={<p>{queue.consumers ? "Its consumers are Kafka clients, or belong to other users." : "No consumers."}</p>} />
+                    empty={<p>{queue.consumers ? "Its consumers use another protocol, or belong to other users." : "No consumers."}</p>} />
             </Section>
         </>
     );
@@ -108,8 +140,9 @@ const consumerColumns: Column<Consumer>[] = [
         cell: (one) => (!one.ack_required ? "auto-ack" : one.prefetch_count === 0 ? "unlimited" : count(one.prefetch_count)) },
 ];
 
-function ReplayDialog(
-    { path, name, changed, onClose }: { path: string; name: string; changed: () => void; onClose: () => void }): JSX.Element {
+interface ReplayProps { path: string; name: string; isEntity: boolean; changed: () => void; onClose: () => void }
+
+function ReplayDialog({ path, name, isEntity, changed, onClose }: ReplayProps): JSX.Element {
     const [destination, setDestination] = useState("");
     const [limit, setLimit] = useState("");
     const [report, setReport] = useState<Replay | null>(null);
@@ -136,14 +169,19 @@ function ReplayDialog(
 
     return (
         <ActionDialog title={`Replay the dead letters in ${visible(name)}`} act="Replay" work={replay} done={null} onClose={onClose}>
-            <p>Each message moves back to the queue that it came from. A message that cannot be moved stays here.</p>
+            <p>
+                {isEntity ? "Each dead letter becomes a new message of this entity. Those that receivers have locked stay."
+                    : "Each message moves back to the queue that it came from. A message that cannot be moved stays here."}
+            </p>
             <Field label="Number of messages" hint="Leave empty for all that are ready now.">
                 <input type="number" min={1} value={limit} onInput={(event) => setLimit(event.currentTarget.value)} />
             </Field>
-            <Field label="Destination queue" hint="Leave empty to use each message's x-death header.">
-                <input value={destination} autocomplete="off" spellcheck={false}
-                    onInput={(event) => setDestination(event.currentTarget.value)} />
-            </Field>
+            {!isEntity && (
+                <Field label="Destination queue" hint="Leave empty to use each message's x-death header.">
+                    <input value={destination} autocomplete="off" spellcheck={false}
+                        onInput={(event) => setDestination(event.currentTarget.value)} />
+                </Field>
+            )}
         </ActionDialog>
     );
 }

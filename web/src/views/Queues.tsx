@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useApi } from "../api/hooks";
-import { keyOf, lifetimeOf, managementPath, type Queue, queueLink } from "../api/queues";
+import { deadLettersOf, keyOf, managementPath, type Queue, queueLink, typeOf } from "../api/queues";
 import { parts, useParam } from "../router";
 import { count, visible } from "../ui/format";
 import { Facts, Page, Show, Tabs } from "../ui/parts";
@@ -44,8 +44,8 @@ function List(): JSX.Element {
         <>
             <p><strong>There are no queues yet.</strong></p>
             <p>
-                Set <code>amqp.listener</code> and connect a RabbitMQ client, or import your definitions
-                with <code>actorbroker queues --import</code>.
+                Set <code>amqp.listener</code> and connect a RabbitMQ or Service Bus client, or import your
+                definitions with <code>actorbroker queues --import</code>.
             </p>
         </>
     );
@@ -56,11 +56,12 @@ function List(): JSX.Element {
         { name: "Consumers", value: count(totals?.object_totals.consumers) },
         { name: "Connections", value: count(totals?.object_totals.connections), link: "/queues/connections" },
     ];
+    const shown = all.some((queue) => queue.service_bus) ? [...columns, deadLetters] : columns;
     return (
         <>
             <Facts facts={facts} />
             <Search label="Search queues" of="queue" total={all.length} found={rows.length} />
-            <Show of={loaded}>{() => <Table label="Queues" rows={rows} columns={columns} rowKey={keyOf} sort="name" empty={empty} />}</Show>
+            <Show of={loaded}>{() => <Table label="Queues" rows={rows} columns={shown} rowKey={keyOf} sort="name" empty={empty} />}</Show>
         </>
     );
 }
@@ -70,8 +71,7 @@ const columns: Column<Queue>[] = [
         cell: (queue) => <a href={queueLink(queue.vhost, queue.name)}>{visible(queue.name)}</a> },
     { id: "vhost", head: "Virtual host", width: 8, from: "medium", value: (queue) => queue.vhost, title: (queue) => queue.vhost,
         cell: (queue) => visible(queue.vhost) },
-    { id: "type", head: "Type", width: 11, from: "wide", value: (queue) => queue.type, title: lifetimeOf,
-        cell: (queue) => `${queue.type}, ${lifetimeOf(queue)}` },
+    { id: "type", head: "Type", width: 12, from: "wide", value: typeOf, title: typeOf, cell: typeOf },
     { id: "state", head: "State", width: 6.5, value: (queue) => (queue.problem ? "problem" : queue.state),
         title: (queue) => queue.problem ?? "", cell: (queue) => <QueueState queue={queue} /> },
     { id: "ready", head: "Ready", width: 6.5, number: true, value: (queue) => queue.messages_ready ?? null,
@@ -81,3 +81,6 @@ const columns: Column<Queue>[] = [
     { id: "consumers", head: "Consumers", width: 7, from: "medium", number: true, value: (queue) => queue.consumers ?? null,
         cell: (queue) => count(queue.consumers) },
 ];
+
+const deadLetters: Column<Queue> = { id: "dead", head: "Dead letters", width: 7.5, from: "medium", number: true, value: deadLettersOf,
+    cell: (queue) => count(deadLettersOf(queue)) };

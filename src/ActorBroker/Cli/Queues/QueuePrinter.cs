@@ -46,16 +46,36 @@ internal sealed class QueuePrinter(CommandContext context, bool asJson)
             Items(list).Select(item => Array.ConvertAll(columns, column => Cell(item[column.Field]))));
     }
 
+    /// <summary>Adds a column for dead letters if there are Service Bus entities, and shows their kinds as their types.</summary>
+    public void Queues(JsonArray queues)
+    {
+        var entities = asJson ? [] : Items(queues).Where(static queue => queue["service_bus"] is not null).ToList();
+        foreach (var queue in entities)
+        {
+            var (kind, counts) = (queue["service_bus"]!["kind"], queue["service_bus"]!["counts"]);
+            queue["type"] = $"service-bus-{kind}";
+            queue["dead"] = (long?)counts?["dead_letters"] + (long?)counts?["transfer_dead_letters"];
+        }
+
+        Table(queues,
+        [
+            ("VHOST", "vhost"), ("NAME", "name"), ("TYPE", "type"), ("DURABLE", "durable"), ("STATE", "state"),
+            ("#READY", "messages_ready"), ("#UNACKED", "messages_unacknowledged"), .. entities is [] ? [] : new[] { ("#DEAD", "dead") },
+            ("#CONSUMERS", "consumers"), ("POLICY", "policy"),
+        ]);
+    }
+
     public void Bindings(JsonNode list) => Table(list, BindingColumns);
 
     /// <param name="queue">The queue, with its bindings in <c>bindings</c>.</param>
     public void Describe(JsonObject queue)
     {
         var lifetime = (bool?)queue["exclusive"] == true ? "exclusive" : (bool?)queue["durable"] == true ? "durable" : "transient";
-        var counters = queue["message_stats"];
+        var (counters, entity) = (queue["message_stats"], queue["service_bus"]);
         (string Name, string? Value)[] facts =
         [
-            ("Type", $"{queue["type"]}, {lifetime}{((bool?)queue["auto_delete"] == true ? ", auto-delete" : "")}"),
+            ("Type", entity is not null ? $"Service Bus {entity["kind"]} {entity["path"]}"
+                : $"{queue["type"]}, {lifetime}{((bool?)queue["auto_delete"] == true ? ", auto-delete" : "")}"),
             ("State", queue["node"] is { } node ? $"{queue["state"]} on {node}" : $"{queue["state"]}"),
             ("Problem", queue["problem"]?.ToString()),
             ("Topic", queue["topic"]?.ToString()),
@@ -68,7 +88,8 @@ internal sealed class QueuePrinter(CommandContext context, bool asJson)
             ("Totals", counters is null ? null
                 : $"{counters["publish"]} published, {counters["ack"]} acknowledged, "
                     + $"{counters["dead_letter"]} dead-lettered, {counters["drop"]} dropped"),
-            ("Arguments", Cell(queue["arguments"])),
+            ("Arguments", entity is null ? Cell(queue["arguments"]) : null),
+            .. entity is null ? [] : FactsOf(entity),
             ("Policy", queue["policy"] is { } policy ? $"{policy} {Cell(queue["effective_policy_definition"])}" : null),
         ];
         Lines(queue,
@@ -90,7 +111,8 @@ internal sealed class QueuePrinter(CommandContext context, bool asJson)
             + $"{message["payload_bytes"]} bytes"
             + ((bool?)message["redelivered"] == true ? ", redelivered" : "")
             + ($"{message["payload_encoding"]}" is "base64" ? ", Base64" : ""),
-        .. (message["properties"] as JsonObject ?? []).Select(static property => $"  {property.Key}: {Cell(property.Value)}"),
+        .. (message["service_bus"] as JsonObject ?? []).Concat(message["properties"] as JsonObject ?? [])
+            .Select(static property => $"  {property.Key}: {Cell(property.Value)}"),
         .. $"{message["payload"]}".Split('\n'), "",
     ]).DefaultIfEmpty("The queue has no ready messages."));
 
@@ -111,4 +133,27 @@ internal sealed class QueuePrinter(CommandContext context, bool asJson)
                 .Select(static one => one["vhost"] is { } host ? $"  {Cell(one["name"])} (vhost {Cell(host)})" : $"  {Cell(one["name"])}")
                 .Prepend(same.Key)),
     ]);
+
+    /// <summary>Prints the import of a Config.json.</summary>
+    public void Entities(JsonObject report) => Lines(report,
+    [
+        .. Items(report["entities"]).Select(static one =>
+            $"{one["result"],-10} {one["kind"]} {Cell(one["name"])}{(one["detail"] is { } detail ? $": {Cell(detail)}" : "")}"),
+        $"{((bool?)report["dry_run"] == true ? "Dry run, so nothing was changed. " : "")}Created: {report["created"]}, "
+            + $"updated: {report["updated"]}, unchanged: {report["unchanged"]}, rejected: {report["rejected"]}.",
+    ]);
+
+    private static IEnumerable<(string Name, string? Value)> FactsOf(JsonNode entity) =>
+    [
+        ("Dead letters", entity["counts"] is { } counts
+            ? $"{counts["dead_letters"]}, and {counts["transfer_dead_letters"]} from transfers"
+            : null),
+        ("Scheduled", entity["counts"]?["scheduled"]?.ToString()),
+        ("Deferred", entity["counts"]?["deferred"]?.ToString()),
+        ("Sessions", $"{entity["settings"]?["RequiresSession"]}" is "true" ? entity["counts"]?["sessions"]?.ToString() : null),
+        .. (entity["settings"] as JsonObject ?? []).Select(static setting => ("Setting", $"{setting.Key} = {Cell(setting.Value)}")),
+        .. Items(entity["rules"]).Select(static rule =>
+            ("Rule", $"{Cell(rule["name"])}: {Cell(rule["filter"])}{(rule["action"] is { } action ? $", then {Cell(action)}" : "")}")),
+        .. (entity["destinations"] as JsonArray ?? []).Select(static name => ("Passes to", Cell(name))),
+    ];
 }

@@ -18,13 +18,15 @@ internal sealed partial class QueuesCommand
     private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<string?> vhost = CommonOptions.Text(
         "--vhost", "name", "The virtual host. Default: all for lists, --import and --export, and otherwise /.");
-    private readonly Option<string?> queue = CommonOptions.Text("--queue", "name", "The queue.");
+    private readonly Option<string?> queue = CommonOptions.Text("--queue", "name", "The queue, or the path of a Service Bus entity.");
+    private readonly Option<string?> subqueue = CommonOptions.Word(
+        "--subqueue", "With --peek or --purge: use a Service Bus entity's dead letters.", "dead-letters", "transfer-dead-letters");
     private readonly Option<string?> exchange = CommonOptions.Text("--exchange", "name", "The exchange. In a binding, it is the source.");
     private readonly Option<string?> toExchange =
         CommonOptions.Text("--to-exchange", "name", "A binding's destination, instead of --queue.");
     private readonly Option<string?> routingKey = CommonOptions.Text("--routing-key", "key", "A binding's routing key. Default: empty.");
     private readonly Option<string?> type = CommonOptions.Text(
-        "--type", "type", "classic or quorum for a queue; direct, fanout, topic, headers or x-delayed-message for an exchange.");
+        "--type", "type", "classic, quorum or stream for a queue; direct, fanout, topic, headers or x-delayed-message for an exchange.");
     private readonly Option<bool> transient = CommonOptions.Flag("--transient", "With --create: keep the messages in one node's memory.");
     private readonly Option<string[]> arguments = CommonOptions.Texts(
         "--argument", "key=value", "An argument, or a key of a policy. Numbers, true, false and quoted strings are read as JSON.");
@@ -37,11 +39,12 @@ internal sealed partial class QueuesCommand
     private readonly Option<string?> policy = CommonOptions.Text("--policy", "name", "The policy.");
     private readonly Option<string?> pattern = CommonOptions.Text("--pattern", "regex", "The names that the policy applies to.");
     private readonly Option<string?> applyTo = CommonOptions.Word(
-        "--apply-to", "What the policy applies to. Default: all.", "all", "queues", "classic_queues", "quorum_queues", "exchanges");
+        "--apply-to", "What the policy applies to. Default: all.", "all", "queues", "classic_queues", "quorum_queues", "streams",
+        "exchanges");
     private readonly Option<int?> priority =
         CommonOptions.Number("--priority", "Only the matching policy with the highest priority applies.");
     private readonly Option<string?> connection = CommonOptions.Text("--connection", "name", "The connection, as --connections names it.");
-    private readonly Option<string?> file = CommonOptions.Text("--file", "file", "With --import: the definitions file.");
+    private readonly Option<string?> file = CommonOptions.Text("--file", "file", "With --import: the definitions file or Config.json.");
     private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "With --import: check the file, and change nothing.");
     private readonly Option<bool> yes = CommonOptions.Yes();
     private readonly Dictionary<Option<bool>, (Func<QueuesCall, Task> Run, Option[] Options)> actions = [];
@@ -53,8 +56,8 @@ internal sealed partial class QueuesCommand
         Add("--describe", "Show a queue's counts, settings, bindings and consumers.", DescribeAsync, queue);
         Add("--create", "Create a queue.", CreateAsync, queue, type, transient, arguments);
         Add("--delete", "Delete a queue with its messages.", DeleteAsync, queue, ifEmpty, ifUnused, yes);
-        Add("--purge", "Delete a queue's ready messages.", PurgeAsync, queue, yes);
-        Add("--peek", "Show a queue's oldest ready messages without consuming them.", PeekAsync, queue, count);
+        Add("--purge", "Delete a queue's ready messages.", PurgeAsync, queue, subqueue, yes);
+        Add("--peek", "Show a queue's oldest ready messages without consuming them.", PeekAsync, queue, subqueue, count);
         Add("--replay", "Move dead letters back to their queues. Exit with 1 if any stay.", ReplayAsync, queue, count, toQueue, yes);
         Add("--exchanges", "List the exchanges.", ListExchangesAsync);
         Add("--create-exchange", "Create a durable exchange.", CreateExchangeAsync, exchange, type, arguments);
@@ -70,7 +73,7 @@ internal sealed partial class QueuesCommand
         Add("--delete-vhost", "Delete a virtual host with its queues and messages.", DeleteVirtualHostAsync, yes);
         Add("--connections", "List the clients' connections.", ListConnectionsAsync);
         Add("--disconnect", "Close a connection.", DisconnectAsync, connection, yes);
-        Add("--import", "Import RabbitMQ's definitions file, and list what was skipped.", ImportAsync, file, dryRun);
+        Add("--import", "Import RabbitMQ's definitions file, or the Config.json of an Azure emulator.", ImportAsync, file, dryRun);
         Add("--export", "Print the definitions in RabbitMQ's format.", ExportAsync);
 
         void Add(string flag, string description, Func<QueuesCall, Task> run, params Option[] options) =>
@@ -97,9 +100,7 @@ internal sealed partial class QueuesCommand
     private static async Task ListAsync(QueuesCall call)
     {
         var queues = await call.GetAsync<JsonArray>(call.Scoped("queues"));
-        call.Print.Table(
-            queues, ("VHOST", "vhost"), ("NAME", "name"), ("TYPE", "type"), ("DURABLE", "durable"), ("STATE", "state"),
-            ("#READY", "messages_ready"), ("#UNACKED", "messages_unacknowledged"), ("#CONSUMERS", "consumers"), ("POLICY", "policy"));
+        call.Print.Queues(queues);
         foreach (var queue in QueuePrinter.Items(queues).Where(static queue => queue["problem"] is not null))
         {
             call.Context.Warn($"queue {QueuePrinter.Cell(queue["name"])}: {QueuePrinter.Cell(queue["problem"])}.");
@@ -114,6 +115,12 @@ internal sealed partial class QueuesCommand
     {
         var definitions = await call.GetAsync<JsonObject>(call.Scoped("definitions"));
         call.Context.Json(definitions);
+        if ((long?)definitions["omitted_entities"] is > 0 and var entities)
+        {
+            call.Context.Warn(
+                $"RabbitMQ's format cannot describe Service Bus entities, so the export leaves out {entities}. A backup has them.");
+        }
+
         if ((long?)definitions["omitted"] is > 0 and var omitted)
         {
             throw new CommandException($"the export is incomplete: you are not authorized to describe {omitted} definition(s).");
@@ -161,15 +168,19 @@ internal sealed partial class QueuesCommand
     private async Task DeleteAsync(QueuesCall call)
     {
         var found = await call.GetAsync<JsonObject>(QueuePath(call));
-        await ConfirmAsync(call, $"Delete queue {call.Required(queue)} with its {found["messages"] ?? "unavailable"} message(s)?");
+        await ConfirmAsync(call, found["service_bus"]?["subscriptions"] is { } subscriptions
+            ? $"Delete topic {call.Required(queue)} with its {subscriptions} subscription(s) and their messages?"
+            : $"Delete queue {call.Required(queue)} with its "
+                + $"{found["service_bus"]?["counts"]?["total"] ?? found["messages"] ?? "unavailable"} message(s)?");
         await call.SendAsync(HttpMethod.Delete, $"{QueuePath(call)}?if-empty={Flag(call, ifEmpty)}&if-unused={Flag(call, ifUnused)}");
         call.Report(call.Required(queue), $"Deleted queue {call.Required(queue)}.");
     }
 
     private async Task PurgeAsync(QueuesCall call)
     {
-        await ConfirmAsync(call, $"Delete all ready messages of queue {call.Required(queue)}?");
-        var response = await call.SendAsync(HttpMethod.Delete, $"{QueuePath(call)}/contents");
+        var part = call.Parsed.GetValue(subqueue);
+        await ConfirmAsync(call, $"Delete all {part?.Replace('-', ' ') ?? "ready messages"} of queue {call.Required(queue)}?");
+        var response = await call.SendAsync(HttpMethod.Delete, $"{QueuePath(call)}/contents{(part is null ? "" : $"?subqueue={part}")}");
         var purged = long.TryParse(response.Headers.GetValueOrDefault("X-Message-Count"), out var number) ? number : (long?)null;
         call.Print.Lines(new { Name = call.Required(queue), Purged = purged },
             $"Purged {purged} message(s) from queue {call.Required(queue)}.");
@@ -178,7 +189,7 @@ internal sealed partial class QueuesCommand
     private async Task PeekAsync(QueuesCall call)
     {
         var wanted = call.Parsed.GetValue(count) ?? 10;
-        var messages = await call.GetAsync<JsonArray>($"{QueuePath(call)}/peek?count={wanted}");
+        var messages = await call.GetAsync<JsonArray>($"{QueuePath(call)}/peek?count={wanted}&subqueue={call.Parsed.GetValue(subqueue)}");
         call.Print.Messages(messages);
         if (messages.Count < wanted && (long?)messages.LastOrDefault()?["message_count"] is > 0 and var rest)
         {
@@ -189,7 +200,7 @@ internal sealed partial class QueuesCommand
     private async Task ReplayAsync(QueuesCall call)
     {
         var destination = call.Parsed.GetValue(toQueue);
-        await ConfirmAsync(call, $"Move the messages of {call.Required(queue)} to {destination ?? "the queues that they came from"}?");
+        await ConfirmAsync(call, $"Move the dead letters of {call.Required(queue)} to {destination ?? "the queues that they came from"}?");
         var body = new JsonObject { ["count"] = call.Parsed.GetValue(count), ["destination"] = destination };
         var report = await call.FollowAsync($"{QueuePath(call)}/replay?progress=true", body, "messages");
         call.Print.Replay(report);
@@ -207,13 +218,32 @@ internal sealed partial class QueuesCommand
         var definitions =
             JsonInput.Parse(TextInput.ReadText(path, TextInput.MaxDataBytes), path) is { ValueKind: JsonValueKind.Object } root
             ? JsonObject.Create(root)!
-            : throw CommandException.Usage($"{path}: expected a JSON object, as rabbitmqctl export_definitions writes it.");
+            : throw CommandException.Usage(
+                $"{path}: expected a JSON object, as in RabbitMQ's definitions file or an emulator's Config.json.");
+        if (root.EnumerateObject().Any(static field => field.Name.Equals("UserConfig", StringComparison.OrdinalIgnoreCase)))
+        {
+            await ImportEntitiesAsync(call, definitions);
+            return;
+        }
+
         var report =
             await call.FollowAsync($"{call.Scoped("definitions")}?progress=true&dry_run={Flag(call, dryRun)}", definitions, "changes");
         call.Print.Import(report);
         if (report["failure"] is { } failure)
         {
             throw new CommandException($"the import stopped, and continues if you repeat it: {QueuePrinter.Cell(failure)}.");
+        }
+    }
+
+    private async Task ImportEntitiesAsync(QueuesCall call, JsonObject config)
+    {
+        var report = call.VirtualHost == "/"
+            ? await call.FollowAsync($"azure-config?progress=true&dry_run={Flag(call, dryRun)}", config, "entities")
+            : throw CommandException.Usage($"Service Bus entities are always in the virtual host /. Remove {vhost.Name}.");
+        call.Print.Entities(report);
+        if ((long?)report["rejected"] is > 0 and var rejected)
+        {
+            throw new CommandException($"{rejected} item(s) were rejected. Correct them, and import the file again.");
         }
     }
 

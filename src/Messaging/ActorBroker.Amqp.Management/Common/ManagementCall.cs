@@ -46,6 +46,12 @@ internal sealed class ManagementCall(ServiceRequest request, QueueService servic
 
     public EntityName Name(string parameter = "name") => new(VirtualHost, request.Route(parameter));
 
+    /// <summary>Returns the name of the path's queue. That of a Service Bus entity ignores case.</summary>
+    public EntityName QueueName() =>
+        VirtualHost == VirtualHostDefinition.Default && !state.Queues.ContainsKey(Name()) && state.FindEntity(Name().Name) is { } entity
+            ? entity.Name
+            : Name();
+
     public EntityName ExchangeName(string parameter = "name") =>
         request.Route(parameter) is DefaultExchange ? new(VirtualHost, "") : Name(parameter);
 

@@ -39,6 +39,13 @@ internal static class DefinitionsApi
             ["product_version"] = NodeApi.ProductVersion,
             ["omitted"] = queues.Count + exchanges.Count + bindings.Count - visible.Sum(static section => section.Count),
         };
+
+        // As plain queues, they would lose their settings and rules.
+        if (QueueApi.Visible(call).Count(static queue => queue.Bus is not null) is > 0 and var entities)
+        {
+            file["omitted_entities"] = entities;
+        }
+
         var hosts = Section(scope.Select(name => VirtualHostApi.DefinitionOf(state, name)));
         (var heading, JsonNode content) = call.HasVirtualHostInPath ? ("metadata", hosts[0]!["metadata"]!.DeepClone()) : ("vhosts", hosts);
         file[heading] = content;
@@ -52,7 +59,7 @@ internal static class DefinitionsApi
         })];
     }
 
-    private static bool IsExported(QueueDefinition queue) => queue.Connection is null;
+    private static bool IsExported(QueueDefinition queue) => queue is { Connection: null, Bus: null };
 
     private static async Task ImportAsync(ManagementCall call)
     {

@@ -3,6 +3,7 @@ using ActorBroker.Amqp.Management.Common;
 using ActorBroker.Client;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Amqp.Management.Messages;
@@ -24,7 +25,7 @@ internal static class MessageApi
         new("POST", "queues/{vhost}/{name}/get", "Receives messages, and then settles them.", GetAsync) { ReturnsRecords = true },
         new("GET", "queues/{vhost}/{name}/peek", "Returns the oldest ready messages without changing the queue.", PeekAsync)
         {
-            Query = ["count", "encoding", "truncate"],
+            Query = ["count", "encoding", "truncate", EntityMessages.Parameter],
         },
         new("POST", "queues/{vhost}/{name}/replay", "Moves dead letters back to the queues that they came from.", ReplayAsync)
         {
@@ -106,10 +107,12 @@ internal static class MessageApi
 
     private static async Task PeekAsync(ManagementCall call)
     {
-        var queue = call.RequireQueue(AclOperation.Read, call.Name());
+        var queue = call.RequireQueue(AclOperation.Read, call.QueueName());
         var view = MessageJsonFormat.Of(call.Query("encoding"), call.QueryNumber("truncate", 0, int.MaxValue));
-        var masks = await call.Request.FindConsoleMasksAsync() is { } rules ? new MessageMasks(rules, queue) : null;
-        var (deliveries, ready) = await call.Session.PeekAsync(queue.Name.Name, call.QueryNumber("count", 1, MaxMessages) ?? 10);
+        var masks = await call.Request.FindConsoleMasksAsync() is { } rules ? new MessageMasks(rules, queue, call.State) : null;
+        var count = call.QueryNumber("count", 1, MaxMessages) ?? 10;
+        var (deliveries, ready) = await (EntityMessages.Of(call, queue)?.PeekAsync(count)
+            ?? call.Session.PeekAsync(queue.Name.Name, count));
         for (var index = 0; masks is not null && index < deliveries.Length; index++)
         {
             deliveries[index] =
@@ -122,12 +125,20 @@ internal static class MessageApi
 
     private static async Task ReplayAsync(ManagementCall call)
     {
-        var source = call.RequireQueue(AclOperation.Read, call.Name());
+        var source = call.RequireQueue(AclOperation.Read, call.QueueName());
         var (body, progress) = (await call.ReadBodyAsync(), new ProgressResponse(call));
         var (destination, count) = (body.ShortText("destination"), body.Integer("count", 1, long.MaxValue) ?? long.MaxValue);
         if (body.Names.Except(["destination", "count"]).FirstOrDefault() is { } unknown)
         {
             throw QueueException.Invalid($"unknown field '{unknown}'; a replay accepts 'count' and 'destination'");
+        }
+
+        if (source.Bus is not null)
+        {
+            await call.WriteAsync(destination is null
+                ? await new EntityMessages(call, source, Subqueue.DeadLetters).ReplayAsync(count, progress)
+                : throw QueueException.Invalid("the dead letters of a Service Bus entity can return only to that entity"));
+            return;
         }
 
         if (destination is not null && call.RequireQueue(AclOperation.Write, source.Name with { Name = destination }).Id == source.Id)

@@ -4,6 +4,7 @@ using System.Text.Unicode;
 using ActorBroker.Amqp.Management.Common;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Amqp.Management.Messages;
@@ -61,6 +62,21 @@ internal sealed record MessageJsonFormat(bool IsBase64, int MaxBytes)
         ("cluster_id", Text(properties.ClusterId)),
     ];
 
+    /// <summary>Returns what a Service Bus entity adds to a message, and the properties that AMQP 0-9-1 does not have.</summary>
+    private static JsonObject DetailsOf(BusDelivery bus, int returns, MessageProperties properties) => new(
+        from field in new (string Name, JsonNode? Value)[]
+        {
+            ("sequence_number", bus.Sequence), ("state", bus.State.ToString().ToLowerInvariant()), ("delivery_count", returns),
+            ("enqueued_time", Time(bus.EnqueuedMs)), ("scheduled_time", Time(properties.ScheduledMs)),
+            ("subject", Text(properties.Subject)), ("to", Text(properties.To)), ("session_id", Text(properties.GroupId)),
+            ("reply_to_session_id", Text(properties.ReplyToGroupId)), ("dead_letter_source", Text(properties.DeadLetterSource)),
+        }
+        where field.Value is not null
+        select KeyValuePair.Create(field.Name, (JsonNode?)field.Value));
+
+    private static JsonNode? Time(long? ms) =>
+        ms is >= 0 and < 253_402_300_800_000 ? DateTimeOffset.FromUnixTimeMilliseconds(ms.Value).UtcDateTime : null;
+
     private static JsonNode? Text(string? text) => text is null ? null : EntityJson.Printable(text);
 
     private JsonNode Write(QueueDelivery delivery, long following)
@@ -75,7 +91,7 @@ internal sealed record MessageJsonFormat(bool IsBase64, int MaxBytes)
             length--;
         }
 
-        return new JsonObject
+        var view = new JsonObject
         {
             ["payload_bytes"] = body.Length, ["redelivered"] = delivery.IsRedelivered, ["exchange"] = Text(message.Exchange),
             ["routing_key"] = Text(message.RoutingKey), ["message_count"] = following,
@@ -86,5 +102,11 @@ internal sealed record MessageJsonFormat(bool IsBase64, int MaxBytes)
             ["payload"] = isText ? Encoding.UTF8.GetString(body[..length]) : Convert.ToBase64String(body[..length]),
             ["payload_encoding"] = isText ? "string" : "base64",
         };
+        if (delivery.Note.Bus is { } bus)
+        {
+            view["service_bus"] = DetailsOf(bus, delivery.Note.Returns, message.Properties);
+        }
+
+        return view;
     }
 }

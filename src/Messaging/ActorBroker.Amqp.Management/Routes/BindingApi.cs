@@ -15,7 +15,7 @@ internal static class BindingApi
         ManagementRoute.List("bindings", "Lists the bindings.", ListAsync),
         ManagementRoute.List("bindings/{vhost}", "Lists the bindings of a virtual host.", ListAsync),
         ManagementRoute.List("queues/{vhost}/{name}/bindings", "Lists the bindings to a queue.", static call =>
-            WriteAsync(call, To(call.State, call.RequireQueue(AclOperation.Describe, call.Name()).Name, isQueue: true))),
+            WriteAsync(call, To(call.State, call.RequireQueue(AclOperation.Describe, call.QueueName()).Name, isQueue: true))),
         ManagementRoute.List("exchanges/{vhost}/{name}/bindings/source", "Lists the bindings from an exchange.", static call =>
             WriteAsync(call, From(call.State, call.RequireExchange(AclOperation.Describe, call.ExchangeName()).Name))),
         ManagementRoute.List("exchanges/{vhost}/{name}/bindings/destination", "Lists the bindings to an exchange.", static call =>

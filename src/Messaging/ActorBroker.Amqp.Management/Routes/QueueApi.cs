@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Amqp.Management.Common;
+using ActorBroker.Amqp.Management.Messages;
 using ActorBroker.Client;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
@@ -17,7 +18,10 @@ internal static class QueueApi
         new("GET", "queues/{vhost}/{name}", "Returns a queue with its exact counts and its consumers.", GetAsync) { Query = ["columns"] },
         new("PUT", "queues/{vhost}/{name}", "Creates a queue, or checks that the existing one is equivalent.", PutAsync),
         new("DELETE", "queues/{vhost}/{name}", "Deletes a queue with its messages.", DeleteAsync) { Query = ["if-empty", "if-unused"] },
-        new("DELETE", "queues/{vhost}/{name}/contents", "Deletes the ready messages of a queue.", PurgeAsync),
+        new("DELETE", "queues/{vhost}/{name}/contents", "Deletes the ready messages of a queue.", PurgeAsync)
+        {
+            Query = [EntityMessages.Parameter],
+        },
     ];
 
     /// <summary>Returns the queues in the request's scope that the caller may describe, which excludes the delay queues.</summary>
@@ -60,7 +64,7 @@ internal static class QueueApi
 
     private static async Task GetAsync(ManagementCall call)
     {
-        var (queue, stats) = (call.RequireQueue(AclOperation.Describe, call.Name()), default(QueueStats));
+        var (queue, stats) = (call.RequireQueue(AclOperation.Describe, call.QueueName()), default(QueueStats));
         try
         {
             if (call.Service.Outlets.Queues.Locate(queue) >= 0)
@@ -74,6 +78,11 @@ internal static class QueueApi
         }
 
         var view = View(call, queue, stats);
+        if (view["service_bus"] is { } entity)
+        {
+            ServiceBusJson.AddDetails(entity, call, queue);
+        }
+
         var consumers = stats is { Consumers: > 0 } ? await ConnectionApi.ListConsumersAsync(call) : [];
         view["consumer_details"] =
             new JsonArray([.. consumers.Where(one => one.Queue == queue.Name.Name).Select(static one => one.View())]);
@@ -90,14 +99,16 @@ internal static class QueueApi
 
     private static async Task DeleteAsync(ManagementCall call)
     {
-        var queue = call.RequireQueue(AclOperation.Delete, call.Name());
+        var queue = call.RequireQueue(AclOperation.Delete, call.QueueName());
         await call.Session.DeleteQueueAsync(queue.Name.Name, call.QueryFlag("if-unused"), call.QueryFlag("if-empty"));
         call.RespondEmpty();
     }
 
     private static async Task PurgeAsync(ManagementCall call)
     {
-        call.Response.Headers["X-Message-Count"] = $"{await call.Session.PurgeAsync(call.Name().Name)}";
+        var queue = call.RequireQueue(AclOperation.Read, call.QueueName());
+        var count = await (EntityMessages.Of(call, queue)?.PurgeAsync() ?? call.Session.PurgeAsync(queue.Name.Name));
+        call.Response.Headers["X-Message-Count"] = $"{count}";
         call.RespondEmpty();
     }
 
@@ -111,6 +122,11 @@ internal static class QueueApi
         view["policy"] = policy?.Name.Name;
         view["effective_policy_definition"] = EntityJson.Of(policy?.Settings ?? FieldTable.Empty);
         view["topic"] = queue.Topic;
+        if (queue.Bus is not null)
+        {
+            view["service_bus"] = ServiceBusJson.Of(call, queue, stats);
+        }
+
         if (queue.IsQuorum)
         {
             view["delivery_limit"] = QueueSettings.Of(queue, policy).DeliveryLimit is { } limit ? limit : "unlimited";
