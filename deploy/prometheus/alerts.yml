@@ -176,6 +176,12 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "A queue keeps growing and has no consumer: start its consumer, or set a length limit" }
 
+      - alert: EntityHasDeadLetters
+        expr: max by (job, vhost, queue) (actorbroker_queue_dead_letters) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "A Service Bus entity has dead letters: find the cause with actorbroker queues --peek, then replay or purge them" }
+
       - alert: TransientQueuesNearlyFull
         expr: actorbroker_queues_transient_bytes / actorbroker_queues_transient_limit_bytes > 0.8
         for: 2m

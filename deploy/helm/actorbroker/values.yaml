@@ -111,13 +111,22 @@ http:
   # Further host names under which clients reach the Service, such as that of an Ingress.
   hosts: []
 
-# A Service for RabbitMQ's clients, on port 5672, or on 5671 with tls.secretName. With http.enabled, it also has the
-# management API (15672).
+# A Service for RabbitMQ's clients and Azure's SDKs, on port 5672, or on 5671 with tls.secretName. With http.enabled, it
+# also has RabbitMQ's management API (15672).
 amqp:
   enabled: false
   # Any type other than ClusterIP requires SASL.
   type: ClusterIP
   annotations: {}
+
+# Azure's SDKs for Service Bus and Event Hubs, which use the Service of amqp.enabled.
+azure:
+  # Shared access keys from Secrets. A key acts as the principal User:NAME, and must not contain a comma or a space. Pods
+  # read them when they start. For example:
+  #   - { name: shop, secretName: shop-bus, secretKey: key }
+  keys: []
+  # Also serves the administration API on port 443, where some SDKs always call it. It requires tls.secretName.
+  port443: false
 
 scaling:
   # The controller fills new brokers, and rebuilds the replicas of a broker that stays dead (balancing.enabled).

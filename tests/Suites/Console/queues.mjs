@@ -62,6 +62,26 @@ export async function queues({ browser, work, check, eventually }) {
         await click("Purge", dialog);
         await ready(hostile, 0);
 
+        await fillEntities(api);
+        await page.goto("/queues");
+        await page.getByText("Service Bus subscription").waitFor();
+        await inspect("entities");
+        await page.getByRole("link", { name: "events", exact: true }).click();
+        await page.getByRole("link", { name: "events/subscriptions/audit" }).click();
+        await page.getByText("color > 1").waitFor();
+        await page.getByLabel("Subqueue").selectOption("dead-letters");
+        await click("Peek");
+        await page.getByText("FilterException", { exact: true }).first().waitFor();
+        await inspect("entity", ["dark", "light"]);
+        await click("Replay dead letters");
+        await dialog.getByLabel("Number of messages").fill("1");
+        await click("Replay", dialog);
+        await click("Done", dialog);
+        await click("Purge dead letters");
+        await click("Purge", dialog);
+        await eventually(() => api("queues/%2F/events%2Fsubscriptions%2Faudit"),
+            (one) => one.messages_ready === 1 && one.service_bus.counts.dead_letters === 0);
+
         client = logIn(node.port + 400);
         await page.goto("/queues/connections");
         await page.getByRole("button", { name: /^Disconnect/ }).waitFor();
@@ -89,6 +109,16 @@ async function fill(api) {
     }
 
     await api(`queues/%2F/${encodeURIComponent(hostile)}/get`, { count: 2, ackmode: "reject_requeue_false" });
+}
+
+/** Creates a Service Bus subscription whose rule fails for two messages. */
+async function fillEntities(api) {
+    const rule = { Name: "colors", Properties: { FilterType: "Sql", SqlFilter: { SqlExpression: `color > 1 OR text = '${hostile}'` } } };
+    const topic = { Name: "events", Subscriptions: [{ Name: "audit", Properties: { UserMetadata: hostile }, Rules: [rule] }] };
+    await api("azure-config", { UserConfig: { Namespaces: [{ Topics: [topic] }] } });
+    for (const payload of [hostile, "second"]) {
+        await api("exchanges/%2F/amq.default/publish", { routing_key: "events", payload, properties: { headers: { color: "red" } } });
+    }
 }
 
 /** Opens an AMQP connection as guest, and hangs up when the broker closes it. */

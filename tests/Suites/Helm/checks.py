@@ -41,6 +41,8 @@ REJECTED = [
     ({"replication": {"factor": 2}}, "below replication.factor"),
     ({"http": {"type": "LoadBalancer"}}, "without a login"),
     ({"amqp": {"enabled": True, "type": "NodePort"}}, "queues without a login"),
+    ({"azure": {"keys": [{"name": "shop", "secretName": "bus"}]}}, "require amqp.enabled"),
+    ({"amqp": {"enabled": True}, "azure": {"port443": True}}, "requires tls.secretName"),
     ({"external": {"enabled": True, "type": "NodePort"}}, "without authentication"),
     (SECURED | {"external": {"enabled": True, "host": "kafka.example.com"}}, "its own DNS name"),
     ({"sasl": {"users": SECURED["sasl"]["users"]}}, "requires sasl.enabled"),
@@ -170,6 +172,18 @@ def amqp_is_off_by_default_and_uses_the_tls_secret():
     assert "kafka-actorbroker-amqp" in settings_of(render(VALUES["secured"]))["CONSOLE__HOSTS"].split(",")
 
 
+def azure_keys_come_from_secrets():
+    keys = [{"name": "shop", "secretName": "bus"}, {"name": "audit", "secretName": "bus", "secretKey": "audit"}]
+    objects = render(VALUES["secured"] | {"azure": {"keys": keys, "port443": True}})
+    settings = settings_of(objects)
+    assert settings["AZURE__KEYS"] == "shop:$(AZURE_KEY_0),audit:$(AZURE_KEY_1)", settings
+    assert settings["AZURE__ADMINISTRATION_LISTENER"] == "0.0.0.0:8443"
+    variables = objects["StatefulSet", "kafka-actorbroker"]["spec"]["template"]["spec"]["containers"][0]["env"]
+    sources = [one["valueFrom"]["secretKeyRef"] for one in variables if one["name"].startswith("AZURE_KEY_")]
+    assert sources == [{"name": "bus", "key": "key"}, {"name": "bus", "key": "audit"}], sources
+    assert {"name": "https", "port": 443, "targetPort": 8443} in objects["Service", "kafka-actorbroker-amqp"]["spec"]["ports"]
+
+
 def declarations_get_a_job():
     assert ("Job", "kafka-actorbroker-apply") not in render({})
     objects = render({"apply": {"topics": [{"name": "orders"}], "users": [{"name": "a", "password": "${env:A}"}], "prune": True}})
@@ -288,7 +302,7 @@ def main():
         separate_roles_get_their_own_ids_and_addresses, anonymous_access_is_announced_and_ends_with_sasl, declarations_get_a_job,
         monitoring_covers_every_node_and_alert, each_installation_gets_its_own_secret_and_keeps_it, only_a_drained_cluster_scales_down,
         upgrades_that_would_break_the_cluster_are_rejected, an_upgrade_waits_between_pods_on_every_version,
-        amqp_is_off_by_default_and_uses_the_tls_secret]
+        amqp_is_off_by_default_and_uses_the_tls_secret, azure_keys_come_from_secrets]
     failed = 0
     with api_server():
         for check in checks:

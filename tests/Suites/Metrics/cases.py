@@ -78,6 +78,9 @@ CASES = {
         {f'actorbroker_queue_ready{{{NODE},vhost="/",queue="orders"}}': "0+5x60",
          f'actorbroker_queue_consumers{{{NODE},vhost="/",queue="orders"}}': "0x60",
          f'actorbroker_queue_acknowledged_total{{{NODE},vhost="/",queue="orders"}}': "0+1x60"}, "queue"),
+    "EntityHasDeadLetters": (
+        {f'actorbroker_queue_dead_letters{{{NODE},vhost="/",queue="orders"}}': "2x60"},
+        {f'actorbroker_queue_dead_letters{{{NODE},vhost="/",queue="orders"}}': "2x5 0x55"}, "queue"),
     "TransientQueuesNearlyFull": (
         {f'actorbroker_queues_transient_bytes{{{NODE}}}': "90x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"},
         {f'actorbroker_queues_transient_bytes{{{NODE}}}': "70x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"},

@@ -99,6 +99,9 @@ console.tls: true
 amqp.{{ $setting }}: 0.0.0.0:{{ . }}
 {{- end }}
 {{- end }}
+{{- if .Values.azure.port443 }}
+azure.administration-listener: 0.0.0.0:8443
+{{- end }}
 {{- end }}
 {{- if .Values.http.enabled }}
 {{- $hosts := list }}

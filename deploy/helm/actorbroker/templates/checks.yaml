@@ -23,6 +23,12 @@
     {{- fail "external.enabled would expose the brokers without authentication. Set sasl.enabled or external.allowAnonymous." }}
   {{- end }}
 {{- end }}
+{{- if and (or .Values.azure.keys .Values.azure.port443) (not .Values.amqp.enabled) }}
+  {{- fail "azure.keys and azure.port443 require amqp.enabled." }}
+{{- end }}
+{{- if and .Values.azure.port443 (not .Values.tls.secretName) }}
+  {{- fail "azure.port443 requires tls.secretName." }}
+{{- end }}
 {{- if and .Values.external.enabled (eq .Values.external.type "LoadBalancer") (not (contains "{id}" .Values.external.host)) }}
   {{- fail "Each load balancer needs its own DNS name. Set external.host to a pattern such as kafka-{id}.example.com." }}
 {{- end }}

@@ -76,6 +76,9 @@ spec:
     {{- range $protocol, $port := include "actorbroker.amqpPorts" . | fromYaml }}
     - { name: {{ $protocol }}, port: {{ $port }} }
     {{- end }}
+    {{- if .Values.azure.port443 }}
+    - { name: https, port: 443, targetPort: 8443 }
+    {{- end }}
 {{- end }}
 {{- $external := .Values.external }}
 {{- if $external.enabled }}

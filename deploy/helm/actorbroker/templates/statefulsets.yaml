@@ -128,6 +128,9 @@ spec:
             {{- range $protocol, $port := include "actorbroker.amqpPorts" . | fromYaml }}
             - { name: {{ $protocol }}, containerPort: {{ $port }} }
             {{- end }}
+            {{- if .Values.azure.port443 }}
+            - { name: https, containerPort: 8443 }
+            {{- end }}
             {{- end }}
             {{- if .Values.http.enabled }}
             {{- range $service, $port := include "actorbroker.httpPorts" . | fromYaml }}
@@ -162,6 +165,16 @@ spec:
             {{- include "actorbroker.adminPassword" . | nindent 12 }}
             - name: ACTORBROKER__FIRST_USERS
               value: admin:$(ADMIN_PASSWORD)
+            {{- end }}
+            {{- if and $isBroker .Values.azure.keys }}
+            {{- $keys := list }}
+            {{- range $index, $key := .Values.azure.keys }}
+            {{- $keys = append $keys (printf "%s:$(AZURE_KEY_%d)" $key.name $index) }}
+            - name: AZURE_KEY_{{ $index }}
+              valueFrom: { secretKeyRef: { name: {{ $key.secretName | quote }}, key: {{ $key.secretKey | default "key" | quote }} } }
+            {{- end }}
+            - name: ACTORBROKER__AZURE__KEYS
+              value: {{ join "," $keys | quote }}
             {{- end }}
             {{- range $key, $value := include "actorbroker.nodeSettings" (list . $component) | fromYaml }}
             - name: ACTORBROKER__{{ $key | upper | replace "." "__" | replace "-" "_" }}
