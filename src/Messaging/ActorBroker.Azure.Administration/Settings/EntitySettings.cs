@@ -127,7 +127,7 @@ internal sealed class EntitySettings(int maxMessageBytes)
 
     private static Setting Number(string name, Func<BusEntity, long?> read, Func<BusEntity, int, BusEntity> write) => new(
         name, entity => read(entity)?.ToString(CultureInfo.InvariantCulture),
-        (entity, text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number)
+        (entity, text) => int.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
             ? write(entity, number)
             : throw new FormatException("expected a whole number"));
 
