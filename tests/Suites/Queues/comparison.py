@@ -29,6 +29,8 @@ def queue_arguments(rng, is_quorum):
     arguments = {"x-queue-type": "quorum"} if is_quorum else {}
     for choice in choices:
         arguments |= choice if rng.random() < 0.3 else {}
+    if not is_quorum and arguments.get("x-max-length") == 0 and "x-overflow" not in arguments:
+        arguments["x-max-length"] = 1  # A documented difference: RabbitMQ drops a requeued message although a consumer is waiting.
     return arguments
 
 

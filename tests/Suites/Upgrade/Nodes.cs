@@ -12,6 +12,8 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
 {
     public const string HttpSetting = "console.listener=127.0.0.1:{port+300}";
 
+    public const string AmqpSetting = "amqp.listener=127.0.0.1:{port+310}";
+
     private const string LocalCluster = "deploy/local-cluster";
 
     /// <summary>For a busy machine: nothing here says how fast anything is.</summary>
@@ -29,7 +31,7 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
     public Uri HttpAddress => new($"http://127.0.0.1:{port + 300}");
 
     /// <summary>A port of a first node: those of the others, and those at which nodes talk to each other, are free as well.</summary>
-    public static int FreePort() => FreePorts.With(1, 2, 101, 102, 103, 201, 202, 203, 300, 301, 302);
+    public static int FreePort() => FreePorts.With(1, 2, 101, 102, 103, 201, 202, 203, 300, 301, 302, 310, 311, 312);
 
     public string DataOf(int id) => launcher.DataDirectoryOf(id);
 

@@ -23,6 +23,11 @@ foreach (var release in Release.All)
     }
 }
 
+foreach (var release in Release.All.Prepend(Release.FirstQueues).Where(static release => release.HasQueues))
+{
+    await QueueFixture.CheckAsync(program, work, release, report);
+}
+
 if (options.Text("earlier", "") is { Length: > 0 } earlier)
 {
     var (from, config) = (Release.Find(options.Text("from", "")), options.Text("config", ""));

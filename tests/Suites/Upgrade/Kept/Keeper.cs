@@ -18,7 +18,7 @@ internal static class Keeper
     public static async Task KeepAsync(string program, string work, Release release)
     {
         var kept = Directory.CreateDirectory(Path.Combine(work, "kept")).FullName;
-        foreach (var (name, count) in Clusters)
+        foreach (var (name, count) in release == Release.FirstQueues ? [] : Clusters)
         {
             var nodes = new Nodes(Path.Combine(work, name), count, Nodes.FreePort());
             await nodes.StartAsync(program, [.. KeptData.Settings, .. release.HasCommitLog ? PowerCut.Settings : []]);
@@ -37,6 +37,11 @@ internal static class Keeper
         if (release.HasLinks)
         {
             await ServiceFixture.KeepAsync(program, work, release, kept);
+        }
+
+        if (release.HasQueues)
+        {
+            await QueueFixture.KeepAsync(program, work, release, kept);
         }
 
         await using var file = File.Create(release.Fixture);

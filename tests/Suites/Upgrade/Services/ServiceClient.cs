@@ -48,7 +48,7 @@ internal sealed class ServiceClient(Nodes nodes) : IDisposable
         using var response = await http.SendAsync(request);
         var text = await response.Content.ReadAsStringAsync();
         return response.IsSuccessStatusCode
-            ? JsonNode.Parse(text)!
+            ? JsonNode.Parse(text is "" ? "{}" : text)!
             : throw new HttpRequestException($"{method} {path} returned {(int)response.StatusCode}: {text}");
     }
 

@@ -15,6 +15,7 @@ internal sealed class QueueUser(IConnection connection, IChannel channel) : IAsy
         var factory = new ConnectionFactory
         {
             Uri = kafka.Nodes[node].AmqpAddress, UserName = user, Password = user, AutomaticRecoveryEnabled = false,
+            ContinuationTimeout = Eventually.Deadline, HandshakeContinuationTimeout = Eventually.Deadline,
         };
         var connection = await factory.CreateConnectionAsync();
         return new(connection,

@@ -1,0 +1,53 @@
+using ActorBroker.Harness;
+using ActorBroker.Upgrade.Kept;
+
+namespace ActorBroker.Upgrade.Services;
+
+/// <summary>The part of a fixture with three nodes that hold <see cref="KeptQueues"/>.</summary>
+internal static class QueueFixture
+{
+    private const string ClusterName = "queues";
+
+    /// <summary>Lets the release process the first round, and moves what it stored to <paramref name="kept"/>.</summary>
+    public static async Task KeepAsync(string program, string work, Release release, string kept)
+    {
+        var nodes = NodesOf(work, release);
+        await StartAsync(nodes, program);
+        using var client = new ServiceClient(nodes);
+        var queues = new KeptQueues(client);
+        await queues.CreateAsync();
+        await queues.WriteAsync(1);
+        if (await queues.FindDifferenceAsync(queues.Expect(1)) is { } difference)
+        {
+            throw new InvalidOperationException($"Failed to prepare the queues: {difference}");
+        }
+
+        Keeper.Collect(nodes, Path.Combine(kept, ClusterName), string.Join('\n', await queues.ReadAsync()));
+    }
+
+    /// <summary>Checks that this build shows all that the release stored, and continues from there.</summary>
+    public static async Task CheckAsync(string program, string work, Release release, CheckReport report)
+    {
+        var nodes = NodesOf(work, release);
+        var view = Keeper.Unpack(release, ClusterName, nodes).Split('\n');
+        await StartAsync(nodes, program);
+        using var client = new ServiceClient(nodes);
+        var queues = new KeptQueues(client);
+        await AddAsync("users see what they saw", view);
+        await queues.WriteAsync(2);
+        await AddAsync("continues", queues.Expect(2));
+        nodes.Stop();
+
+        async Task AddAsync(string check, IEnumerable<string> expected)
+        {
+            var difference = await queues.FindDifferenceAsync(expected);
+            report.Add($"{release.Name} queues: {check}", difference is null, difference ?? $"{expected.Count()} lines");
+        }
+    }
+
+    private static Nodes NodesOf(string work, Release release) =>
+        new(Path.Combine(work, $"{release.Name}-{ClusterName}"), 3, Nodes.FreePort());
+
+    private static Task StartAsync(Nodes nodes, string program) =>
+        nodes.StartAsync(program, [.. KeptData.Settings, "log.retention.ms=-1", Nodes.HttpSetting, Nodes.AmqpSetting]);
+}
