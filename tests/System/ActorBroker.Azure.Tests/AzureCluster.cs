@@ -40,6 +40,11 @@ public sealed class AzureCluster : IAsyncDisposable
         {
             options.Config($"azure.keys.{Admin}", KeyOf(Admin)).Config($"azure.keys.{Alice}", KeyOf(Alice));
             configure?.Invoke(options);
+
+            // An overloaded machine can take longer than the default to put a token.
+            var catalog = options.Catalog;
+            options.Catalog = node => Array.ConvertAll(catalog(node), static entry =>
+                entry.Protocol is { } protocol ? entry with { Protocol = protocol with { LoginTimeoutMs = 600_000 } } : entry);
         }));
 
         // A connection starts its node's queue service.

@@ -66,19 +66,13 @@ internal sealed partial class Amqp10Connection
     {
         if (phase == Phase.Sasl)
         {
-            WriteSasl(new SaslOutcome { Code = error?.Status is 429 or >= 500 ? SaslCode.SysTemp : SaslCode.Auth });
+            WriteSasl(new SaslOutcome { Code = error?.Status is 429 or >= 500 ? SaslCode.SysTemp : SaslCode.Auth, AdditionalData = null });
         }
         else if (phase != Phase.Header)
         {
             // An error during the handshake also needs an open first.
             SendOpen();
-            var close = new Close();
-            if (error is not null)
-            {
-                close.Error = frames.ErrorOf(error);
-            }
-
-            frames.Write(0, close);
+            frames.Write(0, new Close { Error = error is null ? null : frames.ErrorOf(error) });
         }
 
         Output.IsMuted = true;

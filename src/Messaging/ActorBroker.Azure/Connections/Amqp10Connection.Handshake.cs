@@ -85,7 +85,7 @@ internal sealed partial class Amqp10Connection
         }
 
         await access.LoginAsync(mechanism, response ?? []);
-        WriteSasl(new SaslOutcome { Code = SaslCode.Ok });
+        WriteSasl(new SaslOutcome { Code = SaslCode.Ok, AdditionalData = null });
         phase = Phase.Header;
     }
 

@@ -145,7 +145,7 @@ internal sealed class IncomingLink(LinkSession session, Attach request, uint han
         target = await Host.Resolver.OpenTargetAsync(Request, Session.Channel);
         (response.Source, response.MaxMessageSize) = (CopyOf(Request.Source as Source), (ulong)target.Node.MaxMessageBytes);
         response.RcvSettleMode = ReceiverSettleMode.First;
-        response.Target = CopyOf(Request.Target as Target) ?? (object)new Coordinator
+        response.Target = Request.Target is Target terminus ? CopyOf(terminus) : new Coordinator
         {
             Capabilities = [new Symbol("amqp:local-transactions"), new("amqp:multi-txns-per-ssn"), new("amqp:multi-ssns-per-txn")],
         };
@@ -182,13 +182,14 @@ internal sealed class IncomingLink(LinkSession session, Attach request, uint han
             throw new ConditionException(Conditions.InvalidField, "The first transfer of a delivery needs a delivery-id.");
         }
 
-        if (credit == 0)
+        // Python's SDKs grant themselves credit when they run out. The limit of unconfirmed bytes still holds them back.
+        if (!IsAttached)
         {
-            Fail(new ConditionException(Conditions.TransferLimitExceeded, "The client has sent a message without link credit."));
+            Fail(new ConditionException(Conditions.TransferLimitExceeded, "The client has sent a message before it had link credit."));
             return false;
         }
 
-        (current, credit, deliveryCount) = (new(this, transfer), credit - 1, deliveryCount + 1);
+        (current, credit, deliveryCount) = (new(this, transfer), credit == 0 ? 0 : credit - 1, deliveryCount + 1);
         return true;
     }
 

@@ -90,13 +90,7 @@ internal sealed class LinkSession(LinkHost host, ushort channel, Begin begin)
 
     public void SendEnd(ConditionException? error)
     {
-        var end = new End();
-        if (error is not null)
-        {
-            end.Error = host.Frames.ErrorOf(error);
-        }
-
-        Write(end);
+        Write(new End { Error = error is null ? null : host.Frames.ErrorOf(error) });
         hasSentEnd = true;
     }
 

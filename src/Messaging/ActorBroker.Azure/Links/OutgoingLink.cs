@@ -57,8 +57,8 @@ internal sealed class OutgoingLink(LinkSession session, Attach request, uint han
     protected override async Task OpenAsync(Attach response)
     {
         source = await Host.Resolver.OpenSourceAsync(this, Session.Channel);
-        var described = CopyOf((Source)Request.Source)!;
-        (response.Source, response.Target) = (described, CopyOf(Request.Target as Target) ?? new());
+        var described = CopyOf((Source)Request.Source);
+        (response.Source, response.Target) = (described, CopyOf(Request.Target as Target));
         response.SndSettleMode = source.Node.IsPreSettled ? SenderSettleMode.Settled : response.SndSettleMode;
         source.Node.Describe(response, described);
     }

@@ -121,9 +121,11 @@ internal abstract class SessionLink(LinkSession session, Attach request, uint ha
     /// <summary>Closes the node, if it has opened.</summary>
     protected abstract Task CloseAsync();
 
-    protected static Source? CopyOf(Source? source) => source is null ? null : new() { Address = source.Address };
+    /// <summary>Returns the server's view of a terminus, with all its fields. Python's SDKs take an empty list for a refusal.</summary>
+    protected static Source CopyOf(Source? source) => new() { Address = source?.Address, Capabilities = null };
 
-    protected static Target? CopyOf(Target? target) => target is null ? null : new() { Address = target.Address };
+    /// <inheritdoc cref="CopyOf(Source)"/>
+    protected static Target CopyOf(Target? target) => new() { Address = target?.Address, Capabilities = null };
 
     private Attach CreateResponse()
     {
@@ -196,12 +198,6 @@ internal abstract class SessionLink(LinkSession session, Attach request, uint ha
         }
 
         session.DropPartialTransfer(this);
-        var detach = new Detach { Handle = handle, Closed = isClosed };
-        if (error is not null)
-        {
-            detach.Error = error;
-        }
-
-        session.Write(detach);
+        session.Write(new Detach { Handle = handle, Closed = isClosed, Error = error });
     }
 }

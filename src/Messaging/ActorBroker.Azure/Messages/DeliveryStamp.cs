@@ -32,6 +32,9 @@ internal readonly record struct DeliveryStamp
     /// <summary>Gets the routing key of a message that has no partition key, apart from the empty one.</summary>
     public string? DefaultKey { get; init; }
 
+    /// <summary>Gets the entity whose id, with <see cref="Sequence"/>, makes up the id of a message that has none.</summary>
+    public Guid? Entity { get; init; }
+
     /// <summary>Gets delivery annotations, whose keys are symbols.</summary>
     public Map? DeliveryAnnotations { get; init; }
 }

@@ -167,7 +167,16 @@ internal static class SectionEncoder
     {
         var start = MessageSections.Begin(buffer, SectionKind.Properties);
         var emptyEnd = buffer.WritePos + PropertyCount;
-        PutId(buffer, properties.MessageId, kept.Next());
+        var keptId = kept.Next();
+        if (properties.MessageId is null && keptId.IsNull && stamp is { Entity: { } entity, Sequence: { } sequence })
+        {
+            PutGeneratedId(buffer, entity, sequence);
+        }
+        else
+        {
+            PutId(buffer, properties.MessageId, keptId);
+        }
+
         PutField(buffer, properties.UserId, kept.Next(), TypeCodes.Binary8);
         PutField(buffer, properties.To, kept.Next());
         PutField(buffer, properties.Subject, kept.Next());
@@ -187,6 +196,15 @@ internal static class SectionEncoder
 
         // Azure's SDKs expect the section in the messages of an entity.
         MessageSections.End(buffer, start, buffer.WritePos == emptyEnd && stamp.State is null ? 0 : PropertyCount);
+    }
+
+    /// <summary>Azure gives every message an id, and its JavaScript SDK cannot settle a message without one.</summary>
+    private static void PutGeneratedId(ByteBuffer buffer, Guid entity, long sequence)
+    {
+        Span<byte> digits = stackalloc byte[32];
+        entity.TryFormat(digits, out _, "N");
+        sequence.TryFormat(digits[16..], out _, "x16", CultureInfo.InvariantCulture);
+        buffer.PutSized(TypeCodes.String8, digits);
     }
 
     /// <summary>An id that is not a string keeps its type, unless a rule's action has replaced it.</summary>

@@ -159,7 +159,8 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
     {
         var (user, _) = await access.AuthorizeAsync(path);
         var (entity, part) = await FindAsync(user, path[..^(Management.Length + 1)], AclOperation.Describe, mayBeHub: false);
-        return await new EntityOperation(user, entity!, part, request, bus).RunAsync();
+        await bus.WhenSettledAsync(entity!.Queue);
+        return await new EntityOperation(user, entity, part, request, bus).RunAsync();
     }
 
     private async Task<ManagementResponse> PutTokenAsync(ManagementRequest request)

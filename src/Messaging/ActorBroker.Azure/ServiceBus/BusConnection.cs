@@ -13,6 +13,15 @@ internal sealed class BusConnection(ConnectionErrors errors, int maxMessageBytes
 
     public OpenTransactions Transactions { get; } = new(maxMessageBytes);
 
+    /// <summary>Gets the sources whose clients settle without waiting for the result.</summary>
+    public HashSet<ReceiverSource> SettlingFirst { get; } = [];
+
+    /// <summary>Completes when the settlements that the client has sent to an entity without waiting are stored.</summary>
+    /// <remarks>Python's SDK defers a message that way, and can then ask the management node for it immediately.</remarks>
+    public Task WhenSettledAsync(QueueDefinition entity) => SettlingFirst.Count == 0
+        ? Task.CompletedTask
+        : Task.WhenAll([.. SettlingFirst.Where(source => source.Queue.Id == entity.Id).Select(static source => source.WhenSettledAsync())]);
+
     public void AddSession(string id, string link, QueueReceiver receiver) => sessions[(receiver.Queue.Id, id)] = (link, receiver);
 
     /// <summary>Removes a session, unless another link has locked it meanwhile.</summary>

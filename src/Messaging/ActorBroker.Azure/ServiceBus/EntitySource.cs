@@ -55,6 +55,7 @@ internal sealed class EntitySource(
             State = note.State == BusState.Deferred ? 1 : note.State == BusState.Scheduled ? 2 : 0,
             TtlMs = note.TtlMs,
             DefaultKey = entity.Name.Name,
+            Entity = entity.Id,
         };
     }
 
@@ -88,7 +89,14 @@ internal sealed class EntitySource(
     {
         if (sessionId is not null)
         {
-            source.FilterSet = new() { [new Symbol(SessionFilter)] = sessionId };
+            // Some SDKs send a described value, and can read only the form that they have sent.
+            var asked = ((Source)Link.Request.Source).FilterSet.Find(SessionFilter) as DescribedValue;
+            source.FilterSet = new()
+            {
+                [new Symbol(SessionFilter)] = asked is { Descriptor: ulong or Symbol }
+                    ? new DescribedValue(asked.Descriptor, sessionId)
+                    : sessionId,
+            };
             response.Properties = new()
             {
                 [new Symbol("com.microsoft:locked-until-utc")] = DateTimeOffset.FromUnixTimeMilliseconds(sessionEndMs).UtcTicks,
@@ -98,6 +106,11 @@ internal sealed class EntitySource(
 
     public override void Settle(IOutgoingDelivery delivery, DeliveryState? outcome, bool isSettled)
     {
+        if (isSettled)
+        {
+            bus.SettlingFirst.Add(this);
+        }
+
         if (outcome is TransactionalState state)
         {
             Track(EnlistAsync(delivery, state, isSettled));
@@ -116,6 +129,7 @@ internal sealed class EntitySource(
 
     public override Task CloseAsync()
     {
+        bus.SettlingFirst.Remove(this);
         if (sessionId is not null)
         {
             bus.RemoveSession(sessionId, Receiver);

@@ -31,6 +31,8 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
 
     public override bool HasBacklog => backlog.Count > 0;
 
+    public QueueDefinition Queue => Receiver.Queue;
+
     protected LinkUser User => user;
 
     protected EntityHandle Entity => entity;
@@ -40,7 +42,7 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
     protected QueueReceiver Receiver { get; } = entity.OpenReceiver();
 
     /// <summary>Gets whether a message that was not sent can go back without being lost or changing the order.</summary>
-    protected virtual bool CanReturn => !IsPreSettled;
+    protected virtual bool CanReturn => !IsPreSettled && !Receiver.Queue.IsStream;
 
     public override ConsumerSummary Summarize() =>
         new(link.Request.LinkName, Receiver.Queue.Name.Name, int.CreateSaturating(link.Credit), traits, FieldTable.Empty);
@@ -84,6 +86,13 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
         }
     }
 
+    /// <summary>Completes when the settlements so far are stored, or have failed.</summary>
+    public Task WhenSettledAsync()
+    {
+        FlushSettlements();
+        return Task.WhenAll(settling);
+    }
+
     public override async Task CloseAsync()
     {
         FlushSettlements();
@@ -94,7 +103,7 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
             ReturnBacklog();
         }
 
-        await Task.WhenAll(settling);
+        await WhenSettledAsync();
         await Receiver.CloseAsync();
     }
 

@@ -31,6 +31,7 @@ internal sealed class FrameWriter
     public Error ErrorOf(ConditionException error) => new(error.Condition)
     {
         Description = error.Message[..Math.Min(error.Message.Length, Math.Min(2000, (MaxFrameBytes - 128) / 3))],
+        Info = null,
     };
 
     /// <exception cref="ConditionException">The frame exceeds the client's limit.</exception>
@@ -39,6 +40,7 @@ internal sealed class FrameWriter
         Flush();
         var buffer = TypeCodec.Reuse(ref scratch);
         buffer.Put([0, 0, 0, 0, IncomingFrame.HeaderBytes / 4, type, (byte)(channel >> 8), (byte)channel]);
+        SetLastField(performative);
         performative?.Encode(buffer);
         var size = buffer.WritePos + payload.Length;
         if (size > MaxFrameBytes)
@@ -75,6 +77,29 @@ internal sealed class FrameWriter
         {
             accepted = null;
             Write(channel, new Dispose { Role = isReceiver, First = first, Last = last, Settled = true, State = Accepted });
+        }
+    }
+
+    /// <summary>Has the library write all fields of a list, as Azure does. Python's SDKs index them without checking the count.</summary>
+    private static void SetLastField(DescribedList? performative)
+    {
+        switch (performative)
+        {
+            case Transfer transfer:
+                transfer.Batchable = false;
+                break;
+            case Dispose disposition:
+                disposition.Batchable = false;
+                break;
+            case Flow flow:
+                flow.Properties = null;
+                break;
+            case Attach { Properties: null } attach:
+                attach.Properties = null;
+                break;
+            case Begin begin:
+                begin.Properties = null;
+                break;
         }
     }
 }

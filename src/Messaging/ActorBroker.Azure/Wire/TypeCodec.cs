@@ -28,7 +28,8 @@ internal static class TypeCodec
         try
         {
             bytes[..length].CopyTo(copy);
-            return Encoder.ReadObject(new ByteBuffer(copy, 0, length, length));
+            var start = ReplaceDescriptorName(copy.AsSpan(0, length));
+            return Encoder.ReadObject(new ByteBuffer(copy, start, length - start, length - start));
         }
         catch (Exception error)
         {
@@ -126,6 +127,20 @@ internal static class TypeCodec
                 Encoder.WriteObject(buffer, value);
                 break;
         }
+    }
+
+    /// <summary>The library finds its types only by number, but Qpid Proton names some. Returns where the value now starts.</summary>
+    private static int ReplaceDescriptorName(Span<byte> value)
+    {
+        var descriptor = value[0] == TypeCodes.Described ? new ValueCursor(value[1..]).Next() : default;
+        if (!descriptor.IsSymbol || KnownDescriptors.CodeOf(descriptor) is not { } code)
+        {
+            return 0;
+        }
+
+        var start = descriptor.Bytes.Length - 2;
+        (value[start], value[start + 1], value[start + 2]) = (TypeCodes.Described, TypeCodes.SmallULong, (byte)code);
+        return start;
     }
 
     private static byte ElementCodeOf(object array) => array switch

@@ -127,7 +127,8 @@ public sealed class AccessTests(AzureClusters clusters)
         await receiver.CompleteMessageAsync(await receiver.NextAsync());
         (await cluster.Kafka.Admin.Acls.CreateAsync(
             [new AclBinding(
-                new(AclResourceType.Topic, $"queue.{queue}"), "User:alice", AclOperation.Read, Permission: AclPermission.Deny)]))[0].ThrowIfFailed();
+                new(AclResourceType.Topic, $"queue.{queue}"), "User:alice", AclOperation.Read,
+                    Permission: AclPermission.Deny)]))[0].ThrowIfFailed();
         await Eventually.Holds(async () =>
             await Record.ExceptionAsync(() => receiver.ReceiveMessageAsync(TimeSpan.FromMilliseconds(100))) is UnauthorizedAccessException);
     }

@@ -214,10 +214,29 @@ public sealed class FrameTests(AzureClusters clusters)
         Assert.Equal(["a", "b"], (string[])((Map)listed.Body)["sessions-ids"]);
         Assert.Equal((2, "id"), (((Map)deleted.Body)["message-count"], deleted.Properties.CorrelationId));
         Assert.Equal(["3"], await sdk.PeekAsync(plain));
+        var unowned = await list(Operation("get-session-state"), new Map { ["session-id"] = "a" });
+        Assert.Equal(new Symbol(Conditions.SessionLockLost), unowned.ApplicationProperties["errorCondition"]);
         Assert.Equal(501, (await delete(Operation("unknown"), new Map())).ApplicationProperties["statusCode"]);
         Assert.Equal(400, (await delete(Operation("renew-lock"), new Map { ["lock-tokens"] = 1 })).ApplicationProperties["statusCode"]);
 
         static Map Operation(string name) => new() { ["operation"] = $"com.microsoft:{name}" };
+    }
+
+    [Fact]
+    public async Task A_management_request_follows_the_settlements_that_the_client_has_not_waited_for()
+    {
+        var queue = await clusters.Three.CreateAsync();
+        using var client = await RawLinkClient.OpenAsync(clusters.Three.PortOf());
+        var manage = await client.OpenRequestsAsync($"{queue}/$management");
+        await client.DeliverAsync(await client.OpenSenderAsync(queue), RawLinkClient.Encode(new("deferred")));
+        await client.GrantAsync(await client.AttachAsync(queue, receives: true), 1);
+        var id = (await client.ExpectAsync<Transfer>()).DeliveryId;
+
+        await client.SendAsync(new Dispose { Role = true, First = id, Settled = true, State = new Modified { UndeliverableHere = true } });
+        var response = await manage(
+            new() { ["operation"] = "com.microsoft:receive-by-sequence-number" }, new Map { ["sequence-numbers"] = new[] { 1L } });
+
+        Assert.Equal(200, response.ApplicationProperties["statusCode"]);
     }
 
     [Fact]
@@ -231,6 +250,8 @@ public sealed class FrameTests(AzureClusters clusters)
 
         Assert.Equal(Conditions.UnknownTransaction, await client.DeliverAsync(
             coordinator, RawLinkClient.Encode(new(new Discharge { TxnId = [1] }))));
+        var named = new DescribedValue(new Symbol("amqp:declare:list"), new List());
+        Assert.Null(await client.DeliverAsync(coordinator, RawLinkClient.Encode(new(named))));
         for (var count = 0; count < 16; count++)
         {
             await client.AttachAsync("$cbs", receives: true);

@@ -67,6 +67,34 @@ public sealed class GenericClientTests(AzureClusters clusters)
     }
 
     [Fact]
+    public async Task A_drained_receiver_of_a_stream_skips_no_message()
+    {
+        var (cluster, stream) = (clusters.Single, AmqpCluster.UniqueName());
+        await using var rabbit = await cluster.Amqp.ConnectAsync();
+        await using var channel = await rabbit.CreateChannelAsync();
+        await channel.QueueDeclareAsync(
+            stream, true, false, false, new Dictionary<string, object?> { ["x-queue-type"] = "stream" }, passive: false, noWait: false);
+        using var client = await RawLinkClient.OpenAsync(cluster.PortOf());
+        var receiver = await client.AttachAsync(stream, receives: true);
+        await client.ExpectAsync<Attach>();
+        await client.GrantAsync(receiver, 5, drains: true);
+        await client.ExpectAsync<Flow>();
+        await using var sdk = cluster.CreateClient();
+        await sdk.CreateSender(stream).SendMessageAsync(new("a"));
+
+        await client.GrantAsync(receiver, 5, count: 5, drains: true);
+
+        await client.ExpectAsync<Transfer>();
+        Assert.True(await client.ExpectAsync<Flow>() is { DeliveryCount: 10, LinkCredit: 0 });
+        await client.GrantAsync(receiver, 1, count: 10, drains: true, received: 1);
+        await client.ExpectAsync<Flow>();
+        await sdk.CreateSender(stream).SendMessageAsync(new("b"));
+        var queues = cluster.Amqp.QueuesOf();
+        var described = await queues.Outlets.Queues.Of(queues.Topology.State.FindEntity(stream)!).CallAsync(new DescribeQueue(false));
+        Assert.Equal(1, described.Stats![0].Counters.Delivered);
+    }
+
+    [Fact]
     public async Task An_operator_sees_a_connection_and_can_close_it()
     {
         var cluster = clusters.Single;

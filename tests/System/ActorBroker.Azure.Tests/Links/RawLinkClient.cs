@@ -80,6 +80,7 @@ internal sealed class RawLinkClient : IDisposable
         var length = 0;
         var performative = body is [] ? null : TypeCodec.Decode(body, out length);
         Payload = body[length..];
+        AssertAllFields(body.AsSpan(0, length));
         return performative;
     }
 
@@ -154,6 +155,19 @@ internal sealed class RawLinkClient : IDisposable
     }
 
     public void Dispose() => socket.Dispose();
+
+    /// <summary>Python's SDKs fail at a performative whose last fields are omitted.</summary>
+    private static void AssertAllFields(ReadOnlySpan<byte> performative)
+    {
+        var parts = new EncodedValue(performative).Items;
+        var missing = KnownDescriptors.FieldCountOf(parts.Next()) ?? 0;
+        for (var fields = parts.Next().Items; !fields.IsEnd; fields.Next())
+        {
+            missing--;
+        }
+
+        Assert.Equal(0, missing);
+    }
 
     private async Task GreetAsync(bool usesSasl)
     {

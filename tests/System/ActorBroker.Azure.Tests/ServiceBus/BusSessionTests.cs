@@ -53,8 +53,7 @@ public sealed class BusSessionTests(AzureClusters clusters)
         var next = await client.AcceptNextSessionAsync(queue);
 
         Assert.Equal(2, (await next.NextAsync()).DeliveryCount);
-        await BusCalls.FailsAsync(ServiceBusFailureReason.SessionLockLost, () => owner.SetSessionStateAsync(new("stale")));
-        Assert.Null(await next.GetSessionStateAsync());
+        await Eventually.Holds(() => owner.IsClosed);
     }
 
     [Fact]

@@ -85,17 +85,20 @@ public sealed class BusSettlementTests(AzureClusters clusters)
     }
 
     [Fact]
-    public async Task A_message_that_cannot_be_forwarded_is_in_the_transfer_dead_letter_queue()
+    public async Task A_dead_letter_that_cannot_be_forwarded_is_in_the_transfer_dead_letter_queue()
     {
         var cluster = clusters.Single;
         var target = await cluster.CreateAsync();
-        var queue = await cluster.CreateAsync(entity => entity with { ForwardTo = target });
+        var queue = await cluster.CreateAsync(entity => entity with { ForwardDeadLettersTo = target });
         await using var client = cluster.CreateClient();
-        await client.SendAsync(queue, "forwarded");
-        Assert.Equal("forwarded", (await client.CreateReceiver(target).NextAsync()).Body.ToString());
+        await client.SendAsync(queue, "forwarded", "stranded");
+        var rejecting = client.CreateReceiver(queue);
+        await rejecting.DeadLetterMessageAsync(await rejecting.NextAsync());
+        var forwarded = await client.CreateReceiver(target).NextAsync();
+        Assert.Equal(("forwarded", queue), (forwarded.Body.ToString(), forwarded.DeadLetterSource));
 
         await cluster.EntitiesOf().DeleteAsync(target);
-        await client.SendAsync(queue, "stranded");
+        await rejecting.DeadLetterMessageAsync(await rejecting.NextAsync());
 
         var receiver = client.CreateReceiver(queue, new ServiceBusReceiverOptions { SubQueue = SubQueue.TransferDeadLetter });
         Assert.Equal("stranded", (await receiver.NextAsync()).Body.ToString());
