@@ -53,10 +53,10 @@ internal static class QueueTakeover
                 + "are lost if the mirror of their destination was behind.";
         }
 
-        if (used[false].Where(queue => QueueInventory.DestinationsOf(state, queue).Any()).ToList() is [_, ..] entities)
+        if (used[false].Where(static queue => queue.Bus is not null).ToList() is [_, ..] entities)
         {
-            yield return $"Messages that {Join(entities.ConvertAll(static queue => queue.Topic!))} passed to subscriptions or forwarded "
-                + "shortly before the failover are lost if the mirror of their destination was behind.";
+            yield return $"Messages that {Join(entities.ConvertAll(static queue => queue.Topic!))} passed on, deferred, dead-lettered "
+                + "or activated shortly before the failover are lost if the mirror of the entity or of their destination was behind.";
         }
 
         if (used[true].Any())

@@ -39,7 +39,7 @@ internal sealed class ActiveEntity : IActiveQueue
         (this.services, this.mailbox, this.queue, this.log, usedMs, wake) =
             (services, mailbox, queue, log, services.NowMs, () => mailbox.Post());
         var (progress, limits) =
-            (new QueueProgress(stored.Ranges, log.EndOffset), new BusLimits(MaxMessages, services.Options.MaxUnacknowledged));
+            (ProgressWriter.Resume(services, queue, log, stored), new BusLimits(MaxMessages, services.Options.MaxUnacknowledged));
         store = new(queue.Bus!, Math.Max(stored.StartOffset, log.StartOffset), progress, limits, usedMs);
         core = new(store, consumers, limits.MaxLocks, Random.Shared);
         var reader = new EntityLog(queue, log, store);
@@ -186,9 +186,15 @@ internal sealed class ActiveEntity : IActiveQueue
             parts.Writer.Flush(nowMs);
         }
 
-        parts.Progress.EndTurn(nowMs);
         var idleMs = FindIdleEnd(nowMs);
+        if (idleMs <= nowMs && store.Progress.NeedsConfirmation)
+        {
+            // The clients may have moved to another leader. Only a successful write proves that they have not.
+            (idleMs, store.Progress.IsUrgent) = (long.MaxValue, true);
+        }
+
         IsRetired |= idleMs <= nowMs;
+        parts.Progress.EndTurn(nowMs);
         mailbox.WakeAt(Math.Min(idleMs, core.NextDeadlineMs), nowMs);
     }
 

@@ -41,12 +41,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
     public ActiveQueue(HostServices services, QueueMailbox mailbox, QueueDefinition queue, ILeaderLog? log, ShareProgressState? stored)
     {
         (this.services, this.mailbox, this.queue, usedMs, deliver) = (services, mailbox, queue, services.NowMs, Deliver);
-        var (options, progress) = (services.Options, log is null ? null : new QueueProgress(stored!.Ranges, log.EndOffset));
-        if (log is not null && services.Context.Node.FindMirror(queue.Topic!)?.SwitchOffsets.GetValueOrDefault(0) is > 0 and var copied)
-        {
-            progress!.AssumeDelivered(Math.Min(copied, log.EndOffset));
-        }
-
+        var (options, progress) = (services.Options, log is null ? null : ProgressWriter.Resume(services, queue, log, stored!));
         var start = log is null ? 0 : Math.Max(stored!.StartOffset, log.StartOffset);
         core = new(FindSettings(), start, progress, options.MaxUnacknowledged, options.PriorityWindow);
         durable = log is null ? null : new(log, progress!, new(queue, log, core, progress!), new(services, mailbox, log, core, progress!));

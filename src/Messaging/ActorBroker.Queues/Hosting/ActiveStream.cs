@@ -54,6 +54,12 @@ internal sealed class ActiveStream : IActiveQueue
             return;
         }
 
+        if (message is DrainConsumer drain && Find(channel, drain.Holder) is { } draining)
+        {
+            draining.Drain = drain;
+            return;
+        }
+
         channel.Reply(message, message switch
         {
             SubscribeConsumer subscribe => Subscribe(channel, subscribe),
@@ -93,6 +99,8 @@ internal sealed class ActiveStream : IActiveQueue
                 counters.Delivered += batch.Notes.Count;
                 cursor.Channel.Notify(new DeliverMessages(holder, [.. batch.Notes]) { Messages = batch.Messages });
             }
+
+            cursor.FinishDrain();
         }
 
         log.Watch(wake);

@@ -51,6 +51,21 @@ internal sealed class ProgressWriter(
         return await log.ReadProgressAsync().ConfigureAwait(false) ?? throw new IOException($"share group {queue.Topic} has no state yet");
     }
 
+    /// <summary>
+    /// Returns the progress for a new leader. In a former mirror, the other cluster may have delivered any copied
+    /// message.
+    /// </summary>
+    public static QueueProgress Resume(HostServices services, QueueDefinition queue, ILeaderLog log, ShareProgressState stored)
+    {
+        var progress = new QueueProgress(stored.Ranges, log.EndOffset);
+        if (services.Context.Node.FindMirror(queue.Topic!)?.SwitchOffsets.GetValueOrDefault(0) is > 0 and var copied)
+        {
+            progress.AssumeDelivered(Math.Min(copied, log.EndOffset));
+        }
+
+        return progress;
+    }
+
     /// <summary>Runs an action in the mailbox once all changes so far are stored.</summary>
     public void WhenStored(Action action) => (waiters ??= []).Add(action);
 

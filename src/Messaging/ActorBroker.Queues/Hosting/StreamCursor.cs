@@ -33,6 +33,9 @@ internal sealed class StreamCursor
 
     public int Unacknowledged { get; set; }
 
+    /// <summary>Gets or sets the request that withdraws the credit, once the available messages have been delivered.</summary>
+    public DrainConsumer? Drain { get; set; }
+
     /// <summary>Gets the lowest offset that has not been delivered.</summary>
     public long Position => buffered.TryPeek(out var next) ? next.Facts.Offset : readEnd;
 
@@ -58,6 +61,15 @@ internal sealed class StreamCursor
         }
 
         return batch;
+    }
+
+    public void FinishDrain()
+    {
+        if (Drain is { } request && !CanDeliver)
+        {
+            (Drain, credit) = (null, 0);
+            Channel.Reply(request, new());
+        }
     }
 
     public void TrimExcess() => (readEnd, buffered) = (Position, []);
