@@ -106,6 +106,9 @@ public sealed record BrokerOptions
     [NodeSection("amqp")]
     internal AmqpOptions Amqp { get; init; } = new();
 
+    [NodeSection("azure")]
+    internal AzureOptions Azure { get; init; } = new();
+
     [NodeSection("http")]
     internal HttpOptions Http { get; init; } = new();
 
