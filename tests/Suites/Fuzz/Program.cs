@@ -18,7 +18,9 @@ switch (options.Text("target", "broker"))
         return HttpParserFuzz.Run(options);
     case "amqp":
         return await AmqpFuzz.RunAsync(options);
+    case "amqp10":
+        return await Amqp10Fuzz.RunAsync(options);
     default:
-        Console.Error.WriteLine("fuzz: the targets are broker, login, cluster, link, http and amqp");
+        Console.Error.WriteLine("fuzz: the targets are broker, login, cluster, link, http, amqp and amqp10");
         return 2;
 }

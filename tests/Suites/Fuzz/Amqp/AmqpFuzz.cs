@@ -69,10 +69,11 @@ internal static class AmqpFuzz
         return bytes;
     }
 
-    private static async Task CheckConnectionsAsync(CheckReport report, int seed, int commands)
+    /// <summary>Starts a node with the topic <c>t</c>, whose queue service must not fail.</summary>
+    public static async Task<(TestKafka Kafka, QueueService Queues)> StartNodeAsync(ErrorLog log)
     {
-        var (log, started) = (new ErrorLog(), new TaskCompletionSource<QueueService>());
-        await using var kafka = await TestKafka.StartAsync(options =>
+        var started = new TaskCompletionSource<QueueService>();
+        var kafka = await TestKafka.StartAsync(options =>
         {
             var catalog = options.Catalog;
             options.Topic("t").Loggers = log;
@@ -85,6 +86,14 @@ internal static class AmqpFuzz
         });
         var queues = await started.Task;
         await Eventually.Holds(() => queues.Hosts is not null);
+        return (kafka, queues);
+    }
+
+    private static async Task CheckConnectionsAsync(CheckReport report, int seed, int commands)
+    {
+        var log = new ErrorLog();
+        var (kafka, queues) = await StartNodeAsync(log);
+        await using var node = kafka;
         var (sessions, sent, delivered) = (0, 0, 0);
         await Task.WhenAll(Enumerable.Range(0, ConcurrentSessions).Select(async _ =>
         {
@@ -106,7 +115,7 @@ internal static class AmqpFuzz
     }
 
     /// <summary>Collects the errors of the node and the connections.</summary>
-    private sealed class ErrorLog : ILoggerFactory, ILogger
+    internal sealed class ErrorLog : ILoggerFactory, ILogger
     {
         public ConcurrentQueue<string> Errors { get; } = [];
 
