@@ -113,7 +113,8 @@ internal sealed class NodeServices : IAsyncDisposable
     public async Task<List<string>> ImportAzureConfigAsync(byte[] file, CancellationToken cancellation)
     {
         Task<List<string>>? importing = null;
-        await UseHostAsync(loaded => Task.FromResult(importing = loaded.ImportAzureConfigAsync(file, cancellation)), null).ConfigureAwait(false);
+        await UseHostAsync(loaded => Task.FromResult(importing = loaded.ImportAzureConfigAsync(file, cancellation)), null)
+            .ConfigureAwait(false);
         return await (importing ?? throw new IOException("The node's services are stopping or failed to start.")).ConfigureAwait(false);
     }
 

@@ -5,7 +5,7 @@ namespace Aspire.Hosting;
 /// <summary>Extension methods for a cluster's queues.</summary>
 public static class ActorBrokerAmqpExtensions
 {
-    internal const string Endpoint = "amqp";
+    private const string Endpoint = ActorBrokerAzureResource.AmqpEndpoint;
     internal const string ManagementEndpoint = "amqp-management";
     private const int ContainerPort = 5672;
     private const int ContainerManagementPort = 15672;

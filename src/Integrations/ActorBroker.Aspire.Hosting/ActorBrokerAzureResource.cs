@@ -3,6 +3,8 @@ namespace Aspire.Hosting.ApplicationModel;
 /// <summary>A cluster as Azure's SDKs for Service Bus and Event Hubs use it.</summary>
 public sealed class ActorBrokerAzureResource : Resource, IResourceWithConnectionString, IResourceWithParent<IActorBrokerResource>
 {
+    internal const string AmqpEndpoint = "amqp";
+
     private const string Credentials = "SharedAccessKeyName=RootManageSharedAccessKey;SharedAccessKey=SAS_KEY_VALUE";
 
     internal ActorBrokerAzureResource(string name, IActorBrokerResource parent)
@@ -15,5 +17,5 @@ public sealed class ActorBrokerAzureResource : Resource, IResourceWithConnection
     public ReferenceExpression ConnectionStringExpression => ReferenceExpression.Create(
         $"Endpoint=sb://{Amqp.Property(EndpointProperty.HostAndPort)};{Credentials};UseDevelopmentEmulator=true");
 
-    private EndpointReference Amqp => Parent.GetEndpoint(ActorBrokerAmqpExtensions.Endpoint);
+    private EndpointReference Amqp => Parent.GetEndpoint(AmqpEndpoint);
 }

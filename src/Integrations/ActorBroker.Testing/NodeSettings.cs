@@ -69,7 +69,8 @@ internal static class NodeSettings
     /// <summary>Returns a key for each user, in their order, and then the other configured keys.</summary>
     private static Dictionary<string, Secret> WithUserKeys(IReadOnlyDictionary<string, Secret> configured, TestKafkaOptions wanted) =>
         wanted.Users.Keys.Union(configured.Keys, StringComparer.OrdinalIgnoreCase).ToDictionary(
-            static name => name, name => configured.GetValueOrDefault(name) ?? new(Guid.NewGuid().ToString("N")), StringComparer.OrdinalIgnoreCase);
+            static name => name, name => configured.GetValueOrDefault(name) ?? new(Guid.NewGuid().ToString("N")),
+            StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Those of one node.</summary>
     /// <param name="port">Where clients find it; 0 for any.</param>

@@ -24,7 +24,8 @@ internal static class QueueInventory
     public static IEnumerable<QueueDefinition> DestinationsOf(TopologyState state, QueueDefinition queue) => queue.Bus is not { } entity
         ? []
         : state.SubscriptionsOf(queue.Name).OrderBy(static subscription => subscription.Name.Name, StringComparer.Ordinal)
-            .Concat(new[] { entity.ForwardTo, entity.ForwardDeadLettersTo }.OfType<string>().Select(state.FindEntity).OfType<QueueDefinition>())
+            .Concat(new[] { entity.ForwardTo, entity.ForwardDeadLettersTo }.OfType<string>()
+                .Select(state.FindEntity).OfType<QueueDefinition>())
             .DistinctBy(static next => next.Id);
 
     private static IEnumerable<InventoryObject> ListExchanges(TopologyState state, QueueServiceOptions options)

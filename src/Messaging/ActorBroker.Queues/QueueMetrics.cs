@@ -54,7 +54,8 @@ internal sealed class QueueMetrics(QueueService service)
         QueueGauge("consumers", static stats => stats.Consumers, "Consumers, by queue");
         QueueGauge("head.age.seconds", stats => Math.Max(0, service.Shared.NowMs - stats.HeadEnqueuedMs ?? 0) / 1000,
             "How long the next message has waited, by queue");
-        EntityGauge("dead.letters", static counts => counts.DeadLetters + counts.TransferDeadLetters, "Dead letters, by Service Bus entity");
+        EntityGauge("dead.letters", static counts => counts.DeadLetters + counts.TransferDeadLetters,
+            "Dead letters, by Service Bus entity");
         EntityGauge("scheduled", static counts => counts.Scheduled, "Scheduled messages, by Service Bus entity");
         EntityGauge("deferred", static counts => counts.Deferred, "Deferred messages, by Service Bus entity");
         QueueCounter("published", static stats => stats.Counters.Published, "Messages added, by queue");

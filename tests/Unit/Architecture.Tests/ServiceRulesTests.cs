@@ -6,7 +6,11 @@ namespace Architecture.Tests;
 public sealed partial class ServiceRulesTests
 {
     /// <summary>Entry points outside a node, which have no clock to inherit. They may name only <c>TimeProvider.System</c>.</summary>
-    private static readonly string[] ChooseTheClock = ["ExternalNode.cs", "StandaloneWorker.cs", "SqlLimits.cs"];
+    private static readonly string[] ChooseTheClock =
+    [
+        "ExternalNode.cs", "StandaloneWorker.cs", "SqlLimits.cs",
+        "SharedAccessKeys.cs", // Azure's SDKs sign tokens by the real clock, so advancing a test's clock would lock them out.
+    ];
 
     private static readonly string[] CreateHttpClients =
     [
@@ -16,7 +20,7 @@ public sealed partial class ServiceRulesTests
 
         // Outside the services, the operator or the local user chooses the URL.
         "BundleCommand.cs", "IssuerKeys.cs", "OAuthTokenEndpoint.cs", "OtlpClientMetrics.cs", "PeerQueryClient.cs",
-        "ServiceHttpClient.cs",
+        "ServiceHttpClient.cs", "ActorBrokerAzureExtensions.cs",
     ];
 
     [Fact]

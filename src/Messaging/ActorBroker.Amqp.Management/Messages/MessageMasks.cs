@@ -16,7 +16,8 @@ internal sealed class MessageMasks(IRecordMasks masks, QueueDefinition queue, To
     public async Task<QueueMessage> ApplyAsync(QueueMessage message, CancellationToken cancellation)
     {
         var topics = DeathHistory.Read(message).Select(static death => death["queue"]).OfType<string>().Append(queue.Name.Name)
-            .Select(name => ResourceNames.OfQueue(queue.Name with { Name = name })).Concat(message.ViaTopics).Concat(sources).Append(queue.Topic)
+            .Select(name => ResourceNames.OfQueue(queue.Name with { Name = name }))
+            .Concat(message.ViaTopics).Concat(sources).Append(queue.Topic)
             .OfType<string>().Distinct().Where(topic => masks.Rules.Any(rule => rule.Concerns(topic))).ToList();
         if (topics is [])
         {

@@ -8,17 +8,17 @@ namespace ActorBroker.Azure.Administration.Emulator;
 
 /// <summary>An entity or an event hub in Config.json.</summary>
 /// <param name="Kind">The kind in lower case: queue, topic, subscription or hub.</param>
-internal abstract record ConfigItem(string Kind, string Name);
+internal abstract record EmulatorItem(string Kind, string Name);
 
 /// <param name="Settings">The settings that the file specifies, as <see cref="EntitySettings"/> writes them.</param>
 /// <param name="Rules">Null if the file lists none.</param>
-internal sealed record ConfigEntity(BusEntity Entity, List<(string Name, string Text)> Settings, IReadOnlyList<BusRule>? Rules)
-    : ConfigItem(Entity.Kind.ToString().ToLowerInvariant(), Entity.Path);
+internal sealed record EmulatorEntity(BusEntity Entity, List<(string Name, string Text)> Settings, IReadOnlyList<BusRule>? Rules)
+    : EmulatorItem(Entity.Kind.ToString().ToLowerInvariant(), Entity.Path);
 
-internal sealed record ConfigHub(string Name, int Partitions) : ConfigItem("hub", Name);
+internal sealed record EmulatorHub(string Name, int Partitions) : EmulatorItem("hub", Name);
 
 /// <summary>An item that cannot be imported. The file's other items can.</summary>
-internal sealed record InvalidItem(string Kind, string Name, string Reason) : ConfigItem(Kind, Name);
+internal sealed record InvalidItem(string Kind, string Name, string Reason) : EmulatorItem(Kind, Name);
 
 /// <summary>Reads the Config.json of Microsoft's emulators for Service Bus and Event Hubs.</summary>
 internal sealed class EmulatorConfig(EntitySettings settings, long nowMs)
@@ -27,7 +27,7 @@ internal sealed class EmulatorConfig(EntitySettings settings, long nowMs)
 
     /// <summary>Returns the items of all namespaces, in the order of the file.</summary>
     /// <exception cref="QueueException">The file is malformed, or is not such a configuration.</exception>
-    public List<ConfigItem> Read(ReadOnlyMemory<byte> file)
+    public List<EmulatorItem> Read(ReadOnlyMemory<byte> file)
     {
         var config = ConfigValue.Parse(file)["UserConfig"].WithOnly("Namespaces", "NamespaceConfig", "Logging", "LoggingConfig");
         if (config["Namespaces"].IsMissing && config["NamespaceConfig"].IsMissing)
@@ -47,7 +47,7 @@ internal sealed class EmulatorConfig(EntitySettings settings, long nowMs)
         return items.Count <= MaxItems ? items : throw config.Error($"a file can have at most {MaxItems} entities");
     }
 
-    private static ConfigItem Try(string kind, string name, Func<ConfigItem> read)
+    private static EmulatorItem Try(string kind, string name, Func<EmulatorItem> read)
     {
         try
         {
@@ -60,10 +60,10 @@ internal sealed class EmulatorConfig(EntitySettings settings, long nowMs)
     }
 
     /// <summary>Any consumer group can read a hub without being created.</summary>
-    private static ConfigItem ReadHub(ConfigValue hub) => Try("hub", hub["Name"].Text, () =>
+    private static EmulatorItem ReadHub(ConfigValue hub) => Try("hub", hub["Name"].Text, () =>
         hub.WithOnly("Name", "PartitionCount", "ConsumerGroups")["PartitionCount"] is var count
         && int.TryParse(count.Text, CultureInfo.InvariantCulture, out var partitions) && partitions > 0
-            ? new ConfigHub(hub["Name"].Text, partitions)
+            ? new EmulatorHub(hub["Name"].Text, partitions)
             : throw count.Error("expected a whole number of at least 1"));
 
     private static SqlText ReadSql(ConfigValue sql) =>
@@ -84,15 +84,15 @@ internal sealed class EmulatorConfig(EntitySettings settings, long nowMs)
         _ => value.Text,
     };
 
-    private ConfigItem ReadQueue(ConfigValue queue) => ReadEntity(BusKind.Queue, queue["Name"].Text, queue, "Name", "Properties");
+    private EmulatorItem ReadQueue(ConfigValue queue) => ReadEntity(BusKind.Queue, queue["Name"].Text, queue, "Name", "Properties");
 
-    private IEnumerable<ConfigItem> ReadTopic(ConfigValue topic) => topic["Subscriptions"].Items
+    private IEnumerable<EmulatorItem> ReadTopic(ConfigValue topic) => topic["Subscriptions"].Items
         .Select(subscription => ReadEntity(
             BusKind.Subscription, $"{topic["Name"].Text}{BusEntity.SubscriptionInfix}{subscription["Name"].Text}", subscription,
             "Name", "Properties", "Rules"))
         .Prepend(ReadEntity(BusKind.Topic, topic["Name"].Text, topic, "Name", "Properties", "Subscriptions"));
 
-    private ConfigItem ReadEntity(BusKind kind, string path, ConfigValue value, params string[] fields) =>
+    private EmulatorItem ReadEntity(BusKind kind, string path, ConfigValue value, params string[] fields) =>
         Try(kind.ToString().ToLowerInvariant(), path, () =>
         {
             var given = value.WithOnly(fields)["Properties"].Fields.ConvertAll(static field => (field.Name, field.Value.Text));
@@ -101,7 +101,7 @@ internal sealed class EmulatorConfig(EntitySettings settings, long nowMs)
             {
                 Rules = rules is [] && kind == BusKind.Subscription ? [BusRule.Default with { CreatedMs = nowMs }] : rules,
             };
-            return new ConfigEntity(settings.Write(entity, given), given, rules is [] ? null : rules);
+            return new EmulatorEntity(settings.Write(entity, given), given, rules is [] ? null : rules);
         });
 
     private BusRule ReadRule(ConfigValue value)

@@ -30,7 +30,7 @@ internal sealed class EmulatorImport
     private readonly Caller caller;
     private readonly EntityDirectory directory;
     private readonly EntitySettings settings;
-    private readonly List<ConfigItem> items;
+    private readonly List<EmulatorItem> items;
     private readonly ImportedItem?[] results;
 
     /// <summary>The definitions as a dry run would leave them; null in a real import.</summary>
@@ -43,7 +43,7 @@ internal sealed class EmulatorImport
             (service, caller, new(service, caller), new(service.Shared.Options.MaxMessageBytes));
         items = new EmulatorConfig(settings, service.Shared.NowMs).Read(file);
         results = new ImportedItem?[items.Count];
-        foreach (var entity in items.OfType<ConfigEntity>())
+        foreach (var entity in items.OfType<EmulatorEntity>())
         {
             new QueuePermissions(caller).DemandQueue(AclOperation.Create, BusEntity.NameOf(entity.Name));
         }
@@ -61,18 +61,18 @@ internal sealed class EmulatorImport
         while (pending.Count > 0)
         {
             // An entity needs its topic and the targets of its forwarding.
-            var missing = pending.Where(index => items[index] is ConfigEntity && !started.ContainsKey(index))
+            var missing = pending.Where(index => items[index] is EmulatorEntity && !started.ContainsKey(index))
                 .Select(index => items[index].Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
-            var ready = pending.FindAll(index => (items[index] as ConfigEntity)?.Entity is not { } entity
+            var ready = pending.FindAll(index => (items[index] as EmulatorEntity)?.Entity is not { } entity
                 || !new[] { entity.TopicPath, entity.ForwardTo, entity.ForwardDeadLettersTo }.OfType<string>()
                     .Except([entity.Path], StringComparer.OrdinalIgnoreCase).Any(missing.Contains));
             if (ready is [])
             {
                 // The entities forward in a circle, so one of them must first exist without its forwarding.
-                var index = pending.Where(one => !started.ContainsKey(one)).MinBy(one => ((ConfigEntity)items[one]).Entity.Kind);
-                var first = (ConfigEntity)items[index];
+                var index = pending.Where(one => !started.ContainsKey(one)).MinBy(one => ((EmulatorEntity)items[one]).Entity.Kind);
+                var first = (EmulatorEntity)items[index];
                 started[index] = await ImportAsync(
-                    new ConfigEntity(first.Entity with { ForwardTo = null, ForwardDeadLettersTo = null }, [], null));
+                    new EmulatorEntity(first.Entity with { ForwardTo = null, ForwardDeadLettersTo = null }, [], null));
             }
 
             await Parallel.ForEachAsync(ready, options, async (index, _) => results[index] =
@@ -98,14 +98,14 @@ internal sealed class EmulatorImport
             var (left, right) => left == right,
         };
 
-    private async Task<ImportedItem> ImportAsync(ConfigItem item)
+    private async Task<ImportedItem> ImportAsync(EmulatorItem item)
     {
         try
         {
             var (outcome, detail) = item switch
             {
-                ConfigEntity entity => await ImportEntityAsync(entity),
-                ConfigHub hub => await ImportHubAsync(hub),
+                EmulatorEntity entity => await ImportEntityAsync(entity),
+                EmulatorHub hub => await ImportHubAsync(hub),
                 _ => (ImportOutcome.Rejected, ((InvalidItem)item).Reason),
             };
             return new(item.Kind, item.Name, outcome, detail);
@@ -116,7 +116,7 @@ internal sealed class EmulatorImport
         }
     }
 
-    private async Task<(ImportOutcome, string?)> ImportEntityAsync(ConfigEntity item)
+    private async Task<(ImportOutcome, string?)> ImportEntityAsync(EmulatorEntity item)
     {
         var (wanted, found) = (item.Entity, await directory.FindAsync(item.Name));
         if ((trial is null ? found : trial.State.FindEntity(item.Name)) is not { Bus: { } current } definition)
@@ -163,7 +163,7 @@ internal sealed class EmulatorImport
         return Task.CompletedTask;
     }
 
-    private async Task<(ImportOutcome, string?)> ImportHubAsync(ConfigHub hub)
+    private async Task<(ImportOutcome, string?)> ImportHubAsync(EmulatorHub hub)
     {
         // A client finds a topic in lower case by any spelling. Its readers can start from the time at which events were enqueued.
         var name = service.Context.FindTopic(hub.Name) is null ? hub.Name.ToLowerInvariant() : hub.Name;

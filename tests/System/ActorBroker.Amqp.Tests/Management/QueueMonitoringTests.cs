@@ -17,13 +17,18 @@ public sealed partial class QueueMonitoringTests
             await api.PublishAsync("orders", payload);
         }
 
+        await api.ExpectAsync(200, "POST azure-config", "{'UserConfig':{'Namespaces':[{'Queues':[{'Name':'entity'}]}]}}");
+        await api.GetAsync("queues/@/entity");
+
         var scrape = "";
+        await ScrapeUntilAsync("""actorbroker_queue_dead_letters{vhost="/",queue="entity"} 0""");
         await ScrapeUntilAsync("""actorbroker_queue_dropped_total{vhost="/",queue="orders"} 1""");
         Assert.Contains("""actorbroker_queue_ready{vhost="/",queue="orders"} 2""", scrape);
         Assert.Equal(Names(await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/operations/queues.md"))), Names(scrape));
         Assert.Contains("queue 'orders' in vhost '/': it drops dead letters", Assert.Single(cluster.Kafka.Nodes[0].ServiceProblems));
 
         await api.ExpectAsync(204, "DELETE queues/@/orders");
+        await api.ExpectAsync(204, "DELETE queues/@/entity");
 
         await ScrapeUntilAsync("actorbroker_queues_active 0");
         Assert.Contains("actorbroker_queues_published_total 3", scrape);

@@ -64,6 +64,7 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
         ["POST /api/v1/reassignments/plan"] = ("", """{"topics":["classified"]}"""),
         ["POST /api/v1/topics/{topic}/copy"] = ("", """{"to":"audit","selection":{}}"""),
         ["POST /rabbitmq/api/definitions"] = ("", """{"queues":[{"vhost":"/","name":"new"}]}"""),
+        ["POST /rabbitmq/api/azure-config"] = ("", """{"UserConfig":{"Namespaces":[{"Queues":[{"Name":"new"}]}]}}"""),
         ["POST /sql/ksql"] = ("", """{"ksql":"ASSERT TOPIC classified;"}"""),
         ["POST /sql/query"] = ("", """{"ksql":"PRINT classified;"}"""),
         ["POST /sql/query-stream"] = ("", """{"sql":"SELECT * FROM classified;"}"""),

@@ -56,6 +56,31 @@ public sealed class QueuesCommandTests(QueuesCommandTests.QueueNode node) : ICla
     }
 
     [Fact]
+    public async Task An_emulator_s_config_is_imported_with_a_report_and_its_entities_are_shown()
+    {
+        var path = Path.Combine(Scratch.Create("queues").FullName, "Config.json");
+        await File.WriteAllTextAsync(path, """
+            {"UserConfig":{"Namespaces":[{"Queues":[{"Name":"bad","Properties":{"LockDuration":"PT1H"}}],
+              "Topics":[{"Name":"Events","Subscriptions":[{"Name":"audit"}]}]}]}}
+            """);
+
+        var import = await InDefaultHostAsync("--import", "--file", path);
+
+        Assert.Equal(1, import.ExitCode);
+        Assert.Matches(@"(?s)^rejected +queue bad: .*five minutes.*created +topic Events\n.*Created: 2, .*rejected: 1", import.Out);
+        Assert.Matches(@"#DEAD.*\n.*events +service-bus-topic", (await InDefaultHostAsync("--list")).Out);
+        Assert.Matches(@"(?s)Service Bus subscription.*Dead letters: +0.*LockDuration = PT1M.*Rule: +\$Default: 1=1",
+            (await InDefaultHostAsync("--describe", "--queue", "Events/Subscriptions/audit")).Out);
+        Assert.Equal("Purged 0 message(s) from queue events/subscriptions/audit.\n",
+            (await InDefaultHostAsync("--purge", "--queue", "events/subscriptions/audit", "--subqueue", "dead-letters")).Out);
+        Assert.Contains("leaves out 2", (await InDefaultHostAsync("--export")).Error);
+        Assert.Contains("Remove --vhost", (await RunAsync("--import", "--file", path)).Error);
+
+        Task<CommandRun> InDefaultHostAsync(params string[] arguments) =>
+            CommandRun.Of([.. ArgumentsFor(arguments).Select(argument => argument == host ? "/" : argument)]);
+    }
+
+    [Fact]
     public async Task A_declined_prompt_deletes_nothing()
     {
         await OkAsync("--create-vhost");

@@ -97,6 +97,8 @@ public sealed class RuleEvaluatorTests
     [InlineData("a IN (1,)", null, "position 9")]
     [InlineData("a LIKE 1", null, "must be strings")]
     [InlineData("a = 1 OR sys.Subject = 'x'", null, "position 10 (sys.Subject = 'x'): sys.Subject does not exist")]
+    [InlineData("sys.LockedUntilUtc IS NULL", null, "not supported")]
+    [InlineData("sys.ForcePersistence = TRUE", null, "not supported")]
     [InlineData("a.b = 1", null, "write [a.b]")]
     [InlineData("lower(a) = 'x'", null, "function lower")]
     [InlineData("a = 9223372036854775808", null, "position 5 (9223372036854775808): the number is too large")]
