@@ -68,7 +68,7 @@ public sealed class QueuesCommandTests(QueuesCommandTests.QueueNode node) : ICla
 
         Assert.Equal(1, import.ExitCode);
         Assert.Matches(@"(?s)^rejected +queue bad: .*five minutes.*created +topic Events\n.*Created: 2, .*rejected: 1", import.Out);
-        Assert.Matches(@"#DEAD.*\n.*events +service-bus-topic", (await InDefaultHostAsync("--list")).Out);
+        Assert.Matches(@" DEAD.*\n.*events +service-bus-topic", (await InDefaultHostAsync("--list")).Out);
         Assert.Matches(@"(?s)Service Bus subscription.*Dead letters: +0.*LockDuration = PT1M.*Rule: +\$Default: 1=1",
             (await InDefaultHostAsync("--describe", "--queue", "Events/Subscriptions/audit")).Out);
         Assert.Equal("Purged 0 message(s) from queue events/subscriptions/audit.\n",
