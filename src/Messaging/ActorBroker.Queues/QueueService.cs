@@ -6,6 +6,7 @@ using ActorBroker.Queues.Coordination;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Feeds;
 using ActorBroker.Queues.Hosting;
+using ActorBroker.Queues.Hubs;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Sharing;
 using ActorBroker.Queues.Topology;
@@ -22,6 +23,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
     private const int TickMs = 100;
     private const int TicksInSweep = 10;
 
+    private readonly PartitionOwners owners = new();
     private long unroutable;
 
     [AllowNull]
@@ -52,6 +54,9 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
     [AllowNull]
     public SharedQueues ShareGroups { get; private set; }
 
+    [AllowNull]
+    public PartitionLeaders HubLeaders { get; private set; }
+
     public MessageOutlets Outlets => Shared.Outlets;
 
     public MessagingClients Clients { get; } = new();
@@ -68,7 +73,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         var logger = context.Loggers.CreateLogger(QueueTrace.Category);
         (Context, Home, Peers) = (context, new(context.NodeId, Guid.NewGuid()), new(context, logger, Accept));
         Topology = new(context, Peers);
-        Leader = new(context, Topology, Peers);
+        (Leader, HubLeaders) = (new(context, Topology, Peers), new(context));
         Shared = new(context, Topology, new(new(context, Topology, Peers), new(context), new(context, Peers)), logger);
         (Feeds, ShareGroups, Hosts) = (new(Shared), new(Shared), new(Shared, Home));
         new QueueMetrics(this).Register();
@@ -116,7 +121,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         Task.FromResult<IEnumerable<ObjectStatus>>([]);
 
     public Task<IReadOnlyList<string>> TakeOverAsync(Takeover takeover, CancellationToken cancellation) =>
-        FeedTakeover.RunAsync(Context, takeover, cancellation);
+        QueueTakeover.RunAsync(Context, Topology, takeover, cancellation);
 
     public void CountUnroutable() => Interlocked.Increment(ref unroutable);
 
@@ -150,6 +155,11 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         if (first is OpenQueue open)
         {
             return Hosts.Accept(client, open);
+        }
+
+        if (first is ClaimPartition claim)
+        {
+            return owners.Accept(client, claim);
         }
 
         // Any other message is a late one of a channel that has ended.

@@ -26,6 +26,7 @@ internal delegate int DeliveryHandler(MessageHolder consumer, QueueEntry entry);
 /// </remarks>
 /// <param name="progress">Null for a transient queue, whose window has all its messages.</param>
 internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueProgress? progress, int maxHeld, int priorityWindow)
+    : IProgressSource
 {
     /// <summary>The number of pending dead letters at which expiry and length limits wait.</summary>
     private const int MaxDying = 4096;
@@ -148,6 +149,9 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
             consumers.Offer(consumer);
         }
     }
+
+    /// <summary>Withdraws a consumer's credit for messages.</summary>
+    public void Drain(Guid id) => Grant(id, -holders.GetValueOrDefault(id)?.Credit ?? 0, 0);
 
     /// <summary>Stops a consumer's deliveries. It keeps its messages until it settles or releases them.</summary>
     public void Cancel(Guid id)
