@@ -26,6 +26,7 @@ public sealed class AmqpCluster : IAsyncDisposable
         cluster.Kafka = await TestKafka.StartAsync(options =>
         {
             (options.Brokers, options.Amqp) = (nodes, true);
+            options.Config("queues.request-timeout", "2m");
             configure?.Invoke(options);
             var catalog = options.Catalog;
             options.Catalog = node => Array.ConvertAll(catalog(node), entry => cluster.Observe(entry, node.Node.Id.Value - 1));
