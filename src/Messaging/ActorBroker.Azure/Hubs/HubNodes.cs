@@ -58,7 +58,7 @@ internal static class HubNodes
     }
 
     /// <summary>Describes a hub or a partition.</summary>
-    public static async Task<ManagementResponse> ManageAsync(LinkUser user, ManagementRequest request)
+    public static async Task<NodeResponse> ManageAsync(LinkUser user, ManagementRequest request)
     {
         var type = request.Text("type");
         if (request.Operation != "READ" || type is not ("com.microsoft:eventhub" or "com.microsoft:partition"))

@@ -36,7 +36,7 @@ internal sealed record ManagementRequest(object? MessageId, string? ReplyTo, Map
 
 /// <summary>A successful response. A node reports an error by throwing it.</summary>
 /// <param name="Body">A map, or null. A .NET array in it, other than of bytes or objects, is written as an AMQP array.</param>
-internal sealed record ManagementResponse(Map? Body = null, int Status = 200)
+internal sealed record NodeResponse(Map? Body = null, int Status = 200)
 {
-    public static ManagementResponse NoContent { get; } = new(null, 204);
+    public static NodeResponse NoContent { get; } = new(null, 204);
 }

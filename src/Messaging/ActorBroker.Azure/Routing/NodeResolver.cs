@@ -155,7 +155,7 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
         return check;
     }
 
-    private async Task<ManagementResponse> ManageAsync(string path, ManagementRequest request)
+    private async Task<NodeResponse> ManageAsync(string path, ManagementRequest request)
     {
         var (user, _) = await access.AuthorizeAsync(path);
         var (entity, part) = await FindAsync(user, path[..^(Management.Length + 1)], AclOperation.Describe, mayBeHub: false);
@@ -163,7 +163,7 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
         return await new EntityOperation(user, entity, part, request, bus).RunAsync();
     }
 
-    private async Task<ManagementResponse> PutTokenAsync(ManagementRequest request)
+    private async Task<NodeResponse> PutTokenAsync(ManagementRequest request)
     {
         try
         {
@@ -182,7 +182,7 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
     }
 
     /// <summary>Event Hubs' clients put the token into the request.</summary>
-    private async Task<ManagementResponse> DescribeHubAsync(ManagementRequest request)
+    private async Task<NodeResponse> DescribeHubAsync(ManagementRequest request)
     {
         var path = $"{request.Text("name")}/{Management}";
         var user = request.Text("security_token") is { } token

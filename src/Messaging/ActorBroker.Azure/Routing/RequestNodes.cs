@@ -27,7 +27,7 @@ internal sealed class RequestNodes(ConnectionErrors errors)
     /// <param name="channel">The link's session.</param>
     /// <param name="isEntity">Whether the node is an entity's. Its responses name their status differently, and can be large.</param>
     public LinkTarget OpenTarget(
-        string path, ushort channel, int maxBytes, bool isEntity, Func<ManagementRequest, Task<ManagementResponse>> run) =>
+        string path, ushort channel, int maxBytes, bool isEntity, Func<ManagementRequest, Task<NodeResponse>> run) =>
         new RequestTarget(this, path, channel, maxBytes, isEntity, run);
 
     public LinkSource OpenSource(string path, ushort channel, ISourceLink link)
@@ -42,7 +42,7 @@ internal sealed class RequestNodes(ConnectionErrors errors)
         sources.GetValueOrDefault(path)?.MaxBy(source => (source.IsNamed(replyTo) ? 2 : 0) + (source.Channel == channel ? 1 : 0))
         ?? throw new ConditionException(Conditions.NotFound, $"Attach a link that receives from '{path}' before sending a request.");
 
-    private async Task<ManagementResponse> LimitAsync(Func<Task<ManagementResponse>> run)
+    private async Task<NodeResponse> LimitAsync(Func<Task<NodeResponse>> run)
     {
         if (++running > MaxRunning)
         {
@@ -67,7 +67,7 @@ internal sealed class RequestNodes(ConnectionErrors errors)
 
     private static ConditionException Backlogged() => new(Conditions.ServerBusy, "The client has not received its earlier responses.", 503);
 
-    private async Task<byte[]> RespondAsync(ManagementRequest request, bool isEntity, Func<ManagementRequest, Task<ManagementResponse>> run)
+    private async Task<byte[]> RespondAsync(ManagementRequest request, bool isEntity, Func<ManagementRequest, Task<NodeResponse>> run)
     {
         var (status, description, condition) = isEntity
             ? ("statusCode", "statusDescription", "errorCondition")
@@ -99,7 +99,7 @@ internal sealed class RequestNodes(ConnectionErrors errors)
     }
 
     private sealed class RequestTarget(
-        RequestNodes nodes, string path, ushort channel, int maxBytes, bool isEntity, Func<ManagementRequest, Task<ManagementResponse>> run)
+        RequestNodes nodes, string path, ushort channel, int maxBytes, bool isEntity, Func<ManagementRequest, Task<NodeResponse>> run)
         : LinkTarget
     {
         public override int MaxMessageBytes => maxBytes;

@@ -11,7 +11,7 @@ internal sealed class BusConnection(ConnectionErrors errors, int maxMessageBytes
 
     public ConnectionErrors Errors => errors;
 
-    public OpenTransactions Transactions { get; } = new(maxMessageBytes);
+    public DeclaredTransactions Transactions { get; } = new(maxMessageBytes);
 
     /// <summary>Gets the sources whose clients settle without waiting for the result.</summary>
     public HashSet<ReceiverSource> SettlingFirst { get; } = [];

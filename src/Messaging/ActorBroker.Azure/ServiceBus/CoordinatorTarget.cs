@@ -6,7 +6,7 @@ using Amqp.Transactions;
 namespace ActorBroker.Azure.ServiceBus;
 
 /// <summary>Declares and discharges transactions, AMQP 1.0 part 4. It needs no token, because .NET's SDK attaches it first.</summary>
-internal sealed class CoordinatorTarget(OpenTransactions transactions) : LinkTarget
+internal sealed class CoordinatorTarget(DeclaredTransactions transactions) : LinkTarget
 {
     public override int MaxMessageBytes => 4096;
 

@@ -28,7 +28,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
 
     private QueueReceiver? OptionalSession => fields.Has(SessionId) ? Session : null;
 
-    public Task<ManagementResponse> RunAsync()
+    public Task<NodeResponse> RunAsync()
     {
         var settings = entity.Queue.Bus ?? throw new QueueException(
             QueueError.NotAllowed, $"Only a Service Bus entity has a management node, which the {entity.Queue.Name.AsQueue} is not.");
@@ -59,13 +59,13 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
         ConditionException.Unsupported($"The management operation '{request.Operation}' cannot be part of a transaction.");
 
     /// <summary>Runs an operation now, or adds it to the request's transaction.</summary>
-    private async Task<ManagementResponse> ChangeAsync(Func<Task> direct, Func<EntityTransaction, Task> enlisted)
+    private async Task<NodeResponse> ChangeAsync(Func<Task> direct, Func<EntityTransaction, Task> enlisted)
     {
         await (request.TransactionId is { } id ? bus.Transactions.RunAsync(id, isReported: true, enlisted) : direct());
         return new();
     }
 
-    private async Task<ManagementResponse> ScheduleAsync()
+    private async Task<NodeResponse> ScheduleAsync()
     {
         var messages = Array.ConvertAll(fields.Maps("messages"), entry => SectionDecoder.Decode(
             entry.OptionalBytes("message") ?? throw RequestFields.Invalid("message", "binary"), entity.Queue.Name.Name));
@@ -79,7 +79,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
         return new(new() { [SequenceNumbers] = sequences });
     }
 
-    private Task<ManagementResponse> CancelScheduledAsync()
+    private Task<NodeResponse> CancelScheduledAsync()
     {
         var sequences = fields.Integers(SequenceNumbers);
         return ChangeAsync(() => entity.CancelScheduledAsync(sequences), work =>
@@ -89,7 +89,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
         });
     }
 
-    private Task<ManagementResponse> SettleAsync()
+    private Task<NodeResponse> SettleAsync()
     {
         var outcome = fields.Text("disposition-status") switch
         {
@@ -122,7 +122,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
             work => work.SettleAsync(entity, settlements, session));
     }
 
-    private Task<ManagementResponse> SetSessionStateAsync()
+    private Task<NodeResponse> SetSessionStateAsync()
     {
         var (session, state) = (Session, fields.OptionalBytes("session-state"));
         user.ProduceQuota.Add(state?.Length ?? 0);
@@ -133,25 +133,25 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
         });
     }
 
-    private async Task<ManagementResponse> RenewLocksAsync()
+    private async Task<NodeResponse> RenewLocksAsync()
     {
         var tokens = fields.Guids(LockTokens);
         return new(new() { ["expirations"] = Enumerable.Repeat(TimeOf(await entity.RenewLocksAsync(tokens)), tokens.Length).ToArray() });
     }
 
-    private async Task<ManagementResponse> RenewSessionAsync() =>
+    private async Task<NodeResponse> RenewSessionAsync() =>
         new(new() { ["expiration"] = TimeOf(await entity.RenewSessionAsync(Session)) });
 
-    private async Task<ManagementResponse> GetSessionStateAsync() =>
+    private async Task<NodeResponse> GetSessionStateAsync() =>
         new(new() { ["session-state"] = await entity.GetSessionStateAsync(Session) });
 
-    private async Task<ManagementResponse> PeekAsync() =>
+    private async Task<NodeResponse> PeekAsync() =>
         await entity.PeekAsync(part, fields.Integer("from-sequence-number"), fields.Count(MessageCount), fields.OptionalText(SessionId))
             is { Length: > 0 } found
             ? MessagesOf(found)
-            : ManagementResponse.NoContent;
+            : NodeResponse.NoContent;
 
-    private async Task<ManagementResponse> ReceiveDeferredAsync()
+    private async Task<NodeResponse> ReceiveDeferredAsync()
     {
         var deletes = fields.Has("receiver-settle-mode") && fields.Integer("receiver-settle-mode") == 0;
         return deletes && request.TransactionId is not null
@@ -159,15 +159,15 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
             : MessagesOf(await entity.ReceiveDeferredAsync(part, fields.Integers(SequenceNumbers), deletes, OptionalSession));
     }
 
-    private async Task<ManagementResponse> ListSessionsAsync()
+    private async Task<NodeResponse> ListSessionsAsync()
     {
         var (afterMs, skip) = (fields.OptionalTimeMs("last-updated-time"), fields.Count("skip"));
         return await entity.ListSessionsAsync(afterMs < LatestTimeMs ? afterMs : null, skip, fields.Count("top")) is { Length: > 0 } ids
             ? new(new() { ["skip"] = int.CreateSaturating((long)skip + ids.Length), ["sessions-ids"] = ids })
-            : ManagementResponse.NoContent;
+            : NodeResponse.NoContent;
     }
 
-    private async Task<ManagementResponse> DeleteAsync()
+    private async Task<NodeResponse> DeleteAsync()
     {
         var count = fields.Has(SessionId)
             ? throw ConditionException.Unsupported(
@@ -177,7 +177,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
         return new(new() { [MessageCount] = (int)count });
     }
 
-    private ManagementResponse MessagesOf(QueueDelivery[] deliveries) => new(new() { ["messages"] = deliveries.Select(EntryOf).ToList() });
+    private NodeResponse MessagesOf(QueueDelivery[] deliveries) => new(new() { ["messages"] = deliveries.Select(EntryOf).ToList() });
 
     private Map EntryOf(QueueDelivery delivery)
     {

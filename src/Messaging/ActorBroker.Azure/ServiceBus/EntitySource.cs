@@ -5,6 +5,7 @@ using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Entities;
 using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 using Amqp.Framing;
 using Amqp.Transactions;
@@ -21,6 +22,8 @@ internal sealed class EntitySource(
 
     private const long DefaultWaitMs = 60_000;
     private const long MaxWaitMs = 86_400_000;
+
+    private static readonly TimeSpan LockedSessionDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly List<(LockSettlement Settlement, IOutgoingDelivery? Delivery, DeliveryState? Echo)> collected = [];
     private string? sessionId;
@@ -70,7 +73,7 @@ internal sealed class EntitySource(
         var waitMs = Math.Clamp(MapLookup.AsInteger(Link.Request.Properties.Find("com.microsoft:timeout")) ?? DefaultWaitMs, 0, MaxWaitMs);
         try
         {
-            var reply = await SubscribeAsync(new(part, isSession, MapLookup.AsText(filter), waitMs));
+            var reply = await AcceptAsync(new(part, isSession, MapLookup.AsText(filter), waitMs));
             if (reply.SessionIds is [var id])
             {
                 (sessionId, sessionEndMs) = (id, reply.LockedUntilMs!.Value);
@@ -192,6 +195,20 @@ internal sealed class EntitySource(
         return properties is null
             ? null
             : new([.. properties.Fields.Where(static field => field is not { Key: ReasonProperty or DescriptionProperty, Value: null })]);
+    }
+
+    /// <summary>Tries a locked session a second time, because .NET's SDK reports a receiver as closed before its link has ended.</summary>
+    private async Task<PeerReply> AcceptAsync(BusAccess access)
+    {
+        try
+        {
+            return await SubscribeAsync(access);
+        }
+        catch (QueueException error) when (access.IsSession && error.Kind == QueueError.ResourceLocked)
+        {
+            await Task.Delay(LockedSessionDelay, User.Context.Time, Link.Closing);
+            return await SubscribeAsync(access);
+        }
     }
 
     private async Task SettleAsync((LockSettlement Settlement, IOutgoingDelivery? Delivery, DeliveryState? Echo)[] settled)

@@ -20,7 +20,7 @@ internal sealed class RuleOperations(LinkUser user, BusEntity entity)
         ? entity
         : throw new QueueException(QueueError.NotAllowed, $"Only a subscription has rules, and not the {entity.Description}.");
 
-    public async Task<ManagementResponse> AddAsync(RequestFields fields)
+    public async Task<NodeResponse> AddAsync(RequestFields fields)
     {
         var description = new RequestFields(fields.OptionalMap("rule-description"));
         var (sql, match) = (SqlOf(description.OptionalMap("sql-filter")), MatchOf(description.OptionalMap("correlation-filter")));
@@ -32,7 +32,7 @@ internal sealed class RuleOperations(LinkUser user, BusEntity entity)
         return new();
     }
 
-    public async Task<ManagementResponse> RemoveAsync(RequestFields fields)
+    public async Task<NodeResponse> RemoveAsync(RequestFields fields)
     {
         var name = fields.Text("rule-name");
         await user.Entities.UpdateAsync(subscription.Path, current =>
@@ -43,7 +43,7 @@ internal sealed class RuleOperations(LinkUser user, BusEntity entity)
         return new();
     }
 
-    public ManagementResponse List(RequestFields fields) => new(new()
+    public NodeResponse List(RequestFields fields) => new(new()
     {
         ["rules"] = subscription.Rules.Skip(fields.Count("skip")).Take(fields.Count("top"))
             .Select(static rule => new Map { ["rule-description"] = Describe(rule) }).ToList(),

@@ -31,7 +31,8 @@ public sealed class BusSessionTests(AzureClusters clusters)
         await owner.CompleteMessageAsync(await owner.ReceiveDeferredMessageAsync(got[1].SequenceNumber));
         await owner.CloseAsync();
 
-        var next = await other.AcceptSessionAsync(queue, "a");
+        // The SDK does not wait for its link to end, so this waits for the only free session.
+        var next = await other.AcceptNextSessionAsync(queue);
         var returned = await next.NextAsync();
         Assert.Equal(("state", "3", 1), ((await next.GetSessionStateAsync()).ToString(), returned.Body.ToString(), returned.DeliveryCount));
         Assert.Null(await next.ReceiveMessageAsync(TimeSpan.FromMilliseconds(20)));

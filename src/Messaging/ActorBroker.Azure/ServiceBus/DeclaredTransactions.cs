@@ -6,7 +6,7 @@ namespace ActorBroker.Azure.ServiceBus;
 
 /// <summary>The transactions that a connection has declared and not discharged. They hold nothing but memory.</summary>
 /// <param name="maxBytes">The maximum size of one transaction.</param>
-internal sealed class OpenTransactions(int maxBytes)
+internal sealed class DeclaredTransactions(int maxBytes)
 {
     public const int MaxOpen = 1000;
 
