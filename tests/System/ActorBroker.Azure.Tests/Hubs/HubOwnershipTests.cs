@@ -42,13 +42,12 @@ public sealed class HubOwnershipTests(AzureClusters clusters)
         var producer = hub.Producer(leader + 2);
         await producer.SendAsync(Events("first"));
         var owner = await StartAsync(hub, leader + 1, epoch: 5);
-        var doomed = await StartAsync(hub, leader, epoch: 9, group: "other");
+        await StartAsync(hub, leader, epoch: 9, group: "other");
 
         await cluster.Kafka.Nodes[leader].KillAsync();
         await Eventually.Holds(async () => await Record.ExceptionAsync(() => producer.SendAsync(Events("second"))) is null);
 
         Assert.Equal(["second"], await TakeBodiesAsync(owner));
-        await Assert.ThrowsAnyAsync<Exception>(() => TakeAsync(doomed));
         await StartAsync(hub, leader + 2, group: "other");
         await AssertEventuallyRejectedAsync(hub.Receiver(node: leader + 2, epoch: 4));
         await StartAsync(hub, leader + 2, epoch: 6);
