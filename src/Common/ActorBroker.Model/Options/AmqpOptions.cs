@@ -1,13 +1,13 @@
 namespace ActorBroker.Model.Options;
 
-/// <summary>AMQP 0-9-1, for RabbitMQ's clients. It is off until a listener is set.</summary>
+/// <summary>AMQP 0-9-1 for RabbitMQ's clients, and AMQP 1.0 for Azure's SDKs. It is off until a listener is set.</summary>
 internal sealed record AmqpOptions
 {
-    /// <summary>The host:port for AMQP without TLS. RabbitMQ uses port 5672.</summary>
+    /// <summary>The host:port for both versions of AMQP without TLS. The usual port is 5672.</summary>
     [NodeSetting("listener")]
     public HostPort? Listener { get; init; }
 
-    /// <summary>The host:port for AMQP over TLS, with the settings in the tls section. RabbitMQ uses port 5671.</summary>
+    /// <summary>The host:port for AMQP over TLS, with the settings in the tls section. The usual port is 5671.</summary>
     [NodeSetting("tls-listener")]
     public HostPort? TlsListener { get; init; }
 
@@ -24,11 +24,11 @@ internal sealed record AmqpOptions
     [NodeSetting("max-connections", Min = 1)]
     public int MaxConnections { get; init; } = 20_000;
 
-    /// <summary>The maximum number of channels of a connection.</summary>
+    /// <summary>The maximum number of channels of a connection, or of its sessions in AMQP 1.0.</summary>
     [NodeSetting("max-channels", Min = 1, Max = 65_535)]
     public int MaxChannels { get; init; } = 2047;
 
-    /// <summary>The maximum number of consumers of a connection.</summary>
+    /// <summary>The maximum number of consumers of a connection, or of its links in AMQP 1.0.</summary>
     [NodeSetting("max-consumers", Min = 1)]
     public int MaxConsumers { get; init; } = 20_000;
 
@@ -44,7 +44,7 @@ internal sealed record AmqpOptions
     [NodeSetting("heartbeat", Max = 65_535_000)]
     public int HeartbeatMs { get; init; } = 60_000;
 
-    /// <summary>The time after which an unacknowledged delivery closes its channel; 0 for no limit.</summary>
+    /// <summary>The time after which an unacknowledged delivery closes its AMQP 0-9-1 channel; 0 for no limit.</summary>
     [NodeSetting("consumer-timeout")]
     public long ConsumerTimeoutMs { get; init; } = 1_800_000;
 }
