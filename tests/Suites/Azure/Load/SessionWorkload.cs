@@ -19,6 +19,9 @@ internal sealed class SessionWorkload(Workers workers) : Workload(workers)
     {
         var options = Queue(Name);
         (options.RequiresSession, options.RequiresDuplicateDetection) = (true, true);
+
+        // A repeated send must be recognized after any outage.
+        options.DuplicateDetectionHistoryTimeWindow = TimeSpan.FromDays(1);
         await Administration.CreateQueueAsync(options);
         Workers.Start("session sender", isSender: true, SendAsync);
         Workers.Start("session receiver", isSender: false, ReceiveAsync);
