@@ -95,7 +95,8 @@ internal sealed class FrameWriter
                 flow.Properties = null;
                 break;
             case Attach { Properties: null } attach:
-                attach.Properties = null;
+                // They also merge these properties into their own, without checking for null.
+                attach.Properties = new();
                 break;
             case Begin begin:
                 begin.Properties = null;

@@ -79,6 +79,7 @@ internal sealed class RawLinkClient : IDisposable
         await Stream.ReadExactlyAsync(body, timeout.Token);
         var length = 0;
         var performative = body is [] ? null : TypeCodec.Decode(body, out length);
+        Assert.False(performative is Attach { Properties: null }, "Python's SDKs fail at an attach without properties.");
         Payload = body[length..];
         AssertAllFields(body.AsSpan(0, length));
         return performative;
