@@ -14,7 +14,6 @@ from waiting import require, retry
 
 HERE = Path(__file__).resolve().parent
 HUBS, PARTITIONS = 12, 4
-TIMEOUT_SECONDS = 600
 
 
 def create_hubs(launcher):
@@ -31,19 +30,21 @@ def run(nodes, pattern, evidence):
     """Returns the numbers of passed and failed scenarios. After a failure, `evidence` has the nodes' logs."""
     with tempfile.TemporaryDirectory(prefix="azure.") as directory:
         port = free_port(*(distance + index for distance in (0, 101, 201, AMQP_DISTANCE) for index in range(nodes)))
-        launcher, report = Launcher(directory, port, nodes, {**SETTINGS, "console.enabled": "false"}), Path(directory, "report.tap")
+        launcher, counts = Launcher(directory, port, nodes, {**SETTINGS, "console.enabled": "false"}), {}
         ports = ",".join(str(port + AMQP_DISTANCE + index) for index in range(nodes))
-        command = ["node", "--test-force-exit", "--test-reporter=spec", "--test-reporter-destination=stdout", "--test-reporter=tap",
-                   f"--test-reporter-destination={report}", *([f"--test-name-pattern={pattern}"] if pattern else []), "scenarios/all.mjs"]
+        selection = [f"--test-name-pattern={pattern}"] if pattern else []
+        command = ["node", "--test-force-exit", "--test-reporter=spec", *selection, "scenarios/all.mjs"]
         try:
             launcher.start()
             create_hubs(launcher)
             environment = {**os.environ, "AZURE_PORTS": ports, "AZURE_KEY": KEY, "NO_PROXY": "127.0.0.1"}
-            code = subprocess.run(command, cwd=HERE, env=environment, timeout=TIMEOUT_SECONDS, check=False).returncode
+            with subprocess.Popen(command, cwd=HERE, env=environment, stdout=subprocess.PIPE, encoding="utf-8") as scenarios:
+                for line in scenarios.stdout:
+                    print(line, end="", flush=True)
+                    counts.update((name, int(count)) for name, count in re.findall(r"^\S (pass|fail|cancelled) (\d+)$", line))
         finally:
             launcher.stop()
-        counts = {name: int(count) for name, count in re.findall(r"^# (pass|fail|cancelled) (\d+)$", report.read_text(), re.MULTILINE)}
-        failed = max(counts.get("fail", 0) + counts.get("cancelled", 0), int(code != 0 or not counts.get("pass")))
+        failed = max(counts.get("fail", 0) + counts.get("cancelled", 0), int(scenarios.returncode != 0 or not counts.get("pass")))
         if failed:
             shutil.copytree(directory, evidence, ignore=shutil.ignore_patterns("data-*"), dirs_exist_ok=True)
         return counts.get("pass", 0), failed

@@ -34,13 +34,15 @@ export default function sessions() {
     });
 
     scenario("an expired session goes to the next receiver", async (scope) => {
-        const { name, bus, sender } = await scope.queue({ ...SESSIONS, lockDuration: "PT3S" });
+        const { name, bus, sender } = await scope.queue({ ...SESSIONS, lockDuration: "PT5S" });
         await sender.sendMessages({ body: "slow", sessionId: "a" });
         const first = await bus.acceptSession(name, "a", MANUAL);
-        const [held] = await receive(first);
+        await receive(first);
         const [again] = await receive(await scope.bus(2).acceptNextSession(name));
         assert.deepEqual([again.body, again.deliveryCount], ["slow", 1]);
-        await assert.rejects(first.completeMessage(held), { code: "SessionLockLost" });
+
+        // The SDK would wait in vain for a settlement that crosses the link's detach.
+        await assert.rejects(first.renewSessionLock(), { code: "SessionLockLost" });
     });
 
     scenario("a session's messages are abandoned, deferred and dead-lettered", async (scope) => {
