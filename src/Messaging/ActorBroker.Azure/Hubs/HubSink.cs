@@ -1,8 +1,8 @@
 using ActorBroker.Azure.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Model;
-using ActorBroker.Model.Configs;
 using ActorBroker.Queues.Messages;
+using TopicConfig = ActorBroker.Model.Configs.TopicConfig;
 
 namespace ActorBroker.Azure.Hubs;
 
