@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
 using ActorBroker.Amqp.Channels;
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Model;
 using ActorBroker.Services.Runtime.Listeners;
 using Microsoft.Extensions.Logging;
 
@@ -20,6 +23,9 @@ internal sealed class AmqpService(Func<ClientEndpoint, ConnectionMailbox, bool, 
 
     /// <summary>How long a stopping node lets its clients receive connection.close.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a refused client has to show its protocol.</summary>
+    private static readonly TimeSpan RefusalTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<ConnectionPump, bool> pumps = [];
@@ -43,8 +49,7 @@ internal sealed class AmqpService(Func<ClientEndpoint, ConnectionMailbox, bool, 
             [(byte)'A', (byte)'M', (byte)'Q', (byte)'P', .. [0, 0, 9, 1] or [1, 1, 0, 9]] => PumpAsync(
                 connection, (endpoint, mailbox) =>
                     new AmqpConnection(endpoint, mailbox, logger ??= endpoint.Context.Loggers.CreateLogger(AmqpTrace.Category))),
-            [(byte)'A', (byte)'M', (byte)'Q', (byte)'P', (0 or 3) and var layer, 1, 0, 0] =>
-                PumpAsync(connection, (endpoint, mailbox) => createAmqp10(endpoint, mailbox, layer == 3)),
+            _ when IsAmqp10(header) => PumpAsync(connection, (endpoint, mailbox) => createAmqp10(endpoint, mailbox, header[4] == 3)),
             _ when IsHttp(header) => connection.ServeHttpAsync(HttpService, header),
             _ => throw new ServiceException(400, UnsupportedProtocol, "The client does not speak AMQP 0-9-1, AMQP 1.0 or HTTP."),
         }).ConfigureAwait(false);
@@ -55,6 +60,23 @@ internal sealed class AmqpService(Func<ClientEndpoint, ConnectionMailbox, bool, 
         if (error.Error == UnsupportedProtocol)
         {
             await connection.Stream.WriteAsync(ProtocolHeader).ConfigureAwait(false);
+            return;
+        }
+
+        // The node refuses a connection before it has read anything.
+        var header = await TryReadHeaderAsync(connection).ConfigureAwait(false);
+        if (IsHttp(header))
+        {
+            var body = $"<Error><Code>503</Code><Detail>{WebUtility.HtmlEncode(error.Message)}</Detail></Error>";
+            await connection.Stream.WriteAsync(Encoding.UTF8.GetBytes(
+                "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/xml; charset=utf-8\r\n"
+                + $"Content-Length: {Encoding.UTF8.GetByteCount(body)}\r\nConnection: close\r\n\r\n{body}")).ConfigureAwait(false);
+            return;
+        }
+
+        if (IsAmqp10(header))
+        {
+            // Azure's SDKs retry after a closed socket, but not after any error of the handshake.
             return;
         }
 
@@ -74,9 +96,19 @@ internal sealed class AmqpService(Func<ClientEndpoint, ConnectionMailbox, bool, 
         }
     }
 
+    /// <summary>Waits briefly for a client's first bytes. Those that do not arrive are zero.</summary>
+    private static async Task<byte[]> TryReadHeaderAsync(ServiceConnection connection)
+    {
+        var header = new byte[ProtocolHeader.Length];
+        using var timeout = connection.Context.Time.Timeout(RefusalTimeout, connection.Closing);
+        await connection.Stream.ReadExactlyAsync(header, timeout.Token).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return header;
+    }
+
+    private static bool IsAmqp10(byte[] header) => header is [(byte)'A', (byte)'M', (byte)'Q', (byte)'P', 0 or 3, 1, 0, 0];
+
     private static bool IsHttp(byte[] header) =>
-        System.Text.Encoding.ASCII.GetString(header)
-            .Split(' ')[0] is "GET" or "PUT" or "POST" or "DELETE" or "HEAD" or "PATCH" or "OPTIONS";
+        Encoding.ASCII.GetString(header).Split(' ')[0] is "GET" or "PUT" or "POST" or "DELETE" or "HEAD" or "PATCH" or "OPTIONS";
 
     private async Task PumpAsync(ServiceConnection connection, Func<ClientEndpoint, ConnectionMailbox, IPumpedConnection> create)
     {

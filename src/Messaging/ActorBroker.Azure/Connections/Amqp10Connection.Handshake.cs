@@ -1,5 +1,6 @@
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Azure.Nodes;
+using ActorBroker.Azure.Routing;
 using ActorBroker.Azure.Wire;
 using Amqp.Framing;
 using Amqp.Sasl;
@@ -106,7 +107,7 @@ internal sealed partial class Amqp10Connection
         }
 
         await access.OpenAsync();
-        (client, phase) = (open, Phase.Running);
+        (client, phase, host.Resolver.Sdk) = (open, Phase.Running, ClientSdks.Of(open));
         SendOpen();
     }
 

@@ -211,6 +211,9 @@ internal sealed partial class Amqp10Connection : IPumpedConnection, IMessagingCl
                 endingSessions.Add(EndSessionAsync(Find(frame.Channel)));
                 sessions.Remove(frame.Channel);
                 break;
+            case Detach when !sessions.ContainsKey(frame.Channel):
+                // Python's SDKs detach their management links after the end of the session, which has already closed them.
+                break;
             default:
                 Find(frame.Channel).Receive(performative, frame.Body[length..]);
                 break;

@@ -73,6 +73,9 @@ internal static class HubNodes
             // Kafka does not record when a topic was created.
             var ids = Enumerable.Range(0, hub.PartitionCount).Select(static id => id.ToString(CultureInfo.InvariantCulture)).ToArray();
             (body["created_at"], body["partition_count"], body["partition_ids"]) = (DateTime.UnixEpoch, ids.Length, ids);
+
+            // Go's SDK requires it. 1 means that the hub has no geo-replication.
+            body["georeplication_factor"] = 1;
             return new(body);
         }
 

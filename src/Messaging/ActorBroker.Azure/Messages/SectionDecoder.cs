@@ -81,6 +81,9 @@ internal static class SectionDecoder
         var header = sections.Header.Items;
         var (isDurable, priority, ttlMs) = (header.Next().IsTrue, header.Next().Unsigned, (long?)(uint?)header.Next().Unsigned);
 
+        // Java's SDK reads a missing time to live as 0, and sends that along when it resends a message.
+        ttlMs = ttlMs == 0 ? null : ttlMs;
+
         // The header holds 49 days. Azure's SDKs express more by the creation and expiry times.
         var expiration = (ttlMs == uint.MaxValue && lifetimeMs > ttlMs ? lifetimeMs : ttlMs)?.ToString(CultureInfo.InvariantCulture);
         var properties = fields with
@@ -104,6 +107,10 @@ internal static class SectionDecoder
         id.IsString ? id.Content.Length <= MessageDecoder.MaxShortBytes ? id.Text : null
         : id.Code == TypeCodes.Uuid ? new Guid(id.Content, bigEndian: true).ToString()
         : id.Unsigned?.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Returns whether a decoded message has an id for which <see cref="TextOfId"/> has no text.</summary>
+    public static bool HasOpaqueId(QueueMessage message) => message.Properties is { MessageId: null, Sections: { } kept }
+        && !MessageSections.Split(kept).Properties.Items.Next().IsNull;
 
     private static void KeepMap(ByteBuffer rest, SectionKind kind, EncodedValue map)
     {

@@ -37,6 +37,9 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
     private readonly RequestNodes requests = new(errors);
     private readonly BusConnection bus = new(errors, maxMessageBytes);
 
+    /// <summary>Gets or sets what the client is, so that a name never leads one of Azure's SDKs to the other service.</summary>
+    public ClientSdk Sdk { get; set; }
+
     /// <summary>Opens the node to which a client wants to send.</summary>
     public async Task<Attachment<LinkTarget>> OpenTargetAsync(Attach request, ushort channel)
     {
@@ -117,7 +120,8 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
             name = (await access.AuthorizeAsync(bare)).User == user ? bare : throw QueueException.NoEntity(path);
         }
 
-        if (mayBeHub && part == Subqueue.Main && state.FindEntity(name) is null && HubNodes.Exists(user, name))
+        if (mayBeHub && part == Subqueue.Main
+            && (Sdk == ClientSdk.Generic ? state.FindEntity(name) is null && HubNodes.Exists(user, name) : Sdk == ClientSdk.EventHubs))
         {
             return (null, part);
         }

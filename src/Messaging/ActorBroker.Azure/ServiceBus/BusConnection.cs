@@ -33,6 +33,11 @@ internal sealed class BusConnection(ConnectionErrors errors, int maxMessageBytes
         }
     }
 
+    /// <summary>Returns the id of the session that a link has locked; null if it has none.</summary>
+    public string? FindSessionId(QueueDefinition entity, string? link) => link is null || entity.Bus?.RequiresSession != true
+        ? null
+        : sessions.FirstOrDefault(one => one.Key.Entity == entity.Id && one.Value.Link == link).Key.Id;
+
     /// <summary>Returns the receiver that has locked a session.</summary>
     /// <param name="link">The name of the receiver's link, if the client has stated it.</param>
     public QueueReceiver FindSession(QueueDefinition entity, string id, string? link) =>

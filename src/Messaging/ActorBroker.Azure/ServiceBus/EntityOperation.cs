@@ -23,10 +23,15 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
 
     private readonly RequestFields fields = new(request.Body as Map);
 
-    /// <summary>Gets the receiver of the session that the request names.</summary>
-    private QueueReceiver Session => bus.FindSession(entity.Queue, fields.Text(SessionId), request.Text("associated-link-name"));
+    private string? LinkName => request.Text("associated-link-name");
 
-    private QueueReceiver? OptionalSession => fields.Has(SessionId) ? Session : null;
+    /// <summary>Gets the receiver of the session that the request names.</summary>
+    private QueueReceiver Session => bus.FindSession(entity.Queue, fields.Text(SessionId), LinkName);
+
+    /// <summary>Gets the session that the request is about; null for none. Go's SDK names only its link.</summary>
+    private string? OptionalSessionId => fields.OptionalText(SessionId) ?? bus.FindSessionId(entity.Queue, LinkName);
+
+    private QueueReceiver? OptionalSession => OptionalSessionId is { } id ? bus.FindSession(entity.Queue, id, LinkName) : null;
 
     public Task<NodeResponse> RunAsync()
     {
@@ -69,6 +74,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
     {
         var messages = Array.ConvertAll(fields.Maps("messages"), entry => SectionDecoder.Decode(
             entry.OptionalBytes("message") ?? throw RequestFields.Invalid("message", "binary"), entity.Queue.Name.Name));
+        EntitySink.CheckIds(entity, messages);
         user.ProduceQuota.Add(messages.Sum(static message => (long)message.Footprint - QueueMessage.OverheadBytes));
         long[] sequences = [];
         await (part == Subqueue.Main
@@ -124,7 +130,8 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
 
     private Task<NodeResponse> SetSessionStateAsync()
     {
-        var (session, state) = (Session, fields.OptionalBytes("session-state"));
+        // Go's SDK clears a state by sending an empty one.
+        var (session, state) = (Session, fields.OptionalBytes("session-state") is { Length: > 0 } given ? given : null);
         user.ProduceQuota.Add(state?.Length ?? 0);
         return ChangeAsync(() => entity.SetSessionStateAsync(session, state), work =>
         {
@@ -146,7 +153,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
         new(new() { ["session-state"] = await entity.GetSessionStateAsync(Session) });
 
     private async Task<NodeResponse> PeekAsync() =>
-        await entity.PeekAsync(part, fields.Integer("from-sequence-number"), fields.Count(MessageCount), fields.OptionalText(SessionId))
+        await entity.PeekAsync(part, fields.Integer("from-sequence-number"), fields.Count(MessageCount), OptionalSessionId)
             is { Length: > 0 } found
             ? MessagesOf(found)
             : NodeResponse.NoContent;
@@ -169,7 +176,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
 
     private async Task<NodeResponse> DeleteAsync()
     {
-        var count = fields.Has(SessionId)
+        var count = OptionalSessionId is not null
             ? throw ConditionException.Unsupported(
             "Messages cannot be deleted in batches from one session. Receive and delete them instead.")
             : await entity.DeleteMessagesAsync(

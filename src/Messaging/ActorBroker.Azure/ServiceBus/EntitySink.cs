@@ -1,3 +1,4 @@
+using ActorBroker.Azure.Messages;
 using ActorBroker.Azure.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Queues;
@@ -25,8 +26,19 @@ internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnecti
 
     protected override bool SupportsTransactions => true;
 
+    /// <summary>Rejects the messages whose duplicates an entity would have to detect, and could not.</summary>
+    public static void CheckIds(EntityHandle entity, IReadOnlyList<QueueMessage> messages)
+    {
+        if (entity.Queue.Bus is { DetectsDuplicates: true } settings && messages.Any(SectionDecoder.HasOpaqueId))
+        {
+            throw QueueException.Invalid($"The {settings.Description} detects duplicates, so a MessageId must be a number, a UUID, or a "
+                + $"string of at most {MessageDecoder.MaxShortBytes} bytes in UTF-8.");
+        }
+    }
+
     public override void Send(IReadOnlyList<QueueMessage> messages, IIncomingDelivery delivery)
     {
+        CheckIds(entity, messages);
         var bytes = 0L;
         for (var index = 0; index < messages.Count; index++)
         {

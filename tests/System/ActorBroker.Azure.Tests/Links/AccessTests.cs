@@ -8,6 +8,7 @@ using Amqp;
 using Amqp.Framing;
 using Amqp.Sasl;
 using Amqp.Types;
+using Azure.Messaging.EventHubs.Producer;
 using Azure.Messaging.ServiceBus;
 
 namespace ActorBroker.Azure.Tests.Links;
@@ -98,11 +99,11 @@ public sealed class AccessTests(AzureClusters clusters)
         var port = cluster.Kafka.AmqpAddress.Port;
         var prefix =
             $"Endpoint=sb://127.0.0.1:{port};UseDevelopmentEmulator=true;SharedAccessKeyName=RootManageSharedAccessKey;SharedAccessKey=";
-        await using var emulator = new ServiceBusClient($"{prefix}SAS_KEY_VALUE");
+        await using var emulator = new EventHubProducerClient($"{prefix}SAS_KEY_VALUE", "events");
         await using var wrong = new ServiceBusClient($"{prefix}other");
         using var generic = await RawLinkClient.OpenAsync(port, logsIn: false);
 
-        await emulator.SendAsync("events", "from the SDK");
+        await emulator.SendAsync([new("from the SDK")]);
         Assert.Null(await generic.DeliverAsync(await generic.OpenSenderAsync("events"), RawLinkClient.Encode(new("generic"))));
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => wrong.SendAsync("events", "forged"));
 
