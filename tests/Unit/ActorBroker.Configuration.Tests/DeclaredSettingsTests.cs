@@ -10,7 +10,7 @@ public sealed class DeclaredSettingsTests
     [Fact]
     public void Every_setting_is_read_and_checked()
     {
-        var unread = SettingKeys.All.Where(static key => !Errors([.. Secured, $"{key.Name}={{ a = 1 }}"]).Any(error =>
+        var unread = SettingKeys.All.Where(static key => !Errors([.. Secured, $"{key.Name}={InvalidValueOf(key)}"]).Any(error =>
             error.Contains($"{key.FullName}: expected", StringComparison.Ordinal)
             || error.Contains($"{key.FullName}: Invalid value null", StringComparison.Ordinal)));
 
@@ -37,6 +37,9 @@ public sealed class DeclaredSettingsTests
     [InlineData("sql.listener=8088", "expected host:port")]
     public void The_type_and_name_of_a_property_determine_the_valid_values(string assignment, string expected) =>
         Assert.Contains(expected, Assert.Single(Errors([assignment])), StringComparison.Ordinal);
+
+    /// <summary>Only the keys of Azure's SDKs are an object.</summary>
+    private static string InvalidValueOf(SettingKey key) => key.Name == SettingKeys.AzureKeys ? """{ a = "" }""" : "{ a = 1 }";
 
     private static IReadOnlyList<string> Errors(string[] sets) =>
         Assert.Throws<OptionsException>(() => OptionsLoader.Load(new SettingSources { Sets = sets })).Problems;

@@ -64,16 +64,16 @@ public sealed class ShareConsumerTests(BridgeCluster cluster) : BridgeTest(clust
     public async Task The_HTTP_routes_lock_renew_and_acknowledge_and_an_expired_lock_returns_the_message()
     {
         await User.DeclareAsync(Queue);
-        await ConfigureAsync(Group, "share.record.lock.duration.ms", "10000");
+        await ConfigureAsync(Group, "share.record.lock.duration.ms", "60000");
         await User.PublishAsync(Queue, "a", "b", "c");
         var path = $"rest/topics/{Topic}/queues/{Topic}";
 
         var received = await CallAsync(HttpMethod.Post, $"{path}/receive?max_records=2&timeout=30000&format=string");
         var receipts = received["records"]!.AsArray().Select(static record => (string)record!["receipt"]!).ToList();
         Assert.Equal((2, 1), (receipts.Count, await User.CountAsync(Queue)));
-        Kafka.Advance(TimeSpan.FromSeconds(6));
+        Kafka.Advance(TimeSpan.FromSeconds(31));
         await CallAsync(HttpMethod.Post, $"{path}/renew", new { receipts = receipts[..1] });
-        Kafka.Advance(TimeSpan.FromSeconds(6));
+        Kafka.Advance(TimeSpan.FromSeconds(31));
         await CallAsync(HttpMethod.Post, $"{path}/acknowledge", new { receipts = receipts[..1] });
 
         Assert.Equal("b c", await User.TakeTextAsync(Queue, 2));

@@ -8,7 +8,7 @@ public sealed class AmqpFailoverTests
     [Fact]
     public async Task A_consumer_survives_a_new_leader_and_publishes_fail_visibly_without_one()
     {
-        await using var cluster = await AmqpCluster.StartAsync(3);
+        await using var cluster = await AmqpCluster.StartAsync(3, static options => options.Config("queues.request-timeout", "15s"));
         await using var first = await cluster.ConnectAsync();
         var queue = await (await first.CreateChannelAsync()).DurableAsync();
         var queues = cluster.QueuesOf();
