@@ -25,6 +25,8 @@ internal static class ListenerKeys
     /// <summary>What is known of a key, be it for all or for one listener; null for an unknown one.</summary>
     public static SettingKey? Find(string path) =>
         SettingKeys.ByName.GetValueOrDefault(path)
-        ?? (path.StartsWith(SettingKeys.AzureKeys + ".", StringComparison.Ordinal) ? new SettingKey(path, SettingKind.Text) { IsSecret = true } : null)
+        ?? (path.StartsWith(SettingKeys.AzureKeys + ".", StringComparison.Ordinal)
+            ? new SettingKey(path, SettingKind.Text) { IsSecret = true }
+            : null)
         ?? (IsOfListener(path) ? SettingKeys.All.FirstOrDefault(key => key.IsOfListeners && path.EndsWith("." + key.Name, StringComparison.Ordinal)) : null);
 }
