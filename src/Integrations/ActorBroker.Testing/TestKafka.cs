@@ -38,7 +38,10 @@ public sealed partial class TestKafka : IAsyncDisposable
         int[] ports = options.Brokers == 1 ? [] : [.. Enumerable.Range(0, options.Brokers).Select(static _ => LoopbackPorts.Take())];
         nodes = [.. Enumerable.Range(0, options.Brokers).Select(index => new TestNode(
             index + 1, memory ?? (IFileSystem)RealFileSystem.Instance, port => NodeSettings.Of(common, options, index, DirectoryOf(index + 1), port, ports, wires.Id), disk => EnvironmentOf(index + 1, disk),
-            port: ports.Length == 0 ? 0 : LoopbackPorts.Take()) { Catalog = options.Catalog, HasAmqp = options.Amqp })];
+            port: ports.Length == 0 ? 0 : LoopbackPorts.Take())
+        {
+            Catalog = options.Catalog, HasAmqp = options.Amqp, HasMqtt = options.Mqtt,
+        })];
         admin = new Lazy<KafkaAdmin>(() => new KafkaAdmin(new ClientOptions { BootstrapServers = BootstrapServers, Security = SecurityOfFirst(), ClientId = FaultTable.OwnClientId }));
     }
 
@@ -60,6 +63,14 @@ public sealed partial class TestKafka : IAsyncDisposable
     /// <summary>Gets the first node's <see cref="TestNode.AzureConnectionString"/>. Every node serves all entities and hubs.</summary>
     /// <inheritdoc cref="AmqpAddress" path="/exception"/>
     public string AzureConnectionString => nodes[0].AzureConnectionString;
+
+    /// <summary>Gets the first node's <see cref="TestNode.MqttAddress"/>. Every node serves all topics and sessions.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Mqtt"/> is not set.</exception>
+    public Uri MqttAddress => nodes[0].MqttAddress;
+
+    /// <summary>Gets the first node's <see cref="TestNode.MqttWebSocketAddress"/>.</summary>
+    /// <inheritdoc cref="MqttAddress" path="/exception"/>
+    public Uri MqttWebSocketAddress => nodes[0].MqttWebSocketAddress;
 
     /// <summary>Gets the nodes, ordered by id. Ids start at 1.</summary>
     public IReadOnlyList<TestNode> Nodes => nodes;

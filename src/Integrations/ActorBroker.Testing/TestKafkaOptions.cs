@@ -49,6 +49,12 @@ public sealed class TestKafkaOptions
     public bool Amqp { get; set; }
 
     /// <summary>
+    /// Gets or sets whether each node serves MQTT clients at <see cref="TestNode.MqttAddress"/> and
+    /// <see cref="TestNode.MqttWebSocketAddress"/>. The default is false.
+    /// </summary>
+    public bool Mqtt { get; set; }
+
+    /// <summary>
     /// Gets or sets the data directory, which has one subdirectory per node. It outlives the cluster, and a later
     /// cluster can reuse it. The default, null, stores data in memory.
     /// </summary>

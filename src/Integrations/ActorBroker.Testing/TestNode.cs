@@ -24,6 +24,7 @@ public sealed class TestNode
     private NodeServices? services;
     private Uri? httpAddress;
     private (Uri Protocol, Uri Management)? amqp;
+    private (Uri Tcp, Uri WebSocket)? mqtt;
 
     /// <param name="optionsAt">With which it starts, by the port for clients.</param>
     /// <param name="environmentOn">What it has of this process, by its disk.</param>
@@ -72,7 +73,20 @@ public sealed class TestNode
         ? AzureConnectionStringOf(first)
         : ConnectionStringOf("RootManageSharedAccessKey", "SAS_KEY_VALUE");
 
+    /// <summary>
+    /// Gets the <c>mqtt</c> URI, or with TLS the <c>mqtts</c> URI, without credentials. It stays the same across
+    /// restarts.
+    /// </summary>
+    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Mqtt"/> is not set.</exception>
+    public Uri MqttAddress => MqttAddresses.Tcp;
+
+    /// <summary>Gets the <c>ws</c> URI, or with TLS the <c>wss</c> URI, of MQTT over WebSocket.</summary>
+    /// <inheritdoc cref="MqttAddress" path="/exception"/>
+    public Uri MqttWebSocketAddress => MqttAddresses.WebSocket;
+
     internal bool HasAmqp { get; init; }
+
+    internal bool HasMqtt { get; init; }
 
     /// <summary>Gets the function that lists the node's services.</summary>
     internal Func<BrokerOptions, ServiceEntry[]> Catalog { get; init; } = ServiceCatalog.Of;
@@ -117,6 +131,10 @@ public sealed class TestNode
         ?? throw new InvalidOperationException(
             $"Node {Id} has no AMQP port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Amqp)}");
 
+    private (Uri Tcp, Uri WebSocket) MqttAddresses => mqtt
+        ?? throw new InvalidOperationException(
+            $"Node {Id} has no MQTT port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.Mqtt)}");
+
     /// <summary>Restarts the node with the same data and port, and completes when it serves clients.</summary>
     /// <exception cref="InvalidOperationException">The node is already running.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
@@ -134,10 +152,11 @@ public sealed class TestNode
         }
 
         options = HasAmqp ? WithAmqp(options) : options;
+        options = HasMqtt ? WithMqtt(options) : options;
         await StopServicesAsync().ConfigureAwait(false);
         services = new NodeServices(options, Catalog(options), environment.Clocks.Policy, environment.Loggers);
-        if (HasAmqp && services.PortProblems.Find(static problem => problem.Service.StartsWith("amqp", StringComparison.Ordinal))
-            .Text is { } failure)
+        if (services.PortProblems.Find(problem => (HasAmqp && problem.Service.StartsWith("amqp", StringComparison.Ordinal))
+            || (HasMqtt && problem.Service == "mqtt")).Text is { } failure)
         {
             throw new IOException($"Node {Id} {failure}");
         }
@@ -267,6 +286,20 @@ public sealed class TestNode
                 Tls = tls,
                 ManagementListener = new HostPort("127.0.0.1", AmqpManagementAddress.Port),
             },
+        };
+    }
+
+    private BrokerOptions WithMqtt(BrokerOptions options)
+    {
+        var tls = options.Listeners[0].Tls;
+        var suffix = tls is null ? "" : "s";
+        mqtt ??= (new($"mqtt{suffix}://127.0.0.1:{LoopbackPorts.Take()}"), new($"ws{suffix}://127.0.0.1:{LoopbackPorts.Take()}/mqtt"));
+        var (tcp, webSocket) = (new HostPort("127.0.0.1", MqttAddress.Port), new HostPort("127.0.0.1", MqttWebSocketAddress.Port));
+        return options with
+        {
+            Mqtt = tls is null
+                ? options.Mqtt with { Listener = tcp, WebSocketListener = webSocket }
+                : options.Mqtt with { TlsListener = tcp, WebSocketTlsListener = webSocket, Tls = tls },
         };
     }
 
