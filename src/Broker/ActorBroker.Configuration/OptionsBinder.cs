@@ -38,6 +38,7 @@ internal static class OptionsBinder
                     : TlsBinder.Bind(read, "for AMQP", SecurityProtocol.Ssl),
             },
             Azure = options.Azure with { Keys = AzureKeysBinder.Bind(read) },
+            Mqtt = MqttBinder.Bind(read, options),
             Connect = ServiceBinder.Bind(read, options.Connect),
             Tiering = TieringBinder.Bind(read, options.Tiering),
             ClientMetrics = MonitoringBinder.Bind(read, options.ClientMetrics),

@@ -31,11 +31,11 @@ internal static class ServiceBinder
                 read.Add($"http.cors.allowed-{name}", $"expected {expected}, found \"{invalid}\".");
             }
         }
-
-        // A browser sends an origin in exactly this form.
-        static bool IsOrigin(string text) => text == "*" || (Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Host.Length > 0
-            && text.Equals($"{url.Scheme}://{url.Authority}", StringComparison.OrdinalIgnoreCase));
     }
+
+    /// <summary>Returns whether a text is *, or an origin in exactly the form that a browser sends.</summary>
+    public static bool IsOrigin(string text) => text == "*" || (Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Host.Length > 0
+        && text.Equals($"{url.Scheme}://{url.Authority}", StringComparison.OrdinalIgnoreCase));
 
     public static void Check(SettingsReader read, SqlOptions options) => Require(
         read, "sql.service-id", options.ServiceId.Length is > 0 and <= 50 && options.ServiceId.All(IsNameCharacter),
@@ -66,7 +66,7 @@ internal static class ServiceBinder
         };
     }
 
-    private static void Require(SettingsReader read, string key, bool isValid, string expected)
+    public static void Require(SettingsReader read, string key, bool isValid, string expected)
     {
         if (!isValid)
         {
@@ -74,7 +74,7 @@ internal static class ServiceBinder
         }
     }
 
-    private static bool IsTopic(string name) =>
+    public static bool IsTopic(string name) =>
         name is not ("" or "." or ".." or ['_', '_', ..] or { Length: > 249 }) && name.All(IsNameCharacter);
 
     private static bool IsNameCharacter(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-';

@@ -67,7 +67,10 @@ internal sealed class LoadedHost : IAsyncDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     public Task ServeAsync(Socket connection, ServicePort port)
     {
-        var endpoint = new ServiceEndpoint(port.Address, port.Service, port.Encryption is { } tls ? tls.AcceptAsync : null);
+        var endpoint = new ServiceEndpoint(port.Address, port.Service, port.Encryption is { } tls ? tls.AcceptAsync : null)
+        {
+            Setting = port.Setting,
+        };
         if (port.Protocol is not { } protocol)
         {
             return Http.ServeAsync(connection, endpoint);

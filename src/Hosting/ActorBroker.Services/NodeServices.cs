@@ -48,10 +48,10 @@ internal sealed class NodeServices : IAsyncDisposable
                     : OpenHttp(listener, service.Name)));
             }
 
-            foreach (var (address, tls) in service.Protocol?.Ports ?? [])
+            foreach (var (index, (address, tls)) in (service.Protocol?.Ports ?? []).Index())
             {
-                var setting = $"{service.Name}.{(tls is null ? "listener" : "tls-listener")}";
-                Report(service.Name, setting, address, Open(() => OpenProtocol(address, tls, service)));
+                var setting = $"{service.Name}.{service.Protocol!.Settings?[index] ?? (tls is null ? "listener" : "tls-listener")}";
+                Report(service.Name, setting, address, Open(() => OpenProtocol(address, tls, service, setting)));
             }
         }
 
@@ -165,10 +165,10 @@ internal sealed class NodeServices : IAsyncDisposable
         return new(address) { Service = service.Name, Encryption = encryption };
     }
 
-    private ServicePort OpenProtocol(HostPort address, TlsOptions? tls, ServiceEntry service)
+    private ServicePort OpenProtocol(HostPort address, TlsOptions? tls, ServiceEntry service, string setting)
     {
         var encryption = Encrypt(tls, isHttp: false);
-        var port = new ServicePort(address) { Service = service.Name, Protocol = service.Protocol, Encryption = encryption };
+        var port = new ServicePort(address) { Service = service.Name, Protocol = service.Protocol, Setting = setting, Encryption = encryption };
         if (tls is null && !IPAddress.IsLoopback(port.Address.Address) && ConsoleListener.Choose(Options).Sasl is not null)
         {
             WebTrace.ServiceInPlainText(logger, service.Name, address);

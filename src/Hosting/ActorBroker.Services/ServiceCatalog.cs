@@ -6,6 +6,7 @@ using ActorBroker.Backup.Remote.Scheduling;
 using ActorBroker.Connect.Hosting;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
+using ActorBroker.Mqtt;
 using ActorBroker.Queues;
 using ActorBroker.Rest;
 using ActorBroker.SchemaRegistry;
@@ -20,7 +21,10 @@ internal static class ServiceCatalog
     public static ServiceEntry[] Of(BrokerOptions options) =>
     [
         new(ConsoleService.Name, ConsoleService.Prefix, options.Console.Enabled,
-            node => new ConsoleService(new ConsoleNode(options, node), ConsoleListener.AsksForCertificates(options))),
+            node => new ConsoleService(new ConsoleNode(options, node), ConsoleListener.AsksForCertificates(options))
+            {
+                OpenMqtt = static services => new ConsoleMqtt(services),
+            }),
         new("rest", "/rest", options.Rest.Enabled, static _ => new RestService()) { Listener = options.Rest.Listener },
         new("registry", "/registry", options.Registry.Enabled, static _ => new RegistryService()) { Listener = options.Registry.Listener },
         new("connect", "/connect", options.Connect.Enabled, static _ => new ConnectService())
@@ -58,6 +62,11 @@ internal static class ServiceCatalog
             ListenerSetting = "azure.administration-listener",
             ListenerTls = options.Amqp.Tls,
         },
+        new("mqtt", null, options.Node.Roles.HasFlag(NodeRoles.Broker), static _ => new MqttService())
+        {
+            ActivationTopic = options.Mqtt.SessionTopic,
+            Protocol = ProtocolOf(options.Mqtt),
+        },
         new("backup", null, options.Backup.Store is not null && options.Node.Roles.HasFlag(NodeRoles.Broker),
             static node => new BackupService(() => node()?.Image?.Credentials
                 .Select(static one => new ExportedCredential(one.Key.User, one.Key.Mechanism, one.Value)).ToList()))
@@ -65,6 +74,27 @@ internal static class ServiceCatalog
             StartsWithNode = true,
         },
     ];
+
+    private static ServiceProtocol ProtocolOf(MqttOptions mqtt)
+    {
+        var (ports, settings) = (new List<(HostPort, TlsOptions?)>(), new List<string>());
+        Add("listener", mqtt.Listener, null);
+        Add("tls-listener", mqtt.TlsListener, mqtt.Tls);
+        Add("websocket-listener", mqtt.WebSocketListener, null);
+        Add("websocket-tls-listener", mqtt.WebSocketTlsListener, mqtt.Tls);
+
+        // After an outage, many devices wait for their passwords to be hashed. The service itself limits the wait for CONNECT.
+        return new(ports, mqtt.MaxConnections) { Settings = settings, LoginTimeoutMs = 60_000 };
+
+        void Add(string setting, HostPort? address, TlsOptions? tls)
+        {
+            if (address is { } configured)
+            {
+                ports.Add((configured, tls));
+                settings.Add(setting);
+            }
+        }
+    }
 
     private static IEnumerable<(HostPort, TlsOptions?)> PortsOf(AmqpOptions amqp)
     {

@@ -38,4 +38,7 @@ internal sealed record ServiceProtocol(IReadOnlyList<(HostPort Address, TlsOptio
 {
     /// <summary>Gets the time that a client has to authenticate, after its TLS handshake.</summary>
     public int LoginTimeoutMs { get; init; } = 10_000;
+
+    /// <summary>Gets the key of each port's setting in the service's section; null if they are listener and tls-listener.</summary>
+    public IReadOnlyList<string>? Settings { get; init; }
 }

@@ -13,7 +13,7 @@ namespace ActorBroker.Amqp;
 /// <summary>Serves AMQP 0-9-1, AMQP 1.0 and Service Bus's administration API on one port, by a client's first bytes.</summary>
 /// <remarks>See docs/reference/amqp.md and docs/reference/amqp-1.0.md.</remarks>
 /// <param name="createAmqp10">Creates a connection, with or without SASL. Its assembly is loaded by the first call.</param>
-internal sealed class AmqpService(Func<ClientEndpoint, ConnectionMailbox, bool, IPumpedConnection> createAmqp10) : IConnectionService
+internal sealed class AmqpService(Func<ClientEndpoint, SerialMailbox, bool, IPumpedConnection> createAmqp10) : IConnectionService
 {
     private const string HttpService = "azure-administration";
     private const string UnsupportedProtocol = "UNSUPPORTED_PROTOCOL";
@@ -110,7 +110,7 @@ internal sealed class AmqpService(Func<ClientEndpoint, ConnectionMailbox, bool, 
     private static bool IsHttp(byte[] header) =>
         Encoding.ASCII.GetString(header).Split(' ')[0] is "GET" or "PUT" or "POST" or "DELETE" or "HEAD" or "PATCH" or "OPTIONS";
 
-    private async Task PumpAsync(ServiceConnection connection, Func<ClientEndpoint, ConnectionMailbox, IPumpedConnection> create)
+    private async Task PumpAsync(ServiceConnection connection, Func<ClientEndpoint, SerialMailbox, IPumpedConnection> create)
     {
         var context = connection.Context;
         var endpoint = new ClientEndpoint(

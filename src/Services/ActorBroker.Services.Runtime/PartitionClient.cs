@@ -11,6 +11,7 @@ internal sealed class PartitionClient : IAsyncDisposable
 {
     private const int RequestTimeoutMs = 5000;
     private const int FetchBytes = 256 * 1024;
+    private const short FetchVersionWithTopicIds = 13;
 
     private readonly ConsumerOptions options;
     private readonly ClusterClient cluster;
@@ -40,11 +41,16 @@ internal sealed class PartitionClient : IAsyncDisposable
     }
 
     /// <summary>Looks up an offset of each partition, with read_committed. It is -1 if no record matches.</summary>
+    public Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(
+        IEnumerable<TopicPartition> partitions, OffsetSpec spec, CancellationToken cancellation) =>
+        ListOffsetsAsync(partitions, spec, readCommitted: true, cancellation);
+
+    /// <summary>Looks up an offset of each partition. It is -1 if no record matches.</summary>
     public async Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(
-        IEnumerable<TopicPartition> partitions, OffsetSpec spec, CancellationToken cancellation)
+        IEnumerable<TopicPartition> partitions, OffsetSpec spec, bool readCommitted, CancellationToken cancellation)
     {
         var specs = partitions.ToDictionary(static partition => partition, _ => spec);
-        var listings = await OffsetLookup.ListAsync(cluster, specs, readCommitted: true, cancellation).ConfigureAwait(false);
+        var listings = await OffsetLookup.ListAsync(cluster, specs, readCommitted, cancellation).ConfigureAwait(false);
         foreach (var listing in listings)
         {
             KafkaException.ThrowIf(listing.Error, $"failed to look up an offset of {listing.Partition}");
@@ -62,7 +68,7 @@ internal sealed class PartitionClient : IAsyncDisposable
             var (from, last) = (Math.Max(start, end - distance), default(ConsumeResult));
             for (var next = from; next < end;)
             {
-                var fetched = await FetchAsync(partition, next, cancellation).ConfigureAwait(false);
+                var fetched = await FetchAsync(partition, Guid.Empty, next, 0, cancellation).ConfigureAwait(false);
                 while (fetched.TryNext(out var record) && record.Offset < end)
                 {
                     last = record;
@@ -81,6 +87,42 @@ internal sealed class PartitionClient : IAsyncDisposable
 
         return null;
     }
+
+    /// <summary>Returns committed records from an offset on, and the offset of the next read.</summary>
+    /// <param name="topicId">The topic's id, so that a later topic with the same name is not read instead.</param>
+    /// <param name="waitMs">How long to wait for a record, up to a few seconds. Reads that wait share a connection, and take turns.</param>
+    /// <exception cref="KafkaException">The read failed, as with <see cref="ErrorCode.OffsetOutOfRange"/>.</exception>
+    public async Task<(List<ConsumeResult> Records, long Next)> ReadAsync(
+        TopicPartition partition, Guid topicId, long offset, int waitMs, CancellationToken cancellation)
+    {
+        var fetched = await FetchAsync(partition, topicId, offset, waitMs, cancellation).ConfigureAwait(false);
+        List<ConsumeResult> records = [];
+        while (fetched.TryNext(out var record))
+        {
+            records.Add(record);
+        }
+
+        return (records, Math.Max(offset, fetched.NextFetchOffset));
+    }
+
+    /// <summary>Makes a partition reject further batches of an idempotent producer in epoch 0, by writing a marker of epoch 1.</summary>
+    public Task FenceProducerAsync(TopicPartition partition, long producerId, CancellationToken cancellation) => AtLeaderAsync(
+        partition,
+        ConnectionPurpose.General,
+        async leader =>
+        {
+            var marker = new WriteTxnMarkersRequest.WritableTxnMarker
+            {
+                ProducerId = producerId,
+                ProducerEpoch = 1,
+                Topics = [new() { Name = partition.Topic, PartitionIndexes = [partition.Partition] }],
+            };
+            var response = await leader.SendAsync<WriteTxnMarkersResponse>(new WriteTxnMarkersRequest { Markers = [marker] }, cancellation)
+                .ConfigureAwait(false);
+            KafkaException.ThrowIf(response.Markers[0].Topics[0].Partitions[0].ErrorCode, $"failed to fence a producer of {partition}");
+            return true;
+        },
+        cancellation);
 
     public Task<long> NewProducerIdAsync(CancellationToken cancellation) => cluster.RetryAsync(
         async token =>
@@ -116,17 +158,25 @@ internal sealed class PartitionClient : IAsyncDisposable
 
     public ValueTask DisposeAsync() => cluster.DisposeAsync();
 
-    private Task<FetchedRecords> FetchAsync(TopicPartition partition, long offset, CancellationToken cancellation) => AtLeaderAsync(
+    private Task<FetchedRecords> FetchAsync(
+        TopicPartition partition, Guid topicId, long offset, int waitMs, CancellationToken cancellation) => AtLeaderAsync(
         partition,
-        ConnectionPurpose.Fetch,
+        waitMs > 0 ? ConnectionPurpose.Fetch : ConnectionPurpose.General,
         async leader =>
         {
             var wanted = new FetchRequest.FetchPartition
             {
                 Partition = partition.Partition, FetchOffset = offset, PartitionMaxBytes = FetchBytes,
             };
-            var request = new FetchRequest { IsolationLevel = 1, Topics = [new() { Topic = partition.Topic, Partitions = [wanted] }] };
-            var data = (await leader.SendAsync<FetchResponse>(request, cancellation).ConfigureAwait(false))
+            var request = new FetchRequest
+            {
+                IsolationLevel = 1,
+                MaxWaitMs = waitMs,
+                MinBytes = waitMs > 0 ? 1 : 0,
+                Topics = [new() { Topic = partition.Topic, TopicId = topicId, Partitions = [wanted] }],
+            };
+            var version = topicId == Guid.Empty ? leader.Versions.Choose(ApiKey.Fetch) : FetchVersionWithTopicIds;
+            var data = (await leader.SendAsync<FetchResponse>(request, version, cancellation, waitMs).ConfigureAwait(false))
                 .Responses.FirstOrDefault()?.Partitions.FirstOrDefault()
                 ?? throw new KafkaException(ErrorCode.ThrottlingQuotaExceeded, $"the read of {partition} was throttled");
             KafkaException.ThrowIf(data.ErrorCode, $"failed to read {partition} at offset {offset}");

@@ -10,6 +10,7 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
     public const string Registry = "registry";
     public const string Iceberg = "iceberg";
     public const string Queues = "queues";
+    public const string Mqtt = "mqtt";
 
     /// <summary>The length from which a user's topic is unlikely to end in a service's topic name by chance.</summary>
     private const int MinDistinctiveLength = 24;
@@ -52,6 +53,13 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
                 State("queues.topic", options.Queues.DelayTopicPrefix) with { Match = InventoryMatch.Prefix },
                 new(Owns, Group, options.Queues.DelayTopicPrefix, InventoryMatch.Prefix),
                 new(Owns, Group, options.Queues.FeedGroupPrefix, InventoryMatch.Prefix)),
+            Service(
+                Mqtt,
+                [
+                    State("mqtt.session-topic", options.Mqtt.SessionTopic) with { IsPrivileged = true },
+                    State("mqtt.retained-topic", options.Mqtt.RetainedTopic) with { IsPrivileged = true },
+                    .. InventoryResource.Topics(Reads, options.Mqtt.HasListener ? options.Mqtt.MessageTopics() : []),
+                ]),
         ]);
 
         static InventoryObject Service(string name, params InventoryResource[] resources) => new(InventoryObject.Service, name, resources);

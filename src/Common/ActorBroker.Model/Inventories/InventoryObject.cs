@@ -15,6 +15,9 @@ internal sealed record InventoryObject(string Kind, string Name, IReadOnlyList<I
     public const string Queue = "queue";
     public const string Exchange = "exchange";
 
+    /// <summary>The MQTT clients whose messages one Kafka topic holds.</summary>
+    public const string Devices = "devices";
+
     /// <summary>Returns the state topics that the object owns by their whole name. The first defines a service's objects.</summary>
     public IEnumerable<string> StateTopics() => Resources
         .Where(static resource => resource is { IsState: true, Match: InventoryMatch.Literal }).Select(static resource => resource.Name);

@@ -109,6 +109,9 @@ public sealed record BrokerOptions
     [NodeSection("azure")]
     internal AzureOptions Azure { get; init; } = new();
 
+    [NodeSection("mqtt")]
+    internal MqttOptions Mqtt { get; init; } = new();
+
     [NodeSection("http")]
     internal HttpOptions Http { get; init; } = new();
 

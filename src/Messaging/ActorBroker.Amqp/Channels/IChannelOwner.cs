@@ -17,7 +17,7 @@ internal interface IChannelOwner
     /// <summary>Gets whether the client expects a prefetch that is not global to apply to its running consumers too.</summary>
     bool AdjustsPrefetch { get; }
 
-    ConnectionMailbox Mailbox { get; }
+    SerialMailbox Mailbox { get; }
 
     AmqpWriter Output { get; }
 

@@ -9,7 +9,7 @@ namespace ActorBroker.Amqp.Connections;
 
 /// <summary>The state machine of a connection. It takes bytes and ticks, and produces bytes. It runs in its mailbox.</summary>
 /// <remarks>Timeouts count ticks instead of comparing times, so that a jump of the clock closes no connection.</remarks>
-internal sealed partial class AmqpConnection(ClientEndpoint endpoint, ConnectionMailbox mailbox, ILogger logger)
+internal sealed partial class AmqpConnection(ClientEndpoint endpoint, SerialMailbox mailbox, ILogger logger)
     : IPumpedConnection, IChannelOwner, IMessagingClient
 {
     /// <summary>The size of unsent responses at which the connection stops reading. Deliveries have their own limits.</summary>
@@ -32,7 +32,7 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, Connection
 
     public string Name => endpoint.Name;
 
-    public ConnectionMailbox Mailbox => mailbox;
+    public SerialMailbox Mailbox => mailbox;
 
     public AmqpWriter Output { get; } = new();
 

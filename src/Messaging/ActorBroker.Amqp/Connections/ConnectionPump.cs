@@ -12,7 +12,7 @@ internal sealed class ConnectionPump
     private const int ReadBytes = 128 * 1024;
 
     private readonly Stream stream;
-    private readonly ConnectionMailbox mailbox;
+    private readonly SerialMailbox mailbox;
     private readonly IPumpedConnection connection;
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Action onRead;
@@ -27,7 +27,7 @@ internal sealed class ConnectionPump
     private bool isWriting;
     private bool hasUnprocessedInput;
 
-    public ConnectionPump(Stream stream, Func<ConnectionMailbox, IPumpedConnection> create)
+    public ConnectionPump(Stream stream, Func<SerialMailbox, IPumpedConnection> create)
     {
         mailbox = new(EndTurn, error => connection!.Fail(error));
         (this.stream, connection, onRead) = (stream, create(mailbox), OnRead);

@@ -24,7 +24,7 @@ internal sealed partial class Amqp10Connection : IPumpedConnection, IMessagingCl
     private const int MaxUntrustedUnsentBytes = 64 * 1024;
 
     private readonly ClientEndpoint endpoint;
-    private readonly ConnectionMailbox mailbox;
+    private readonly SerialMailbox mailbox;
     private readonly AmqpOptions options;
     private readonly FrameWriter frames = new();
     private readonly ConnectionAccess access;
@@ -39,7 +39,7 @@ internal sealed partial class Amqp10Connection : IPumpedConnection, IMessagingCl
     private int writeIdleMs;
 
     /// <param name="usesSasl">Whether the protocol header, which the client has sent, asks for SASL.</param>
-    public Amqp10Connection(ClientEndpoint endpoint, ConnectionMailbox mailbox, bool usesSasl)
+    public Amqp10Connection(ClientEndpoint endpoint, SerialMailbox mailbox, bool usesSasl)
     {
         (this.endpoint, this.mailbox, options) = (endpoint, mailbox, endpoint.Context.Options.Amqp);
         (access, errors) = (new(endpoint, this), new(endpoint.Name, endpoint.Context.Loggers.CreateLogger(AzureTrace.Category), frames));

@@ -8,7 +8,7 @@ namespace ActorBroker.Azure.Links;
 
 /// <summary>What the sessions and links of one connection share, and the work that they leave for the end of a turn.</summary>
 internal sealed class LinkHost(
-    ServiceContext context, ConnectionMailbox mailbox, FrameWriter frames, ConnectionAccess access, ConnectionErrors errors)
+    ServiceContext context, SerialMailbox mailbox, FrameWriter frames, ConnectionAccess access, ConnectionErrors errors)
 {
     /// <summary>The number of sessions, and of links, that a connection can have before it has presented credentials.</summary>
     public const int MaxUntrusted = 16;
@@ -21,7 +21,7 @@ internal sealed class LinkHost(
     private readonly Queue<SessionLink> blocked = [];
     private readonly HashSet<SessionLink> isBlocked = [];
 
-    public ConnectionMailbox Mailbox => mailbox;
+    public SerialMailbox Mailbox => mailbox;
 
     public FrameWriter Frames => frames;
 

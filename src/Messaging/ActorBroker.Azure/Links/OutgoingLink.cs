@@ -22,7 +22,7 @@ internal sealed class OutgoingLink(LinkSession session, Attach request, uint han
 
     private long drained;
 
-    public ConnectionMailbox Mailbox => Host.Mailbox;
+    public SerialMailbox Mailbox => Host.Mailbox;
 
     public long Credit { get; private set; }
 

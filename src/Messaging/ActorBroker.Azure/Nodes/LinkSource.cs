@@ -13,7 +13,7 @@ internal interface ISourceLink
     Attach Request { get; }
 
     /// <summary>Gets the connection's mailbox. Any thread may post to it.</summary>
-    ConnectionMailbox Mailbox { get; }
+    SerialMailbox Mailbox { get; }
 
     /// <summary>Gets a token that is canceled in the mailbox when the link starts to end, which it can do while its source opens.</summary>
     CancellationToken Closing { get; }

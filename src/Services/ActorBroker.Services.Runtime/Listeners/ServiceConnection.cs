@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using ActorBroker.Model;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
@@ -15,7 +16,7 @@ internal sealed class ServiceConnection(
 {
     private readonly CancellationTokenSource closing = CancellationTokenSource.CreateLinkedTokenSource(instance.Stopping);
     private readonly long openedMs = instance.Context.Time.NowMs();
-    private readonly ConcurrentDictionary<string, Caller> admitted = [];
+    private ConcurrentDictionary<string, Caller>? admitted;
     private volatile VerifiedCredential? credential;
     private volatile bool isHttp;
     private volatile bool isAdmitted;
@@ -27,6 +28,9 @@ internal sealed class ServiceConnection(
     public IPEndPoint RemoteEndPoint => accepted.RemoteEndPoint;
 
     public IPEndPoint LocalEndPoint { get; } = (IPEndPoint)accepted.Socket.LocalEndPoint!;
+
+    /// <inheritdoc cref="ServiceEndpoint.Setting"/>
+    public string? ListenerSetting => accepted.Endpoint.Setting;
 
     public bool IsEncrypted => accepted.Endpoint.Handshake is not null;
 
@@ -84,8 +88,12 @@ internal sealed class ServiceConnection(
         DemandCertificate();
         isAdmitted = true;
         await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
-        return admitted.GetOrAdd(principal, name => instance.Context.CreateCaller(name, PrincipalGroups.None, accepted.Address));
+        return LazyInitializer.EnsureInitialized(ref admitted, static () => [])
+            .GetOrAdd(principal, name => instance.Context.CreateCaller(name, PrincipalGroups.None, accepted.Address));
     }
+
+    /// <summary>Closes only the sending side. Closing a socket with unread input resets it, and the client would lose output.</summary>
+    public void ShutDownOutput() => accepted.Socket.Shutdown(SocketShutdown.Send);
 
     /// <summary>Cancels <see cref="Closing"/> if the client has no valid credential after the login timeout, or has lost it.</summary>
     public void CloseIfExpired(int loginTimeoutMs)
@@ -101,7 +109,7 @@ internal sealed class ServiceConnection(
     {
         await closing.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (caller is null ? Task.CompletedTask : supervisor.CloseAsync(caller)).ConfigureAwait(false);
-        await Task.WhenAll(admitted.Values.Select(supervisor.CloseAsync)).ConfigureAwait(false);
+        await Task.WhenAll(admitted?.Values.Select(supervisor.CloseAsync) ?? []).ConfigureAwait(false);
         closing.Dispose();
     }
 

@@ -54,8 +54,9 @@ internal sealed class ServiceRestore(IBackupReader backup, RestoreReport report,
         var missing = manifest.Topics.Select(static topic => topic.Name).Except(request.Topics).Union(manifest.Cluster?.SkippedTopics ?? [])
             .ToList();
 
-        // Queues need not be stopped: without their positions, they deliver messages again.
-        var workers = source.OwnedTopics().Where(static owned => owned.Topic.IsPrivileged && owned.Owner.Name != Inventory.Queues);
+        // Queues deliver messages again without their positions, and MQTT sessions skip and count what is missing.
+        var workers = source.OwnedTopics()
+            .Where(static owned => owned.Topic.IsPrivileged && owned.Owner.Name is not (Inventory.Queues or Inventory.Mqtt));
         foreach (var (service, resource) in workers)
         {
             // A mirror must stay an exact copy, and its service stays dormant.
@@ -84,6 +85,27 @@ internal sealed class ServiceRestore(IBackupReader backup, RestoreReport report,
 
         string? ReasonFor(Func<string, bool> uses) =>
             missing.FirstOrDefault(uses) is { } name ? $"topic {name} is not restored with it" : null;
+    }
+
+    /// <summary>Reports MQTT sessions that come back without the records that their offsets refer to.</summary>
+    public void WarnAboutMqtt(List<TopicRestore> topics)
+    {
+        var manifest = backup.Manifest;
+        var existed = manifest.Topics.Select(static topic => topic.Name).Union(manifest.Cluster?.SkippedTopics ?? []).ToHashSet();
+        var used = MqttInputs.Of(target).Select(static one => one.Input).ToList();
+        foreach (var (_, input) in MqttInputs.Of(source).Where(one => IsRestored(one.State) && existed.Contains(one.Input)))
+        {
+            var reason = !IsRestored(input) ? "it is not restored with them"
+                : !report.OffsetsPreserved ? "offsets are renumbered"
+                : used is not [] && !used.Contains(input) ? "this cluster's mqtt.topic and mqtt.rules do not name it"
+                : null;
+            if (reason is not null)
+            {
+                report.Omit($"MQTT sessions lose their waiting messages in topic {input}, because {reason}.");
+            }
+        }
+
+        bool IsRestored(string name) => topics.Exists(topic => topic.Saved.Name == name && topic.Name == name);
     }
 
     /// <summary>Warns if records come back without the registry that their schema ids refer to.</summary>

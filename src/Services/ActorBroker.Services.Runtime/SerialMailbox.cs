@@ -1,13 +1,10 @@
-namespace ActorBroker.Amqp.Channels;
+namespace ActorBroker.Services.Runtime;
 
-/// <summary>Runs a connection's work one item at a time, on the thread pool.</summary>
-/// <remarks>
-/// An <c>await</c> without <c>ConfigureAwait(false)</c> continues in the mailbox, so connections and channels need no
-/// locks.
-/// </remarks>
+/// <summary>Runs work one item at a time, on the thread pool.</summary>
+/// <remarks>An <c>await</c> without <c>ConfigureAwait(false)</c> continues in the mailbox, so its owner needs no locks.</remarks>
 /// <param name="endTurn">Runs after the items that were waiting together, so that their effects are batched.</param>
 /// <param name="fail">Gets the exception of an item or of the turn's end.</param>
-internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) : SynchronizationContext, IThreadPoolWorkItem
+internal sealed class SerialMailbox(Action endTurn, Action<Exception> fail) : SynchronizationContext, IThreadPoolWorkItem
 {
     private readonly Lock gate = new();
     private List<Action> waiting = [];

@@ -1,0 +1,157 @@
+using ActorBroker.Model;
+using ActorBroker.Mqtt.Core;
+using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.State;
+
+namespace ActorBroker.Mqtt.Coordination;
+
+/// <summary>Creates the Kafka topics of the nodes' rules, and numbers their partitions for the whole cluster.</summary>
+/// <remarks>When a partition's offsets change their meaning, its stream is closed, so that no stored offset is misread.</remarks>
+internal sealed class StreamRegistry(CoordinatorParts parts, SubscriptionIndex index, LogStream[] stored)
+{
+    private const int PollMs = 1000;
+
+    private readonly Dictionary<string, string> problems = [];
+    private readonly HashSet<string> refreshing = [];
+    private readonly HashSet<string> current = [];
+    private LogStream[] decided = stored;
+    private bool isPublished;
+
+    /// <summary>Gets the stored streams; null until those of the previous coordinator have been compared with their topics.</summary>
+    public LogStream[]? Streams { get; private set; }
+
+    public IEnumerable<string> Problems => problems.Select(static one => $"failed to use the topic {one.Key} for MQTT: {one.Value}");
+
+    private IMessageLogs Logs => parts.Store.Logs;
+
+    public async Task RunAsync()
+    {
+        // Only what the metadata shows must be known before the first client. An unavailable partition must not delay it.
+        Refresh();
+        await parts.Context.UntilAsync(() => parts.Writer.IsStopped || decided.All(stream =>
+            stream.End is not null || current.Contains(stream.Topic) || Logs.Describe(stream.Topic)?.Origin == stream.Origin), 10_000);
+        await parts.Writer.DecideAsync(() => Publish(decided));
+        while (!parts.Writer.IsStopped)
+        {
+            await parts.Context.DelayAsync(PollMs);
+            Refresh();
+        }
+    }
+
+    public void Refresh()
+    {
+        var wanted = parts.Links.Open.SelectMany(static link => link.Topics).ToHashSet();
+        foreach (var topic in wanted.Union(decided.Where(static stream => stream.End is null).Select(static stream => stream.Topic)))
+        {
+            if (refreshing.Add(topic))
+            {
+                parts.Context.Run(
+                    RefreshAsync(topic, wanted.Contains(topic) ? true : wanted.Count > 0 && parts.Links.AreComplete ? false : null));
+            }
+        }
+    }
+
+    /// <param name="isWanted">Null if a node that is not connected may want the topic.</param>
+    private async Task RefreshAsync(string topic, bool? isWanted)
+    {
+        try
+        {
+            await (isWanted == true && Logs.Describe(topic) is null ? Logs.CreateAsync(topic) : Task.CompletedTask);
+            var (facts, open) = (Logs.Describe(topic), Array.FindAll(decided, stream => stream.Topic == topic && stream.End is null));
+            List<LogStream> changes = [];
+            if (facts is not null)
+            {
+                for (var partition = 0; partition < Math.Max(facts.Partitions, open.Length); partition++)
+                {
+                    await CompareAsync(new(topic, partition), facts, open, isWanted != false, changes);
+                }
+            }
+            else if (isWanted == false)
+            {
+                changes.AddRange(open.Select(static stream => stream with { End = 0 }));
+            }
+
+            if (changes is not [] && Logs.Describe(topic)?.Origin == facts?.Origin)
+            {
+                await parts.Writer.DecideAsync(() => Apply(changes));
+            }
+
+            current.Add(topic);
+            problems.Remove(topic);
+        }
+        catch (IOException error)
+        {
+            problems[topic] = error.Message;
+        }
+
+        refreshing.Remove(topic);
+    }
+
+    /// <summary>Adds the streams of a partition that must be closed, and a new one without a number.</summary>
+    private async Task CompareAsync(TopicPartition partition, TopicFacts facts, LogStream[] open, bool isWanted, List<LogStream> changes)
+    {
+        long? start = open is [] ? await Logs.FindEndAsync(partition, isStable: true) : 0;
+        if (Array.Find(open, stream => stream.Partition == partition.Partition) is { } stream)
+        {
+            // Only an unclean election or a mirror's truncation moves the end of a log backwards.
+            var reached = index.PositionOf(stream.Number);
+            var kept = stream.Origin == facts.Origin ? long.MaxValue : facts.CopiedEnds.GetValueOrDefault(partition.Partition);
+            var end = kept == 0 ? 0 : Math.Min(kept, await Logs.FindEndAsync(partition, isStable: false));
+            start = stream.Origin != facts.Origin || end < reached || !isWanted ? end : null;
+            if (start is { } closed)
+            {
+                changes.Add(stream with { End = closed });
+                if (isWanted && (stream.Origin == facts.Origin || closed < reached))
+                {
+                    MqttTrace.StreamReplaced(parts.Context.Logger, $"{partition}", closed);
+                }
+            }
+        }
+
+        if (start is not null && isWanted && partition.Partition < facts.Partitions)
+        {
+            changes.Add(new(-1, partition.Topic, partition.Partition, facts.Id, facts.Origin, start.Value));
+        }
+    }
+
+    private void Apply(List<LogStream> changes)
+    {
+        List<LogStream> streams = [.. decided];
+        foreach (var change in changes)
+        {
+            if (change.Number >= 0)
+            {
+                streams[change.Number] = change;
+                continue;
+            }
+
+            // What remains of the earlier streams is in the same log.
+            foreach (var earlier in streams.FindAll(one => one.ToPartition() == change.ToPartition()))
+            {
+                streams[earlier.Number] = earlier with { TopicId = change.TopicId, End = Math.Min(earlier.End!.Value, change.Start) };
+            }
+
+            streams.Add(change with { Number = streams.Count });
+        }
+
+        parts.Writer.Changes.Put(StateKeys.Streams, decided = [.. streams], MqttJson.Default.LogStreamArray);
+        if (isPublished)
+        {
+            Publish(decided);
+        }
+    }
+
+    private void Publish(LogStream[] streams)
+    {
+        isPublished = true;
+        parts.Writer.OnceStored(() =>
+        {
+            index.Follow(Streams = streams);
+            parts.Store.Tail.Follow(streams);
+            foreach (var link in parts.Links.Open)
+            {
+                link.Channel.Send(new StreamList(streams));
+            }
+        });
+    }
+}

@@ -1,0 +1,123 @@
+using System.Text;
+using ActorBroker.Mqtt.Core;
+using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
+using ActorBroker.Mqtt.State;
+
+namespace ActorBroker.Mqtt.Coordination;
+
+/// <summary>Publishes the wills that are due: at least once, and at QoS 2 exactly once.</summary>
+internal sealed class WillPublisher(CoordinatorParts parts)
+{
+    private const int RetryMs = 200;
+
+    /// <summary>Their own producers, so that fencing one does not interrupt the node's clients.</summary>
+    private readonly MessageWriters writers = new(parts.Context, parts.Store);
+
+    /// <summary>The last unfinished will of each client.</summary>
+    private readonly Dictionary<string, Task> pending = [];
+
+    public int Count => pending.Count;
+
+    /// <summary>Returns a task that completes when a client's wills are published; null if they are.</summary>
+    public Task? FindPending(string clientId) => pending.GetValueOrDefault(clientId);
+
+    /// <summary>Makes a will due, as a part of the current decision.</summary>
+    public void Add(StoredMessage message)
+    {
+        var (key, will) =
+            ($"{StateKeys.Will}{parts.Context.NewToken()}", new StoredWill(message with { TimestampMs = parts.Context.NowMs }, null));
+        var stored = EngineContext.NewSignal();
+        parts.Writer.Changes.Put(key, will, MqttJson.Default.StoredWill);
+        parts.Writer.OnceStored(stored.SetResult);
+        Start(key, will, stored.Task);
+    }
+
+    /// <param name="ready">Completes when the will may be published.</param>
+    public void Start(string key, StoredWill will, Task ready)
+    {
+        var (clientId, done) = (Encoding.UTF8.GetString(will.Message.ClientId), EngineContext.NewSignal());
+        var previous = FindPending(clientId);
+        pending[clientId] = done.Task;
+        parts.Context.Run(RunAsync());
+
+        async Task RunAsync()
+        {
+            await ready;
+            await (previous ?? Task.CompletedTask);
+            await PublishAsync(key, will, clientId);
+
+            // Until it is deleted, another coordinator could repeat the will after the client's next messages.
+            await parts.Writer.DecideAsync(() => parts.Writer.Changes.Delete(key));
+            done.SetResult();
+            if (FindPending(clientId) == done.Task)
+            {
+                pending.Remove(clientId);
+            }
+        }
+    }
+
+    private async Task PublishAsync(string key, StoredWill will, string clientId)
+    {
+        for (var context = parts.Context; !parts.Writer.IsStopped; await context.DelayAsync(RetryMs))
+        {
+            if (will.Intent is { } earlier && await parts.Store.WasWrittenAsync(earlier))
+            {
+                return;
+            }
+
+            var write = new WillWrite(will.Message.ToMessage() with { TimestampMs = context.NowMs }, parts.Writer);
+            var writer = writers.For(write.Message.KafkaTopic, write.Message.TopicBytes.Span);
+            if (parts.Store.Tail.StreamsOf(write.Message.KafkaTopic) is [])
+            {
+                write.Complete(WriteState.Refused, new(default, $"no rule has its topic {write.Message.KafkaTopic} any more"));
+            }
+            else if (write.Message.Qos < 2 || await TryBindAsync(write, writer))
+            {
+                writer.Add(write);
+            }
+            else
+            {
+                continue;
+            }
+
+            await write.Completion.Task;
+            if (write.State == WriteState.Refused)
+            {
+                context.Counters.Drop(DropReason.Rejected);
+                MqttTrace.WillDropped(context.Logger, MqttTrace.Quote(clientId), write.Failure!.Reason);
+            }
+
+            if (write.State != WriteState.Unknown)
+            {
+                context.Counters.Wills += write.State == WriteState.Stored ? 1 : 0;
+                return;
+            }
+        }
+
+        async Task<bool> TryBindAsync(WillWrite write, PartitionWriter writer)
+        {
+            try
+            {
+                write.Bind(await writer.PrepareAsync());
+            }
+            catch (IOException)
+            {
+                return false;
+            }
+
+            will = will with { Intent = write.Intent };
+            await parts.Writer.DecideAsync(() => parts.Writer.Changes.Put(key, will, MqttJson.Default.StoredWill));
+            return true;
+        }
+    }
+
+    private sealed class WillWrite(MqttMessage message, StateWriter coordinator) : MessageWrite(message)
+    {
+        public TaskCompletionSource Completion { get; } = EngineContext.NewSignal();
+
+        public override bool IsAbandoned => coordinator.IsStopped;
+
+        protected override void OnCompleted() => Completion.SetResult();
+    }
+}

@@ -1,0 +1,108 @@
+using ActorBroker.Model;
+using ActorBroker.Model.Options;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Mqtt.Core;
+
+/// <summary>What all parts of one node's engine share: settings, time and counters.</summary>
+/// <remarks>
+/// The engine runs in one <see cref="SynchronizationContext"/>. It waits only for its ports and for this class, and never for
+/// <see cref="Task.WhenAll(Task[])"/> or the like, which would continue on the thread pool. A simulation can therefore repeat a run.
+/// </remarks>
+/// <param name="run">A random positive number below 2^62, which identifies this run of the service.</param>
+/// <param name="fail">Gets an unexpected exception, after which the engine must be replaced.</param>
+internal sealed class EngineContext(MqttOptions options, int nodeId, long run, TimeProvider time, ILogger logger, Action<Exception> fail)
+{
+    public const int TickMs = 100;
+
+    private const int MaxStepMs = 1000;
+
+    private readonly PriorityQueue<TaskCompletionSource, (long DueMs, long Order)> delays = new();
+    private readonly List<(Func<bool> Condition, long DeadlineMs, TaskCompletionSource<bool> Done)> waits = [];
+    private long tickedMs = time.NowMs();
+    private long sequence;
+
+    public MqttOptions Options => options;
+
+    public int NodeId => nodeId;
+
+    public long RunId => run;
+
+    public ILogger Logger => logger;
+
+    public MqttCounters Counters { get; } = new();
+
+    /// <summary>Gets the Unix time, for expiry.</summary>
+    public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Gets the time for timeouts. It leaves out long pauses of the process, during which no peer could be heard.</summary>
+    public long UptimeMs { get; private set; }
+
+    /// <summary>Creates a source whose awaiters continue in a later item of the mailbox.</summary>
+    public static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Returns a number that is unique in the cluster.</summary>
+    public long NewToken() => run + ++sequence;
+
+    /// <summary>Observes background work. Ports cancel their operations when the service stops.</summary>
+    public void Run(Task work) => _ = ObserveAsync(work);
+
+    public void Fail(Exception error) => fail(error);
+
+    public Task DelayAsync(long delayMs)
+    {
+        var signal = NewSignal();
+        delays.Enqueue(signal, (UptimeMs + delayMs, ++sequence));
+        return signal.Task;
+    }
+
+    /// <summary>Returns whether a condition held within the timeout. It is checked after every turn, so few may wait this way.</summary>
+    public Task<bool> UntilAsync(Func<bool> condition, long timeoutMs = int.MaxValue)
+    {
+        if (condition())
+        {
+            return Task.FromResult(true);
+        }
+
+        waits.Add((condition, UptimeMs + timeoutMs, new(TaskCreationOptions.RunContinuationsAsynchronously)));
+        return waits[^1].Done.Task;
+    }
+
+    public void Tick()
+    {
+        var nowMs = time.NowMs();
+        (UptimeMs, tickedMs) = (UptimeMs + Math.Clamp(nowMs - tickedMs, 0, MaxStepMs), nowMs);
+        while (delays.TryPeek(out _, out var next) && next.DueMs <= UptimeMs)
+        {
+            delays.Dequeue().SetResult();
+        }
+    }
+
+    public void EndTurn()
+    {
+        for (var index = waits.Count - 1; index >= 0; index--)
+        {
+            if (waits[index].Condition() is var holds && (holds || waits[index].DeadlineMs <= UptimeMs))
+            {
+                waits[index].Done.SetResult(holds);
+                waits.RemoveAt(index);
+            }
+        }
+    }
+
+    private async Task ObserveAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (OperationCanceledException)
+        {
+            // The service is stopping.
+        }
+        catch (Exception error)
+        {
+            fail(error);
+        }
+    }
+}

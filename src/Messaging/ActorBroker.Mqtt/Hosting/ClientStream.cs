@@ -1,0 +1,55 @@
+using System.Net.Security;
+using System.Net.WebSockets;
+using ActorBroker.Services.Runtime.Listeners;
+
+namespace ActorBroker.Mqtt.Hosting;
+
+/// <summary>A client's bytes, whether they travel directly or in WebSocket messages. One read and one write may be in progress.</summary>
+internal sealed class ClientStream(ServiceConnection connection, WebSocket? socket) : IDisposable
+{
+    public string Transport => (socket is null, connection.IsEncrypted) switch
+    {
+        (true, false) => "mqtt",
+        (true, true) => "mqtts",
+        (false, false) => "ws",
+        _ => "wss",
+    };
+
+    /// <summary>Returns 0 at the end of the input.</summary>
+    public ValueTask<int> ReadAsync(Memory<byte> buffer) =>
+        socket is null ? connection.Stream.ReadAsync(buffer) : ReadFrameAsync(socket, buffer);
+
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes) => socket is null
+        ? connection.Stream.WriteAsync(bytes)
+        : socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, CancellationToken.None);
+
+    /// <summary>Tells the client that nothing follows, at every layer.</summary>
+    public async Task ShutDownAsync()
+    {
+        if (socket is { State: WebSocketState.Open or WebSocketState.CloseReceived })
+        {
+            await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, CancellationToken.None).ConfigureAwait(false);
+        }
+
+        if (connection.Stream is SslStream encrypted)
+        {
+            await encrypted.ShutdownAsync().ConfigureAwait(false);
+        }
+
+        connection.ShutDownOutput();
+    }
+
+    public void Dispose() => socket?.Dispose();
+
+    /// <summary>MQTT forbids text messages.</summary>
+    private static async ValueTask<int> ReadFrameAsync(WebSocket socket, Memory<byte> buffer)
+    {
+        ValueWebSocketReceiveResult result;
+        do
+        {
+            result = await socket.ReceiveAsync(buffer, CancellationToken.None).ConfigureAwait(false);
+        }
+        while (result is { MessageType: WebSocketMessageType.Binary, Count: 0 });
+        return result.MessageType == WebSocketMessageType.Binary ? result.Count : 0;
+    }
+}

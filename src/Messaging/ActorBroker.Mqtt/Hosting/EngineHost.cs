@@ -1,0 +1,113 @@
+using ActorBroker.Mqtt.Core;
+using ActorBroker.Mqtt.Engine;
+using ActorBroker.Mqtt.State;
+using ActorBroker.Mqtt.Wire;
+using ActorBroker.Services.Runtime;
+using ActorBroker.Services.Runtime.Listeners;
+
+namespace ActorBroker.Mqtt.Hosting;
+
+/// <summary>Runs a node's engine in a mailbox, with real sockets, logs and time. This class is thread-safe.</summary>
+internal sealed class EngineHost : IAsyncDisposable
+{
+    private const int StopTimeoutMs = 2000;
+
+    /// <summary>How long a closed client has to read the last packets and close its side.</summary>
+    private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly CancellationTokenSource stopping = new();
+    private readonly TaskCompletionSource failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly PortWrites writes = new();
+    private readonly ServiceContext context;
+    private readonly SerialMailbox mailbox;
+    private readonly KafkaMessageLogs logs;
+    private readonly MqttEngine engine;
+    private readonly CancellationToken stopped;
+    private readonly ITimer ticker;
+
+    public EngineHost(ServiceContext context)
+    {
+        (this.context, stopped, mailbox) = (context, stopping.Token, new(EndTurn, Fail));
+        logs = new(context, stopped);
+        Cluster = new(context, mailbox, logs, channel => engine!.Accept(channel), stopped);
+        var logger = context.Loggers.CreateLogger(MqttTrace.Category);
+        engine = new(
+            new(context.Options.Mqtt, context.NodeId, Random.Shared.NextInt64(1, 1L << 62), context.Time, logger, Fail), Cluster, logs);
+        var (interval, tick) = (TimeSpan.FromMilliseconds(EngineContext.TickMs), (Action)engine.Tick);
+        ticker = context.Time.CreateTimer(_ => mailbox.Post(tick), null, interval, interval);
+    }
+
+    public NodeCluster Cluster { get; }
+
+    public MqttCounters Counters => engine.Context.Counters;
+
+    /// <summary>Gets a task that fails when the engine does.</summary>
+    public Task Failure => failure.Task;
+
+    public void Start() => mailbox.Post(engine.Start);
+
+    /// <summary>Runs a function in the mailbox.</summary>
+    public Task<T> AskAsync<T>(Func<MqttEngine, T> ask)
+    {
+        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        mailbox.Post(() =>
+        {
+            try
+            {
+                result.SetResult(ask(engine));
+            }
+            catch (Exception error)
+            {
+                result.SetException(error);
+            }
+        });
+        return result.Task;
+    }
+
+    public void Accept(Stream stream)
+    {
+        var channel = new NodeStream(mailbox);
+        _ = channel.RunAsync(_ => Task.FromResult(stream), engine.Accept(channel), context.Time, stopped);
+    }
+
+    public async Task ServeAsync(ServiceConnection connection, ClientStream stream)
+    {
+        using (stream)
+        {
+            var port = new ClientPort(connection, stream, mailbox, writes);
+            mailbox.Post(() => port.Start(engine.Accept(port)));
+            using (connection.Closing.UnsafeRegister(Abort, port))
+            {
+                await port.Closed.Task.ConfigureAwait(false);
+            }
+
+            await port.Drained.WaitAsync(LingerTimeout, context.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        // The timeout also applies to an engine that has failed.
+        await AskAsync(static engine => engine.StopAsync(StopTimeoutMs)).Unwrap()
+            .WaitAsync(TimeSpan.FromMilliseconds(StopTimeoutMs), context.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ticker.DisposeAsync().ConfigureAwait(false);
+        await stopping.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await logs.DisposeAsync().ConfigureAwait(false);
+        stopping.Dispose();
+    }
+
+    private void Abort(object? port) => ((ClientPort)port!).Abort(
+        context.Stopping.IsCancellationRequested ? ReasonCode.ServerShuttingDown : ReasonCode.NotAuthorized,
+        context.Stopping.IsCancellationRequested
+            ? "the node is stopping"
+            : "the credential has expired, was revoked, or could not be checked in time");
+
+    private void Fail(Exception error) => failure.TrySetException(error);
+
+    private void EndTurn()
+    {
+        engine.EndTurn();
+        writes.EndTurn();
+    }
+}

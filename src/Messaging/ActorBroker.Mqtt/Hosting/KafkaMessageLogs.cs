@@ -1,0 +1,180 @@
+using System.Collections.ObjectModel;
+using System.Runtime.InteropServices;
+using ActorBroker.Client;
+using ActorBroker.Model;
+using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
+using ActorBroker.Mqtt.Wire;
+using ActorBroker.Protocol;
+using ActorBroker.Records;
+using ActorBroker.Services.Runtime;
+using ActorBroker.Services.Runtime.State;
+
+namespace ActorBroker.Mqtt.Hosting;
+
+/// <summary>Reads and writes the topics with Kafka's requests, as the node. The engine applies each client's ACLs and quotas.</summary>
+/// <remarks>The clients of many users therefore share batches, which still pass the topic's validation.</remarks>
+internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken stopping) : IMessageLogs, IAsyncDisposable
+{
+    private const int PollMs = 2000;
+
+    /// <summary>Room for the headers that a record has beyond its packet.</summary>
+    private const int RecordOverhead = 128 << 10;
+
+    /// <summary>A connection's requests take turns, so each partition has its own clients for reading and for writing.</summary>
+    private readonly Dictionary<(TopicPartition, bool IsWriter), PartitionClient> clients = [];
+
+    /// <summary>Turns a client's error into the exception that the engine expects.</summary>
+    public static async Task<T> GuardAsync<T>(Func<Task<T>> operation, CancellationToken stopping)
+    {
+        try
+        {
+            return await operation().ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is KafkaException || stopping.IsCancellationRequested)
+        {
+            stopping.ThrowIfCancellationRequested();
+            throw new IOException(error.Message, error);
+        }
+    }
+
+    /// <summary>Returns committed records from an offset on; null instead of them if they are deleted up to the next offset.</summary>
+    public async Task<(List<ConsumeResult>? Records, long Next)> ReadRecordsAsync(
+        TopicPartition partition, Guid id, long offset, bool waits)
+    {
+        var client = ClientOf(partition, isWriter: false);
+        try
+        {
+            return await client.ReadAsync(partition, id, offset, waits ? PollMs : 0, stopping).ConfigureAwait(false);
+        }
+        catch (KafkaException error) when (error.Error == ErrorCode.OffsetOutOfRange)
+        {
+            var start = (await client.ListOffsetsAsync([partition], OffsetSpec.Earliest, stopping).ConfigureAwait(false))[partition];
+            return start > offset ? (null, start) : throw new IOException($"{partition} ends before offset {offset}", error);
+        }
+    }
+
+    public Task<LogBlock> ReadAsync(LogStream stream, long offset, bool waits) => GuardAsync(
+        async () =>
+        {
+            var (records, next) = await ReadRecordsAsync(stream.ToPartition(), stream.TopicId, offset, waits).ConfigureAwait(false);
+            var (messages, omitted) = (new List<MqttMessage>(records?.Count ?? 0), 0);
+            foreach (var record in records ?? [])
+            {
+                var source = new SourceRecord(
+                    stream.Topic, new(stream.Number, record.Offset), record.TimestampMs, record.Key, record.Value
+                        ?? default, record.Headers);
+                if (MessageRecords.Decode(source, context.Options.Mqtt.MaxTopicLevels, ref omitted) is { } message)
+                {
+                    messages.Add(message);
+                }
+            }
+
+            return new LogBlock(offset, next, [.. messages])
+            {
+                IsGone = records is null, InvalidKeys = (records?.Count ?? 0) - messages.Count, OmittedHeaders = omitted,
+            };
+        },
+        stopping);
+
+    public Task<long> FindEndAsync(TopicPartition partition, bool isStable) => GuardAsync(
+        async () => (await ClientOf(partition, isWriter: false).ListOffsetsAsync([partition], OffsetSpec.Latest, isStable, stopping)
+            .ConfigureAwait(false))[partition],
+        stopping);
+
+    public TopicFacts? Describe(string topic)
+    {
+        if (context.FindTopic(topic) is not { TopicId: var id, PartitionCount: var count })
+        {
+            return null;
+        }
+
+        return context.Node.FindMirror(topic) switch
+        {
+            null => new(id, $"{id:N}", count, ReadOnlyDictionary<int, long>.Empty),
+            { SealEpoch: >= 0 } switched => new(id, $"{id:N}/{switched.SealEpoch}", count, switched.SwitchOffsets),
+            _ => new(id, $"{id:N}", count, Enumerable.Range(0, count).ToDictionary(static index => index, static _ => long.MaxValue)),
+        };
+    }
+
+    public Task CreateAsync(string topic) => GuardAsync(
+        async () =>
+        {
+            var options = context.Options.Mqtt;
+            KeyValuePair<string, string?>[] configs = [new("max.message.bytes", $"{options.MaxPacketBytes + RecordOverhead}")];
+            await context.CreateTopicAsync(topic, options.Partitions, options.ReplicationFactor, configs, stopping).ConfigureAwait(false);
+            return true;
+        },
+        stopping);
+
+    public Task<long> NewProducerIdAsync() => GuardAsync(() => ClientOf(new("", 0), isWriter: true).NewProducerIdAsync(stopping), stopping);
+
+    public Task<PublishRefusal?> AppendAsync(
+        TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages) =>
+        GuardAsync(
+            async () =>
+            {
+                try
+                {
+                    await ClientOf(partition, isWriter: true).ProduceAsync(partition, Encode(producerId, sequence, messages), stopping)
+                        .ConfigureAwait(false);
+                    return null;
+                }
+                catch (KafkaException error) when (error.Error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge
+                    or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.PolicyViolation)
+                {
+                    var code =
+                        error.Error == ErrorCode.InvalidRecord ? ReasonCode.PayloadFormatInvalid : ReasonCode.ImplementationSpecificError;
+                    return (PublishRefusal?)new(code, error.Message);
+                }
+            },
+            stopping);
+
+    public Task FenceAsync(TopicPartition partition, long producerId) => GuardAsync(
+        async () =>
+        {
+            await ClientOf(partition, isWriter: true).FenceProducerAsync(partition, producerId, stopping).ConfigureAwait(false);
+            return true;
+        },
+        stopping);
+
+    public async ValueTask DisposeAsync()
+    {
+        Task[] closing;
+        lock (clients)
+        {
+            closing = [.. clients.Values.Select(static client => client.DisposeAsync().AsTask())];
+        }
+
+        await Task.WhenAll(closing).ConfigureAwait(false);
+    }
+
+    private static byte[] Encode(long producerId, int sequence, IReadOnlyList<MqttMessage> messages)
+    {
+        using var builder = new RecordBatchBuilder(
+            new() { ProducerId = producerId, ProducerEpoch = 0, BaseSequence = sequence },
+                messages.Sum(static message => message.Size + 64));
+        List<RecordHeader> headers = [];
+        foreach (var message in messages)
+        {
+            headers.Clear();
+            MessageRecords.AddHeaders(message, headers);
+
+            // An empty payload is an empty value, and never a tombstone.
+            builder.Append(message.TimestampMs, message.TopicBytes.Span, message.Payload.Span, CollectionsMarshal.AsSpan(headers));
+        }
+
+        return builder.BuildArray();
+    }
+
+    private PartitionClient ClientOf(TopicPartition partition, bool isWriter)
+    {
+        lock (clients)
+        {
+            stopping.ThrowIfCancellationRequested();
+            return clients.TryGetValue((partition, isWriter), out var client)
+                ? client
+                : clients[(partition, isWriter)] = new(context.Self, "actorbroker-mqtt", context.Options.Mqtt.RequestTimeoutMs);
+        }
+    }
+}

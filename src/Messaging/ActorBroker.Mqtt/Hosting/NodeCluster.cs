@@ -1,0 +1,78 @@
+using ActorBroker.Model;
+using ActorBroker.Model.Services;
+using ActorBroker.Mqtt.State;
+using ActorBroker.Services.Runtime;
+using ActorBroker.Services.Runtime.State;
+
+namespace ActorBroker.Mqtt.Hosting;
+
+/// <summary>Connects an engine to its broker's metadata, its state topics and the other brokers.</summary>
+/// <param name="accept">The engine's entry for a connection from itself.</param>
+internal sealed class NodeCluster(
+    ServiceContext context, SerialMailbox mailbox, KafkaMessageLogs logs, Func<INodeChannel, Action<NodeMessage>> accept,
+        CancellationToken stopping)
+    : IMqttCluster
+{
+    private const int MinBatchBytes = 24 << 20;
+
+    public IReadOnlyList<int> LiveNodes => context.LiveBrokers;
+
+    public bool IsReady => context.Node.Health.IsReady;
+
+    private IQueueGateway Gateway => (IQueueGateway)context.Node.Gateway!;
+
+    /// <summary>Creates both state topics unless they exist. The session topic starts the service on every broker.</summary>
+    public Task CreateTopicsAsync(CancellationToken cancellation)
+    {
+        var options = context.Options.Mqtt;
+        var maxBytes = Math.Max(MinBatchBytes, 2 * options.MaxPacketBytes);
+        Dictionary<string, string?> configs = new(ServiceTopics.Compacted)
+        {
+            ["flush.mode"] = "group-commit",
+            ["unclean.leader.election.enable"] = "false",
+            ["max.message.bytes"] = $"{maxBytes}",
+
+            // A new leader reads the last segment, which is not compacted.
+            ["segment.bytes"] = $"{maxBytes + (1 << 20)}",
+        };
+        return Task.WhenAll(new[] { options.RetainedTopic, options.SessionTopic }
+            .Select(topic => context.CreateTopicAsync(topic, 1, options.ReplicationFactor, configs, cancellation)));
+    }
+
+    public (int Node, int Epoch)? FindCoordinator() =>
+        context.FindTopic(context.Options.Mqtt.SessionTopic) is { Leader: >= 0 } partition
+            ? (partition.Leader, partition.LeaderEpoch)
+            : null;
+
+    public IStateLog? TryLead(string topic) =>
+        context.FindTopic(topic) is { MirrorLink: null } && Gateway.OpenLog(topic) is { } log
+            ? new LeaderStateLog(log, context.Time, stopping)
+            : null;
+
+    public Task<Dictionary<string, byte[]>> ReadAsync(string topic) => KafkaMessageLogs.GuardAsync(
+        async () =>
+        {
+            var (partition, values) = (new TopicPartition(topic, 0), new Dictionary<string, byte[]>());
+            for (var (offset, end) = (0L, await logs.FindEndAsync(partition, isStable: true).ConfigureAwait(false)); offset < end;)
+            {
+                var (records, next) = await logs.ReadRecordsAsync(partition, Guid.Empty, offset, waits: false).ConfigureAwait(false);
+                records?.ForEach(record => LeaderStateLog.Apply(values, record.Key.GetValueOrDefault().Span, record.Value?.ToArray()));
+                offset = next > offset ? next : throw new IOException($"the leader returned no records at offset {offset}");
+            }
+
+            return values;
+        },
+        stopping);
+
+    public INodeChannel Connect(int node, INodeChannel receiver)
+    {
+        if (node == context.NodeId)
+        {
+            return new LocalChannel(mailbox, accept(new LocalChannel(mailbox, receiver.Send)));
+        }
+
+        var channel = new NodeStream(mailbox);
+        _ = channel.RunAsync(closed => Gateway.OpenPeerAsync(node, context.Name, closed), receiver.Send, context.Time, stopping);
+        return channel;
+    }
+}

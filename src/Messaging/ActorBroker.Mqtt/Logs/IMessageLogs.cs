@@ -1,0 +1,75 @@
+using ActorBroker.Model;
+using ActorBroker.Mqtt.Messages;
+using ActorBroker.Mqtt.Wire;
+
+namespace ActorBroker.Mqtt.Logs;
+
+/// <summary>The engine's access to the Kafka topics that hold messages. A failure throws an <see cref="IOException"/>.</summary>
+internal interface IMessageLogs
+{
+    /// <summary>Returns the committed messages from an offset on. The block is empty if there are none yet.</summary>
+    /// <param name="waits">Whether to wait a few seconds for a record. One such read runs for each stream.</param>
+    Task<LogBlock> ReadAsync(LogStream stream, long offset, bool waits);
+
+    /// <summary>Returns an offset above every record that was acknowledged before the call.</summary>
+    /// <param name="isStable">Whether to stop at the first open transaction, as reads do.</param>
+    Task<long> FindEndAsync(TopicPartition partition, bool isStable);
+
+    /// <summary>Returns null if the topic does not exist.</summary>
+    TopicFacts? Describe(string topic);
+
+    Task CreateAsync(string topic);
+
+    Task<long> NewProducerIdAsync();
+
+    /// <summary>Appends one idempotent batch with acks=all, and retries it for a while. After an exception, it may be stored.</summary>
+    /// <returns>Null once the batch is replicated, or the reason why the topic refuses it.</returns>
+    Task<PublishRefusal?> AppendAsync(TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages);
+
+    /// <summary>Makes a partition reject all further batches of a producer.</summary>
+    Task FenceAsync(TopicPartition partition, long producerId);
+}
+
+/// <summary>A partition, for as long as its offsets keep their meaning. A replaced or restored one gets a new number.</summary>
+/// <param name="Origin">The <see cref="TopicFacts.Origin"/> at the time of the registration.</param>
+/// <param name="Start">The offset from which its records count as messages.</param>
+/// <param name="End">The offset at which the stream was closed; null while it is open.</param>
+internal sealed record LogStream(int Number, string Topic, int Partition, Guid TopicId, string Origin, long Start, long? End = null)
+{
+    public TopicPartition ToPartition() => new(Topic, Partition);
+}
+
+/// <param name="Origin">A text that changes when the topic is created again, restored, or switched from a mirror.</param>
+/// <param name="CopiedEnds">The ends of the records that a link or a restore has copied with their offsets, by partition.</param>
+internal sealed record TopicFacts(Guid Id, string Origin, int Partitions, IReadOnlyDictionary<int, long> CopiedEnds);
+
+/// <summary>The messages in a range of offsets, which includes its start but not its end.</summary>
+internal sealed record LogBlock(long Start, long End, MqttMessage[] Messages)
+{
+    /// <summary>Gets whether the records of this range have been deleted.</summary>
+    public bool IsGone { get; init; }
+
+    /// <summary>Gets the number of records whose keys are not topic names.</summary>
+    public int InvalidKeys { get; init; }
+
+    public int OmittedHeaders { get; init; }
+
+    /// <summary>Returns the index of the first message at or after an offset.</summary>
+    public int IndexOf(long offset)
+    {
+        var (low, high) = (0, Messages.Length);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = Messages[middle].Position.Offset < offset ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+
+    public LogBlock Within(LogStream stream) =>
+        End > stream.End ? this with { End = stream.End.Value, Messages = Messages[..IndexOf(stream.End.Value)] } : this;
+}
+
+/// <summary>Why a message is certainly not stored.</summary>
+internal sealed record PublishRefusal(ReasonCode Code, string Reason);

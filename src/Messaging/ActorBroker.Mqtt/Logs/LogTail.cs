@@ -1,0 +1,142 @@
+using ActorBroker.Mqtt.Core;
+
+namespace ActorBroker.Mqtt.Logs;
+
+/// <summary>Reads each new record of all streams once for this node.</summary>
+/// <param name="apply">Gets each block before the stream's position moves past it.</param>
+internal sealed class LogTail(EngineContext context, IMessageLogs logs, Action<LogStream, LogBlock> apply)
+{
+    private const int SyncTimeoutMs = 10_000;
+    private const int RetryMs = 200;
+
+    private readonly Dictionary<int, (string Reason, long SinceMs)> failures = [];
+    private Dictionary<string, LogStream[]> open = [];
+    private Func<LogStream, long?>? findStart;
+    private long[] positions = [];
+    private long[]? snapshot;
+    private TaskCompletionSource? nextSync;
+    private bool isSyncing;
+
+    /// <summary>Gets the registered streams, by number.</summary>
+    public IReadOnlyList<LogStream> Streams { get; private set; } = [];
+
+    public bool IsStarted => findStart is not null;
+
+    /// <summary>Gets a description of the reads that have been failing for a while.</summary>
+    public IEnumerable<string> Problems => failures.Where(failure => context.UptimeMs - failure.Value.SinceMs >= SyncTimeoutMs)
+        .Select(failure => $"subscribers get no messages from {Streams[failure.Key].ToPartition()}: {failure.Value.Reason}");
+
+    /// <summary>Returns the open streams of a Kafka topic, by partition.</summary>
+    public LogStream[] StreamsOf(string topic) => open.GetValueOrDefault(topic, []);
+
+    /// <summary>Returns the offset of the next record of a stream.</summary>
+    public long PositionOf(int stream) => stream < positions.Length ? positions[stream] : 0;
+
+    /// <summary>Returns all positions. The array must not be changed.</summary>
+    public long[] Snapshot() => snapshot ??= [.. positions];
+
+    /// <param name="start">Returns the offset up to which a stream needs no replay; null if that is unknown.</param>
+    public void Start(Func<LogStream, long?> start)
+    {
+        findStart = start;
+        Follow(Streams);
+    }
+
+    /// <summary>Adopts the coordinator's list of streams.</summary>
+    public void Follow(IReadOnlyList<LogStream> streams)
+    {
+        if (streams.Zip(Streams)
+            .Any(static pair => pair.First with { End = null, TopicId = default } != pair.Second with { End = null, TopicId = default }))
+        {
+            throw new InvalidOperationException($"The topic {context.Options.SessionTopic} was replaced.");
+        }
+
+        // A message from a former coordinator can arrive late.
+        if (streams.Count < Streams.Count || streams.Zip(Streams).Any(static pair => pair is ({ End: null }, { End: not null })))
+        {
+            return;
+        }
+
+        Streams = streams;
+        open = streams.Where(static stream => stream.End is null).GroupBy(static stream => stream.Topic)
+            .ToDictionary(static same => same.Key, static same => same.OrderBy(static stream => stream.Partition).ToArray());
+        if (findStart is not null)
+        {
+            var added = streams.Skip(positions.Length).ToList();
+            (positions, snapshot) = ([.. positions, .. added.Select(stream => Math.Max(stream.Start, findStart(stream) ?? 0))], null);
+            added.ForEach(stream => context.Run(ReadAsync(stream.Number)));
+        }
+    }
+
+    /// <summary>Waits until every record that was acknowledged before the call has been applied, or for a few seconds.</summary>
+    /// <remarks>Concurrent calls share their requests.</remarks>
+    public Task SyncAsync()
+    {
+        var done = (nextSync ??= EngineContext.NewSignal()).Task;
+        if (!isSyncing)
+        {
+            context.Run(ServeSyncsAsync());
+        }
+
+        return done;
+    }
+
+    private bool IsRead(LogStream stream) => positions[stream.Number] >= stream.End;
+
+    private async Task ServeSyncsAsync()
+    {
+        for (isSyncing = true; nextSync is { } round;)
+        {
+            nextSync = null;
+            var ends = Streams.Take(positions.Length).Select(stream => (stream.Number, End: FindEndAsync(stream))).ToList();
+            await context.UntilAsync(
+                () => ends.TrueForAll(one => one.End.IsCompletedSuccessfully && positions[one.Number] >= one.End.Result), SyncTimeoutMs);
+            round.SetResult();
+        }
+
+        isSyncing = false;
+    }
+
+    private async Task<long> FindEndAsync(LogStream stream)
+    {
+        try
+        {
+            // A partition that has been unavailable for long must not delay every subscription.
+            return failures.TryGetValue(stream.Number, out var failure) && context.UptimeMs - failure.SinceMs >= SyncTimeoutMs
+                ? 0
+                : stream.End ?? await logs.FindEndAsync(stream.ToPartition(), isStable: true);
+        }
+        catch (IOException)
+        {
+            return 0;
+        }
+    }
+
+    private async Task ReadAsync(int number)
+    {
+        // A stream continues the earlier ones of its partition.
+        var partition = Streams[number].ToPartition();
+        await context.UntilAsync(() => Streams.Take(number).All(earlier => earlier.ToPartition() != partition || IsRead(earlier)));
+        while (!IsRead(Streams[number]))
+        {
+            var startedMs = context.UptimeMs;
+            try
+            {
+                var block = (await logs.ReadAsync(Streams[number], positions[number], waits: true)).Within(Streams[number]);
+                failures.Remove(number);
+                if (block.End > block.Start)
+                {
+                    apply(Streams[number], block);
+                    (positions[number], snapshot) = (block.End, null);
+                }
+            }
+            catch (IOException error)
+            {
+                failures[number] = (error.Message, failures.TryGetValue(number, out var earlier) ? earlier.SinceMs : startedMs);
+                await context.DelayAsync(RetryMs);
+            }
+        }
+
+        failures.Remove(number);
+    }
+}

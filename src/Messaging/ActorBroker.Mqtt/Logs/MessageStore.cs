@@ -1,0 +1,146 @@
+using ActorBroker.Mqtt.Core;
+using ActorBroker.Mqtt.Messages;
+
+namespace ActorBroker.Mqtt.Logs;
+
+/// <summary>The stored messages, as one node reads them.</summary>
+internal sealed class MessageStore
+{
+    private const int RetryMs = 200;
+
+    private readonly EngineContext context;
+    private readonly Dictionary<(int Stream, long ProducerId), Task<long>> fences = [];
+
+    /// <inheritdoc cref="LogTail"/>
+    public MessageStore(EngineContext context, IMessageLogs logs, Action<LogStream, LogBlock> apply)
+    {
+        (this.context, Logs, Tail) = (context, logs, new(context, logs, apply));
+        Cache = new(context, logs, Tail);
+    }
+
+    public IMessageLogs Logs { get; }
+
+    public LogTail Tail { get; }
+
+    public BlockCache Cache { get; }
+
+    /// <summary>Adds a message to a backlog, or counts it as dropped if that is full.</summary>
+    public void Enqueue(OffsetBacklog backlog, MqttMessage message)
+    {
+        if (backlog.Count >= context.Options.MaxQueuedMessages)
+        {
+            context.Counters.Drop(DropReason.QueueFull);
+            return;
+        }
+
+        backlog.Add(message.Position);
+        Cache.KeepNewest();
+    }
+
+    /// <summary>Returns false while a message is being read. It is null if its record has been deleted.</summary>
+    /// <inheritdoc cref="BlockCache.TryGet"/>
+    public bool TryFind(StreamOffset position, Action wake, out MqttMessage? message)
+    {
+        var block = Cache.TryGet(position, wake);
+        message =
+            block?.Messages.ElementAtOrDefault(block.IndexOf(position.Offset)) is { } found && found.Position == position ? found : null;
+        return block is not null;
+    }
+
+    /// <summary>Returns the oldest wanted message of a backlog that is in memory, and removes the unwanted records before it.</summary>
+    /// <inheritdoc cref="BlockCache.TryGet"/>
+    public MqttMessage? Peek(OffsetBacklog backlog, Predicate<MqttMessage> isWanted, Action wake)
+    {
+        MqttMessage? oldest = null;
+        for (var stream = 0; backlog.FirstFrom(stream) is { } range; stream = range.Stream + 1)
+        {
+            var head = Peek(backlog, range.Stream, isWanted, wake);
+
+            // A closed stream precedes its successor.
+            if (Tail.Streams.ElementAtOrDefault(range.Stream)?.End is not null && backlog.FirstFrom(range.Stream)?.Stream == range.Stream)
+            {
+                return head ?? oldest;
+            }
+
+            oldest = oldest is null || head?.TimestampMs < oldest.TimestampMs ? head : oldest;
+        }
+
+        return oldest;
+    }
+
+    /// <summary>Returns whether an interrupted write is in the log. If it is not, it can never get there.</summary>
+    public async Task<bool> WasWrittenAsync(WriteIntent intent)
+    {
+        if (!fences.TryGetValue((intent.Stream, intent.ProducerId), out var fence))
+        {
+            fences[(intent.Stream, intent.ProducerId)] = fence = FenceAsync(intent);
+        }
+
+        for (var (offset, end) = (intent.From, await fence); offset < end;)
+        {
+            var block = await Cache.ReadAsync(new(intent.Stream, offset));
+            if (Array.Exists(block.Messages, message => message.Token == intent.Token))
+            {
+                return true;
+            }
+
+            offset = block.End;
+        }
+
+        return false;
+    }
+
+    private MqttMessage? Peek(OffsetBacklog backlog, int stream, Predicate<MqttMessage> isWanted, Action wake)
+    {
+        while (backlog.FirstFrom(stream) is { } range && range.Stream == stream
+            && Cache.TryGet(new(stream, range.First), wake) is { } block)
+        {
+            var end = Math.Min(range.End, block.End);
+            for (var index = block.IndexOf(range.First); index < block.Messages.Length
+                && block.Messages[index].Position.Offset < end; index++)
+            {
+                if (isWanted(block.Messages[index]))
+                {
+                    backlog.TrimBelow(stream, block.Messages[index].Position.Offset);
+                    return block.Messages[index];
+                }
+            }
+
+            var removed = backlog.TrimBelow(stream, end);
+            context.Counters.Drop(DropReason.Retention, block.IsGone ? removed : 0);
+        }
+
+        return null;
+    }
+
+    /// <returns>An offset above all of the producer's records.</returns>
+    private async Task<long> FenceAsync(WriteIntent intent)
+    {
+        while (true)
+        {
+            try
+            {
+                // A closed stream may come from another cluster, where the id belonged to another producer.
+                switch (Tail.Streams.ElementAtOrDefault(intent.Stream))
+                {
+                    case { End: { } end }:
+                        return end;
+                    case { } stream:
+                        await Logs.FenceAsync(stream.ToPartition(), intent.ProducerId);
+                        return await Logs.FindEndAsync(stream.ToPartition(), isStable: false);
+                }
+            }
+            catch (IOException)
+            {
+                // The tail reports a partition that stays unavailable.
+            }
+
+            await context.DelayAsync(RetryMs);
+        }
+    }
+}
+
+/// <summary>A write that must happen exactly once. It is stored first, so that another node can find out what became of it.</summary>
+/// <param name="From">An offset that is not above the record's.</param>
+/// <param name="Token">The record's <see cref="MqttMessage.Token"/>.</param>
+internal sealed record WriteIntent(int Stream, long ProducerId, long From, long Token);

@@ -1,0 +1,120 @@
+using ActorBroker.Mqtt.Messages;
+
+namespace ActorBroker.Mqtt.Logs;
+
+/// <summary>Offsets from the first up to the end, which is excluded.</summary>
+/// <param name="Count">How many of them are waiting messages, at most; 0 if that is unknown.</param>
+internal readonly record struct BacklogRange(int Stream, long First, long End, int Count);
+
+/// <summary>Where a subscriber's waiting messages are, as a bounded number of offset ranges.</summary>
+/// <remarks>A short backlog is exact. In a longer one, ranges are merged and include other records, which the reader skips.</remarks>
+internal sealed class OffsetBacklog
+{
+    private const int MaxRanges = 128;
+
+    /// <summary>In the order of streams, and then of offsets.</summary>
+    private readonly List<BacklogRange> ranges = [];
+    private int limit = MaxRanges;
+
+    public IReadOnlyList<BacklogRange> Ranges => ranges;
+
+    public bool IsEmpty => ranges.Count == 0;
+
+    /// <summary>Gets the number of messages, which is an estimate after ranges have been merged.</summary>
+    public long Count { get; private set; }
+
+    public void Add(StreamOffset position) => Add(new BacklogRange(position.Stream, position.Offset, position.Offset + 1, 1));
+
+    /// <summary>Adds the part of a range that follows its stream's last range, so that a replay adds nothing twice.</summary>
+    public void Add(BacklogRange range)
+    {
+        var index = IndexOf(range.Stream + 1);
+        var last = index > 0 && ranges[index - 1].Stream == range.Stream ? ranges[index - 1] : default(BacklogRange?);
+        if (range.End <= Math.Max(range.First, last?.End ?? 0))
+        {
+            return;
+        }
+
+        Count += range.Count;
+        if (range.First <= last?.End)
+        {
+            ranges[index - 1] = Merge(last.Value, range);
+            return;
+        }
+
+        ranges.Insert(index, range);
+        if (ranges.Count > limit)
+        {
+            Coarsen();
+        }
+    }
+
+    /// <summary>Returns whether the stream's last range ends after a position.</summary>
+    public bool Reaches(StreamOffset position) => IndexOf(position.Stream + 1) is > 0 and var index
+        && ranges[index - 1].Stream == position.Stream && position.Offset < ranges[index - 1].End;
+
+    /// <summary>Returns the first range of a stream, or of the next one that has any; null at the end.</summary>
+    public BacklogRange? FirstFrom(int stream) => IndexOf(stream) is var index && index < ranges.Count ? ranges[index] : null;
+
+    /// <summary>Removes a message, and everything before it in its stream.</summary>
+    public void Take(StreamOffset position) => TrimBelow(position.Stream, position.Offset + 1, taken: 1);
+
+    /// <summary>Removes a stream's offsets below the given one, and returns by how much that lowers <see cref="Count"/>.</summary>
+    /// <param name="taken">The number of messages that are known to be among them.</param>
+    public long TrimBelow(int stream, long offset, int taken = 0)
+    {
+        var (first, before) = (IndexOf(stream), Count);
+        var index = first;
+        for (; index < ranges.Count && ranges[index] is var range && range.Stream == stream && range.First < offset; index++)
+        {
+            var count = (int)Math.Max(0, Math.Min(range.Count - taken, range.End - offset));
+            Count -= range.Count - count;
+            if (range.End > offset)
+            {
+                ranges[index] = range with { First = offset, Count = count };
+                break;
+            }
+        }
+
+        ranges.RemoveRange(first, index - first);
+        return before - Count;
+    }
+
+    private static BacklogRange Merge(BacklogRange first, BacklogRange second) =>
+        first with { End = second.End, Count = (int)Math.Min(int.MaxValue, (long)first.Count + second.Count) };
+
+    private int IndexOf(int stream)
+    {
+        var (low, high) = (0, ranges.Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = ranges[middle].Stream < stream ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+
+    /// <summary>Closes the smaller half of the gaps.</summary>
+    private void Coarsen()
+    {
+        var gaps = ranges.Zip(ranges.Skip(1)).Where(static pair => pair.First.Stream == pair.Second.Stream)
+            .Select(static pair => pair.Second.First - pair.First.End).Order().ToList();
+        var (median, kept) = (gaps is [] ? 0 : gaps[gaps.Count / 2], 0);
+        for (var index = 1; index < ranges.Count; index++)
+        {
+            var (last, next) = (ranges[kept], ranges[index]);
+            if (last.Stream == next.Stream && next.First - last.End <= median)
+            {
+                ranges[kept] = Merge(last, next);
+            }
+            else
+            {
+                ranges[++kept] = next;
+            }
+        }
+
+        ranges.RemoveRange(kept + 1, ranges.Count - kept - 1);
+        limit = Math.Max(MaxRanges, 2 * ranges.Count);
+    }
+}

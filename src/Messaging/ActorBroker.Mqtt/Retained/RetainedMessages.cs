@@ -1,0 +1,107 @@
+using ActorBroker.Mqtt.Core;
+using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
+using ActorBroker.Mqtt.State;
+using ActorBroker.Mqtt.Topics;
+
+namespace ActorBroker.Mqtt.Retained;
+
+/// <summary>The last retained message of each topic. Every node derives them from a stored snapshot and the records after it.</summary>
+internal sealed class RetainedMessages(EngineContext context)
+{
+    /// <summary>The key of the snapshot's offsets. It is not a valid topic name.</summary>
+    public const string MarksKey = "#offsets";
+
+    private readonly TopicTree<MqttMessage> byTopic = new();
+    private readonly Dictionary<StreamOffset, MqttMessage> byPosition = [];
+
+    public int Count { get; private set; }
+
+    public long Bytes { get; private set; }
+
+    public IEnumerable<MqttMessage> All => byPosition.Values;
+
+    /// <summary>Gets or sets the topics that have changed since they were stored; null if this node does not store them.</summary>
+    public HashSet<string>? Changed { get; set; }
+
+    public static RetainedMark MarkOf(LogStream stream, long offset) =>
+        new(stream.Topic, stream.Partition, stream.Origin, stream.Start, offset);
+
+    public static RetainedMark? MarkOf(RetainedMark[] marks, LogStream stream) =>
+        Array.FindLast(marks, mark => mark == MarkOf(stream, mark.Offset));
+
+    public RetainedMark[] DecodeMarks(Dictionary<string, byte[]> stored) => StateChanges.Decode(
+        context, context.Options.RetainedTopic, MarksKey, stored.GetValueOrDefault(MarksKey), MqttJson.Default.RetainedMarkArray,
+        static marks => Array.TrueForAll(marks, static mark => mark is not null)) ?? [];
+
+    public StoredMessage? Decode(string topic, byte[] value) => topic == MarksKey ? null : StateChanges.Decode(
+        context, context.Options.RetainedTopic, topic, value, MqttJson.Default.StoredMessage,
+        message => message is { KafkaTopic: not null, Payload: not null, Topic: not "" } && message.Topic == topic);
+
+    /// <summary>Adopts a snapshot, whatever the limits are.</summary>
+    public void Load(Dictionary<string, byte[]> stored)
+    {
+        foreach (var (topic, value) in stored)
+        {
+            Replace(topic, Decode(topic, value)?.ToMessage());
+        }
+    }
+
+    public MqttMessage? Find(string topic) => byTopic.Find(topic);
+
+    public MqttMessage? Find(StreamOffset position) => byPosition.GetValueOrDefault(position);
+
+    public List<MqttMessage> Match(string filter)
+    {
+        List<MqttMessage> found = [];
+        byTopic.MatchFilter(filter, found);
+        return found;
+    }
+
+    /// <summary>Returns the setting whose limit keeps a message from being retained; null if it fits.</summary>
+    public string? FindLimit(MqttMessage message)
+    {
+        var (options, previous) = (context.Options, byTopic.Find(message.Topic));
+        return message.Payload.IsEmpty ? null
+            : previous is null && Count >= options.MaxRetainedMessages ? "mqtt.max-retained-messages"
+            : message.Size - (previous?.Size ?? 0) is > 0 and var growth && Bytes + growth > options.MaxRetainedBytes
+                ? "mqtt.max-retained-size"
+            : message.Size - message.ClientId.Length > options.MaxPacketBytes ? "mqtt.max-packet-size"
+            : null;
+    }
+
+    /// <summary>Applies a record with the retain flag. One that does not fit still removes its predecessor, which is outdated.</summary>
+    public void Apply(MqttMessage message)
+    {
+        var isKept = !message.Payload.IsEmpty && FindLimit(message) is null;
+        context.Counters.Drop(DropReason.RetainedFull, isKept || message.Payload.IsEmpty ? 0 : 1);
+        Replace(message.Topic, isKept ? message.Detach() : null);
+    }
+
+    public void RemoveExpired()
+    {
+        var nowMs = context.NowMs;
+        All.Where(message => message.IsExpired(nowMs)).ToList().ForEach(message => Replace(message.Topic, null));
+    }
+
+    private void Replace(string topic, MqttMessage? message)
+    {
+        if (byTopic.Find(topic) is { } previous)
+        {
+            byPosition.Remove(previous.Position);
+            (Count, Bytes) = (Count - 1, Bytes - previous.Size);
+        }
+
+        if (message is null)
+        {
+            byTopic.Remove(topic);
+        }
+        else
+        {
+            byTopic.Set(topic, byPosition[message.Position] = message);
+            (Count, Bytes) = (Count + 1, Bytes + message.Size);
+        }
+
+        Changed?.Add(topic);
+    }
+}

@@ -1,0 +1,102 @@
+using System.Text;
+using ActorBroker.Mqtt.Core;
+using ActorBroker.Mqtt.State;
+using ActorBroker.Mqtt.Topics;
+using ActorBroker.Mqtt.Wire;
+
+namespace ActorBroker.Mqtt.Sessions;
+
+/// <summary>A session on the node of its connection, from a successful claim until its end is stored.</summary>
+internal sealed class ClientSession
+{
+    private readonly long connectedMs;
+    private bool isResumed;
+    private bool isEnded;
+
+    public ClientSession(ClientConnection connection, ClientAccess access, ClaimSession claim)
+    {
+        (Connection, Access, ClientId, ClientIdBytes) = (connection, access, claim.ClientId, Encoding.UTF8.GetBytes(claim.ClientId));
+        (Terms, WillTopic, connectedMs) = (claim.Terms with { Will = null }, claim.Terms.Will?.Topic, Services.Context.NowMs);
+        (Journal, Inbox, Outbox, Window, Subscriptions) =
+            (new(this, claim.Connection), new(this), new(this), new(this, Terms.Window), new(this));
+    }
+
+    public ClientConnection Connection { get; }
+
+    public SessionServices Services => Connection.Services;
+
+    public PacketWriter Writer => Connection.Writer;
+
+    public Action Wake => Connection.Wake;
+
+    public ClientAccess Access { get; }
+
+    public string ClientId { get; }
+
+    public byte[] ClientIdBytes { get; }
+
+    public SessionTerms Terms { get; }
+
+    public string? WillTopic { get; }
+
+    public SessionJournal Journal { get; }
+
+    public SessionInbox Inbox { get; }
+
+    public SessionOutbox Outbox { get; }
+
+    public DeliveryWindow Window { get; }
+
+    public SessionSubscriptions Subscriptions { get; }
+
+    public bool IsPersistent => Terms.ExpirySeconds > 0;
+
+    /// <summary>Gets whether deliveries are stored. Those of a shared subscription matter to its other members.</summary>
+    public bool IsJournaled => IsPersistent || isResumed || Subscriptions.HasShared;
+
+    /// <exception cref="MqttException">The node cannot check the subscriptions. Nothing has changed.</exception>
+    public void Restore(SessionClaimed claimed)
+    {
+        var isComplete = Subscriptions.Restore(claimed.Subscriptions ?? []);
+        isResumed = true;
+        Inbox.Restore(claimed.Progress.Received);
+        Window.Restore(claimed.Progress.InFlight);
+        Outbox.Restore(claimed);
+        if (!isComplete || !IsPersistent)
+        {
+            Journal.TouchSubscriptions();
+        }
+    }
+
+    public MqttSubscription[] StoredSubscriptions() =>
+        [.. Subscriptions.Active.Select(static one => one.Value).Where(one => IsPersistent || TopicFilters.IsShared(one.Filter))];
+
+    public SessionProgress Progress() => new(Outbox.Next(), Window.Snapshot(), Inbox.Snapshot(), Outbox.Replays(), Outbox.LastAssignment);
+
+    public void Deliver()
+    {
+        Window.Advance();
+        Outbox.Advance();
+    }
+
+    /// <summary>Stores the end of a closed connection. The inbox must be idle, so that the will follows the last messages.</summary>
+    public void End(ConnectionEnd end)
+    {
+        if (!isEnded)
+        {
+            isEnded = true;
+            Journal.End(end);
+            Subscriptions.Detach();
+            Services.Context.Counters.Drop(DropReason.SessionEnded, IsPersistent ? 0 : Outbox.Queued + (IsJournaled ? 0 : Window.InFlight));
+        }
+    }
+
+    public MqttClientInfo Describe() => new(
+        ClientId, Terms.Principal, Terms.Address, Services.Context.NodeId, Terms.Version, Terms.ExpirySeconds, connectedMs,
+        Subscriptions.Active.Count, Outbox.Queued, Window.InFlight)
+    {
+        Transport = Connection.Transport,
+        KeepAliveSeconds = Connection.KeepAliveSeconds,
+        WillTopic = WillTopic,
+    };
+}

@@ -1,0 +1,158 @@
+using ActorBroker.Mqtt.Core;
+using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.State;
+using ActorBroker.Mqtt.Wire;
+
+namespace ActorBroker.Mqtt.Sessions;
+
+/// <summary>A node's connection to the coordinator. It repeats unanswered requests, so that clients do not notice a new one.</summary>
+/// <param name="notify">Gets the coordinator's messages for a connection, apart from responses.</param>
+internal sealed class CoordinatorClient(EngineContext context, IMqttCluster cluster, LogTail tail, Action<long, NodeMessage> notify)
+{
+    private const int PingMs = 500;
+    private const int SilenceMs = 6000;
+    private const int SweepMs = 1000;
+
+    private readonly string[] topics = context.Options.HasListener ? [.. context.Options.MessageTopics()] : [];
+    private readonly Dictionary<long, Request> requests = [];
+    private readonly HashSet<long> held = [];
+    private Link? link;
+    private long heardMs;
+    private long pingedMs;
+    private long sweptMs;
+
+    /// <summary>Gets whether this node follows all the topics of its rules, so that it can serve clients.</summary>
+    public bool HasTopics => tail.IsStarted && Array.TrueForAll(topics, topic => tail.StreamsOf(topic) is not []);
+
+    /// <summary>Gets whether no coordinator has responded for mqtt.request-timeout. The clients must then try other nodes.</summary>
+    public bool IsCutOff => context.UptimeMs - heardMs >= context.Options.RequestTimeoutMs;
+
+    /// <summary>Gets whether the end of every connection is stored.</summary>
+    public bool IsIdle => held.Count + requests.Count == 0;
+
+    /// <summary>Returns the response. A claim is refused after mqtt.request-timeout, but an update is repeated until it has one.</summary>
+    public Task<ConnectionMessage> CallAsync(ConnectionMessage message)
+    {
+        var request = requests[message.Connection] = new(message, context.UptimeMs);
+        Send(request);
+        return request.Response.Task;
+    }
+
+    /// <param name="isActive">Whether the service has started.</param>
+    public void Tick(bool isActive)
+    {
+        var (nowMs, leader) = (context.UptimeMs, isActive ? cluster.FindCoordinator() : null);
+        heardMs = isActive ? heardMs : nowMs;
+        if (link is not null && (link.Leader != leader || nowMs - Math.Max(heardMs, link.OpenedMs) >= SilenceMs))
+        {
+            Close();
+        }
+
+        if (nowMs - sweptMs >= SweepMs)
+        {
+            sweptMs = nowMs;
+            Sweep();
+        }
+
+        if (link is null && leader is { } found)
+        {
+            link = new(this, found, nowMs);
+            link.Sender = cluster.Connect(found.Node, link);
+            link.Sender.Send(new NodeHello(context.NodeId, context.RunId, topics, [.. held], [.. requests.Keys.Except(held)]));
+            requests.Values.OrderBy(static request => request.SentMs).ToList().ForEach(Send);
+        }
+
+        if (link is not null && nowMs - pingedMs >= PingMs)
+        {
+            pingedMs = nowMs;
+            link.Sender.Send(new LinkPing());
+        }
+    }
+
+    public void Close()
+    {
+        link?.Sender.Send(new LinkClosed());
+        link = null;
+    }
+
+    private void Sweep()
+    {
+        const string Reason = "the sessions are unavailable; check the replicas of the session topic";
+        foreach (var (number, request) in requests.Where(one => context.UptimeMs - one.Value.SentMs >= context.Options.RequestTimeoutMs)
+            .ToList())
+        {
+            if (request.Message is ClaimSession)
+            {
+                // The next hello takes the claim back.
+                Close();
+                Receive(new ClaimRefused(number, (byte)ReasonCode.ServerUnavailable, Reason));
+            }
+            else
+            {
+                notify(number, new EvictConnection(number, (byte)ReasonCode.ServerBusy, Reason));
+            }
+        }
+    }
+
+    private void Send(Request request) => link?.Sender.Send(
+        request.Message is ClaimSession claim ? claim with { AgeMs = claim.AgeMs + context.UptimeMs - request.SentMs } : request.Message);
+
+    private void OnMessage(Link from, NodeMessage message)
+    {
+        if (from != link)
+        {
+            return;
+        }
+
+        if (message is LinkClosed)
+        {
+            link = null;
+            return;
+        }
+
+        heardMs = context.UptimeMs;
+        Receive(message);
+    }
+
+    private void Receive(NodeMessage message)
+    {
+        switch (message)
+        {
+            case StreamList list:
+                tail.Follow(list.Streams);
+                break;
+            case ConnectionMessage response and (SessionClaimed or ClaimRefused or SessionUpdated)
+                when requests.Remove(response.Connection, out var request):
+                if (response is SessionClaimed)
+                {
+                    held.Add(response.Connection);
+                }
+                else if (request.Message is UpdateSession { End: not null } || response is SessionUpdated { IsStored: false })
+                {
+                    held.Remove(response.Connection);
+                }
+
+                request.Response.SetResult(response);
+                break;
+            case ConnectionMessage notice:
+                notify(notice.Connection, notice);
+                break;
+        }
+    }
+
+    private sealed record Request(ConnectionMessage Message, long SentMs)
+    {
+        public TaskCompletionSource<ConnectionMessage> Response { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private sealed class Link(CoordinatorClient owner, (int Node, int Epoch) leader, long openedMs) : INodeChannel
+    {
+        public (int Node, int Epoch) Leader => leader;
+
+        public long OpenedMs => openedMs;
+
+        public INodeChannel Sender { get; set; } = null!;
+
+        public void Send(NodeMessage message) => owner.OnMessage(this, message);
+    }
+}

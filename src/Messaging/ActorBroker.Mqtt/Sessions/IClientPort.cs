@@ -1,0 +1,45 @@
+using System.Buffers;
+using ActorBroker.Mqtt.Wire;
+
+namespace ActorBroker.Mqtt.Sessions;
+
+/// <summary>A client's transport, as its connection sees it. No method calls back before it returns.</summary>
+internal interface IClientPort : IBufferWriter<byte>
+{
+    /// <summary>Gets the client's address and port.</summary>
+    string Address { get; }
+
+    /// <summary>Gets mqtt, mqtts, ws or wss.</summary>
+    string Transport { get; }
+
+    /// <summary>Gets the number of written bytes that the operating system has not accepted.</summary>
+    int UnsentBytes { get; }
+
+    /// <exception cref="MqttException">The client is rejected.</exception>
+    Task<IClientIdentity> AuthenticateAsync(string? user, byte[]? password);
+
+    /// <summary>Starts sending what has been written.</summary>
+    /// <param name="awaitsRoom">Whether to wake the connection when that is done.</param>
+    void Flush(bool awaitsRoom);
+
+    /// <summary>Offers the unconsumed input again, and continues reading.</summary>
+    void Resume();
+
+    /// <summary>Closes the transport after sending what has been written. It offers no more input.</summary>
+    void Close();
+}
+
+/// <summary>An authenticated user, with Kafka's ACLs and quotas.</summary>
+internal interface IClientIdentity
+{
+    string Principal { get; }
+
+    /// <summary>Gets the user's groups, as in <c>Group:devices</c>.</summary>
+    IEnumerable<string> Groups { get; }
+
+    /// <summary>Returns whether the user may write or read a Kafka topic; null if the node cannot tell at the moment.</summary>
+    bool? Allows(bool isWrite, string kafkaTopic);
+
+    /// <summary>Counts bytes against a quota, and returns the milliseconds for which the client must pause.</summary>
+    int RecordQuota(string clientId, bool isProduce, long bytes);
+}

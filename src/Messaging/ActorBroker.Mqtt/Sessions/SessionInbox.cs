@@ -1,0 +1,315 @@
+using System.Text;
+using ActorBroker.Mqtt.Core;
+using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
+using ActorBroker.Mqtt.State;
+using ActorBroker.Mqtt.Wire;
+
+namespace ActorBroker.Mqtt.Sessions;
+
+/// <summary>Stores a client's messages, and acknowledges them in order once they are replicated.</summary>
+/// <remarks>
+/// In a persistent session, the packet id of a QoS 2 message is stored with a <see cref="WriteIntent"/> before the record is written,
+/// and removed before PUBCOMP. Any node can therefore tell whether a repeated message is in the log.
+/// </remarks>
+internal sealed class SessionInbox(ClientSession session)
+{
+    private const int MaxPendingBytes = 4 << 20;
+    private const int MaxNodeBytes = 128 << 20;
+
+    private readonly ClientQuota quota = new(session, isProduce: true);
+    private readonly Queue<ClientWrite> pending = [];
+    private Dictionary<ushort, Unreleased>? received;
+    private Queue<(ushort Id, long Version, bool WasKnown)>? completions;
+    private Dictionary<uint, Destination>? aliases;
+
+    /// <summary>The writes that wait for an intent, or behind one that does; null if there are none.</summary>
+    private List<ClientWrite>? waiting;
+    private TaskCompletionSource? idle;
+    private Destination? last;
+    private long pendingBytes;
+    private long count;
+
+    /// <summary>The number of the first write that the client must repeat.</summary>
+    private long firstFailed = long.MaxValue;
+    private bool hasLogged;
+
+    public bool IsIdle => pending.Count == 0;
+
+    /// <summary>Gets whether the client must wait before its next packet.</summary>
+    public bool IsBlocked => quota.IsThrottled || completions?.Count >= Context.Options.ReceiveMaximum || (pending.Count > 0
+        && (pending.Count >= Context.Options.ReceiveMaximum || pendingBytes >= MaxPendingBytes || Writers.PendingBytes >= MaxNodeBytes));
+
+    private EngineContext Context => session.Services.Context;
+
+    private MessageWriters Writers => session.Services.Writers;
+
+    public void Restore(ReceivedId[]? ids) => received =
+        ids?.ToDictionary(static one => one.Id, static one => new Unreleased { Intent = one.Intent });
+
+    /// <summary>A new id is left out until it has an intent.</summary>
+    public ReceivedId[]? Snapshot() => received?.Count > 0
+        ? [.. received.Where(static one => one.Value is not { IsPending: true, Intent: null })
+            .Select(static one => new ReceivedId(one.Key, one.Value.Intent))]
+        : null;
+
+    public Task WhenIdleAsync() => IsIdle ? Task.CompletedTask : (idle ??= EngineContext.NewSignal()).Task;
+
+    public void Publish(in PublishPacket packet)
+    {
+        var to = Resolve(packet);
+        var message = new MqttMessage(to.Topic, to.Bytes, packet.Payload.ToArray(), packet.Qos, packet.Retain)
+        {
+            KafkaTopic = to.KafkaTopic,
+            Properties = packet.Properties.Forwarded,
+            ExpirySeconds = packet.Properties.Find(PropertyId.MessageExpiry),
+            ClientId = session.ClientIdBytes,
+            TimestampMs = Context.NowMs,
+        };
+        var known = packet.Qos == 2 ? received?.GetValueOrDefault(packet.PacketId) : null;
+        if (known is null && packet.Qos > 0 && session.Writer.IsVersion5 && received?.Count >= Context.Options.ReceiveMaximum)
+        {
+            throw new MqttException(
+                ReasonCode.ReceiveMaximumExceeded, "the client has exceeded the Receive Maximum (mqtt.receive-maximum)");
+        }
+
+        var isRepeat = known is { IsPending: true } or { Intent: null };
+        var refusal = isRepeat ? null : session.Access.CheckPublish(to.Topic, to.KafkaTopic) ?? CheckRetained(message);
+        var write = new ClientWrite(this, message, packet.PacketId, ++count);
+        pending.Enqueue(write);
+        (pendingBytes, Writers.PendingBytes) = (pendingBytes + message.Size, Writers.PendingBytes + message.Size);
+        quota.Add(message.Size);
+        if (packet.Qos == 2 && !isRepeat)
+        {
+            write.Entry = (received ??= [])[packet.PacketId] = known ?? new();
+            write.Entry.IsPending = true;
+        }
+
+        if (isRepeat || refusal is not null)
+        {
+            write.Complete(isRepeat ? WriteState.Stored : WriteState.Refused, refusal);
+        }
+        else if (waiting is not null)
+        {
+            waiting.Add(write);
+        }
+        else if (packet.Qos == 2 && session.IsJournaled)
+        {
+            waiting = [write];
+            Context.Run(PrepareAsync());
+        }
+        else
+        {
+            Writers.For(to.KafkaTopic, to.Bytes).Add(write);
+        }
+    }
+
+    /// <summary>Handles PUBREL.</summary>
+    public void Release(ushort id)
+    {
+        if (received?.GetValueOrDefault(id) is { IsPending: true } early)
+        {
+            early.IsReleased = true;
+            return;
+        }
+
+        // An unknown id may have been removed by an update that is not stored yet.
+        (completions ??= []).Enqueue((id, session.IsJournaled ? session.Journal.Touch(isUrgent: true) : 0, received?.Remove(id) == true));
+    }
+
+    /// <summary>Writes the acknowledgements that are due.</summary>
+    public void Advance()
+    {
+        while (pending.TryPeek(out var write) && write.State != WriteState.Pending)
+        {
+            pending.Dequeue();
+            (pendingBytes, Writers.PendingBytes) = (pendingBytes - write.Message.Size, Writers.PendingBytes - write.Message.Size);
+            Finish(write);
+        }
+
+        while (completions is not null && completions.TryPeek(out var next) && next.Version <= session.Journal.Stored)
+        {
+            completions.Dequeue();
+            Acknowledge(PacketType.PubComp, next.Id, next.WasKnown
+                ? null
+                : new(ReasonCode.PacketIdentifierNotFound, "the id is not in use"));
+        }
+
+        if (IsIdle && idle is not null)
+        {
+            idle.SetResult();
+            idle = null;
+        }
+    }
+
+    private PublishRefusal? CheckRetained(MqttMessage message) =>
+        message.Retain && session.Services.Retained.FindLimit(message) is { } limit
+        ? new(ReasonCode.QuotaExceeded, $"the retained messages are at {limit}")
+        : null;
+
+    private Destination Resolve(in PublishPacket packet)
+    {
+        var alias = packet.Properties.Find(PropertyId.TopicAlias);
+        if (alias == 0 || alias > Context.Options.MaxTopicAliases)
+        {
+            throw new MqttException(ReasonCode.TopicAliasInvalid, $"the topic alias {alias} is 0 or above mqtt.max-topic-aliases");
+        }
+
+        if (packet.Topic.IsEmpty)
+        {
+            return aliases?.GetValueOrDefault(alias!.Value) ?? throw MqttException.Violation($"the topic alias {alias} is not set");
+        }
+
+        if (!packet.Topic.SequenceEqual(last?.Bytes))
+        {
+            var topic = Encoding.UTF8.GetString(packet.Topic);
+            last = new(topic, packet.Topic.ToArray(), session.Services.Rules.KafkaTopicOf(topic));
+        }
+
+        return alias is { } number ? (aliases ??= [])[number] = last! : last!;
+    }
+
+    private async Task PrepareAsync()
+    {
+        await Task.Yield();
+        while (waiting is [_, ..] writes)
+        {
+            waiting = [];
+            var writers = writes.ConvertAll(write => Writers.For(write.Message.KafkaTopic, write.Message.TopicBytes.Span));
+            try
+            {
+                foreach (var (write, writer) in writes.Zip(writers)
+                    .Where(static one => one.First is { Entry: not null, IsAbandoned: false }))
+                {
+                    await BindAsync(write, writer);
+                }
+
+                await session.Journal.FlushAsync();
+                firstFailed = session.Journal.IsLost ? Math.Min(firstFailed, writes[0].Number) : firstFailed;
+            }
+            catch (IOException error)
+            {
+                writes.Find(static write => write.State == WriteState.Pending)!.Complete(
+                    WriteState.Unknown, new(ReasonCode.ServerBusy, error.Message));
+            }
+
+            foreach (var (write, writer) in writes.Zip(writers).Where(static one => one.First.State == WriteState.Pending))
+            {
+                writer.Add(write);
+            }
+        }
+
+        waiting = null;
+    }
+
+    private async Task BindAsync(ClientWrite write, PartitionWriter writer)
+    {
+        if (write.Entry!.Intent is { } earlier && await session.Services.Store.WasWrittenAsync(earlier))
+        {
+            write.Complete(WriteState.Stored);
+            return;
+        }
+
+        write.Bind(write.Entry.Intent = await writer.PrepareAsync());
+        session.Journal.Touch(isUrgent: true);
+    }
+
+    private void OnCompleted(ClientWrite write)
+    {
+        // Version 3.1.1 cannot refuse a message. Its client repeats it, and everything after it.
+        if (write.State == WriteState.Unknown || (write is { State: WriteState.Refused, Message.Qos: > 0 } && !session.Writer.IsVersion5))
+        {
+            firstFailed = Math.Min(firstFailed, write.Number);
+        }
+
+        session.Wake();
+    }
+
+    private void Finish(ClientWrite write)
+    {
+        var (id, failure, entry) = (write.PacketId, write.Failure, write.Entry);
+        if (entry is not null)
+        {
+            (entry.IsPending, entry.Intent) = (false, write.State == WriteState.Stored ? null : entry.Intent);
+            if (write.State != WriteState.Stored
+                && (entry.Intent is null || (write.State == WriteState.Refused && session.Writer.IsVersion5)))
+            {
+                received!.Remove(id);
+            }
+
+            if (session.IsJournaled)
+            {
+                session.Journal.Touch(isUrgent: false);
+            }
+        }
+        else if (write.Message.Qos == 2 && received?.GetValueOrDefault(id) is null or { Intent: not null })
+        {
+            failure = new(ReasonCode.UnspecifiedError, "the first packet with this id was not stored, or is already released");
+        }
+
+        if (write.State != WriteState.Stored)
+        {
+            Report(write);
+        }
+
+        if (write.Message.Qos > 0 && (failure is null || session.Writer.IsVersion5))
+        {
+            Acknowledge(write.Message.Qos == 1 ? PacketType.PubAck : PacketType.PubRec, id, failure);
+        }
+
+        if (entry is { IsReleased: true } && write.State == WriteState.Stored)
+        {
+            Release(id);
+        }
+    }
+
+    private void Report(ClientWrite write)
+    {
+        var (code, reason) = write.Failure!;
+        Context.Counters.Drop(write.State == WriteState.Refused ? DropReason.Rejected : DropReason.Unconfirmed);
+        if (write.State == WriteState.Unknown || (write.Message.Qos > 0 && !session.Writer.IsVersion5))
+        {
+            session.Connection.Close(code, $"a message is not stored: {reason}");
+        }
+        else if (!hasLogged)
+        {
+            hasLogged = true;
+            MqttTrace.PublishRejected(Context.Logger, MqttTrace.Quote(session.ClientId), reason);
+        }
+    }
+
+    private void Acknowledge(PacketType type, ushort id, PublishRefusal? failure)
+    {
+        if (session.Connection.MayAcknowledge)
+        {
+            session.Writer.Acknowledge(type, id, failure?.Code ?? ReasonCode.Success, failure?.Reason);
+        }
+    }
+
+    private sealed record Destination(string Topic, byte[] Bytes, string KafkaTopic);
+
+    /// <summary>A QoS 2 message before PUBREL. It is stored if it is not pending and has no intent.</summary>
+    private sealed class Unreleased
+    {
+        public WriteIntent? Intent { get; set; }
+
+        public bool IsPending { get; set; }
+
+        /// <summary>Gets or sets whether PUBREL has arrived before PUBREC was sent.</summary>
+        public bool IsReleased { get; set; }
+    }
+
+    private sealed class ClientWrite(SessionInbox inbox, MqttMessage message, ushort packetId, long number) : MessageWrite(message)
+    {
+        public long Number => number;
+
+        public ushort PacketId => packetId;
+
+        /// <summary>Gets or sets the entry of a QoS 2 message, unless the packet only repeats another.</summary>
+        public Unreleased? Entry { get; set; }
+
+        public override bool IsAbandoned => number >= inbox.firstFailed;
+
+        protected override void OnCompleted() => inbox.OnCompleted(this);
+    }
+}

@@ -1,0 +1,269 @@
+using ActorBroker.Mqtt.Core;
+using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
+using ActorBroker.Mqtt.State;
+using ActorBroker.Mqtt.Topics;
+using ActorBroker.Mqtt.Wire;
+
+namespace ActorBroker.Mqtt.Sessions;
+
+/// <summary>Chooses a session's next message: a retained one, one that a shared subscription has assigned, or one of its own.</summary>
+/// <remarks>A new record goes straight to the window if that has room. Otherwise, only its offset is kept.</remarks>
+internal sealed class SessionOutbox(ClientSession session)
+{
+    private readonly OffsetBacklog backlog = new();
+    private Queue<SharedAssignment>? assigned;
+    private List<Replay>? replays;
+    private Predicate<MqttMessage>? isWanted;
+
+    /// <summary>The offsets below which the backlog of a resumed session is complete, and QoS 0 is outdated.</summary>
+    private long[]? resumedAt;
+    private long lastReceived;
+    private Selection selection;
+
+    public long LastAssignment { get; private set; }
+
+    public long Queued => backlog.Count;
+
+    /// <summary>Gets or sets whether no new delivery may start, as before SUBACK.</summary>
+    public bool IsHeld { get; set; }
+
+    private SessionServices Services => session.Services;
+
+    private MqttCounters Counters => Services.Context.Counters;
+
+    public void Restore(SessionClaimed claimed)
+    {
+        var (from, tail) = (claimed.From ?? [], Services.Store.Tail.Snapshot());
+        resumedAt = [.. Enumerable.Range(0, Math.Max(from.Length, tail.Length))
+            .Select(one => Math.Max(from.ElementAtOrDefault(one), tail.ElementAtOrDefault(one)))];
+        Array.ForEach(claimed.Backlog ?? [], backlog.Add);
+        foreach (var (stream, offset) in claimed.Subscriptions?.Length > 0 ? tail.Index() : [])
+        {
+            // The coordinator has not matched these records yet.
+            backlog.Add(
+                new BacklogRange(stream, Math.Max(from.ElementAtOrDefault(stream), Services.Store.Tail.Streams[stream].Start), offset, 0));
+        }
+
+        replays = claimed.Progress.Replays?.Select(static stored => new Replay(stored)).ToList();
+    }
+
+    /// <summary>Returns the offsets below which no message is waiting.</summary>
+    public long[] Next()
+    {
+        var tail = Services.Store.Tail.Snapshot();
+        if (backlog.IsEmpty && resumedAt is null)
+        {
+            return tail;
+        }
+
+        var next = new long[Math.Max(tail.Length, resumedAt?.Length ?? 0)];
+        for (var stream = 0; stream < next.Length; stream++)
+        {
+            next[stream] = backlog.FirstFrom(stream) is { } range && range.Stream == stream
+                ? range.First
+                : Math.Max(tail.ElementAtOrDefault(stream), resumedAt?.ElementAtOrDefault(stream) ?? 0);
+        }
+
+        return next;
+    }
+
+    public RetainedReplay[]? Replays() => replays is [_, ..] ? [.. replays.Select(static replay => replay.Stored)] : null;
+
+    /// <summary>Queues the retained messages of a subscription, which replace any that it is still waiting for.</summary>
+    public void ReplayRetained(string filter)
+    {
+        replays?.RemoveAll(replay => replay.Stored.Filter == filter);
+        (replays ??= []).Add(new(new(filter, Services.Store.Tail.Snapshot(), null)));
+    }
+
+    public void Assign(SharedAssignment[] assignments)
+    {
+        Services.Store.Cache.KeepNewest();
+        foreach (var assignment in assignments.Where(one => one.Number > lastReceived))
+        {
+            (assigned ??= []).Enqueue(assignment);
+            lastReceived = assignment.Number;
+        }
+
+        session.Wake();
+    }
+
+    /// <summary>Adds a matching subscription to the choice for a message, and returns whether it is the first.</summary>
+    public bool Select(MqttSubscription subscription, MqttMessage message)
+    {
+        if (message.Position.IsBefore(subscription.Since)
+            || (subscription.NoLocal && message.ClientId.Span.SequenceEqual(session.ClientIdBytes)))
+        {
+            return false;
+        }
+
+        var isFirst = !selection.IsMatch;
+        selection = new(
+            true, Math.Max(selection.Qos, Math.Min(subscription.Qos, message.Qos)), selection.Retain
+                || (subscription.RetainAsPublished && message.Retain),
+            subscription.Id == 0 ? selection.Ids : [.. selection.Ids ?? [], subscription.Id]);
+        return isFirst;
+    }
+
+    /// <summary>Delivers or queues a new record, after <see cref="Select"/> has seen all matching subscriptions.</summary>
+    public void OfferSelected(MqttMessage message)
+    {
+        var chosen = selection;
+        selection = default;
+        if (message.Position.IsBefore(resumedAt))
+        {
+            return;
+        }
+
+        if (backlog.IsEmpty && replays is not [_, ..] && !IsHeld && session.Window.HasRoom(chosen.Qos) && Admits(message) is { } isAdmitted)
+        {
+            Deliver(isAdmitted, message, chosen);
+        }
+        else
+        {
+            Services.Store.Enqueue(backlog, message);
+        }
+
+        session.Wake();
+    }
+
+    /// <summary>Fills the window with waiting messages.</summary>
+    public void Advance()
+    {
+        // Shared and own messages take turns.
+        while (!IsHeld && session.Window.HasRoom(0) && (replays is [var replay, ..] ? TakeRetained(replay) : TakeAssigned() | TakeOwn()))
+        {
+        }
+    }
+
+    private static Selection SelectionOf(MqttSubscription subscription, MqttMessage message, bool retain) =>
+        new(true, Math.Min(subscription.Qos, message.Qos), retain, subscription.Id == 0 ? null : [subscription.Id]);
+
+    /// <summary>Returns whether a message may be delivered, and counts it if not; null if the node cannot tell.</summary>
+    private bool? Admits(MqttMessage message)
+    {
+        var isExpired = message.ExpirySeconds is not null && message.IsExpired(Services.Context.NowMs);
+        var result = isExpired ? false : session.Access.MayRead(message);
+        Counters.Drop(isExpired ? DropReason.Expired : DropReason.Denied, result == false ? 1 : 0);
+        return result;
+    }
+
+    private void Deliver(bool isAdmitted, MqttMessage message, Selection chosen, string? group = null)
+    {
+        if (isAdmitted)
+        {
+            session.Window.Add(message, chosen.Qos, chosen.Retain, chosen.Ids, group);
+        }
+    }
+
+    private bool TryDeliver(MqttMessage message, Selection chosen, string? group = null)
+    {
+        var hasRoom = session.Window.HasRoom(chosen.Qos);
+        Deliver(hasRoom && (Admits(message) ?? throw ClientAccess.Unavailable()), message, chosen, group);
+        return hasRoom;
+    }
+
+    private Selection Choose(MqttMessage message)
+    {
+        foreach (var subscription in session.Subscriptions.Active)
+        {
+            if (!TopicFilters.IsShared(subscription.Value.Filter) && TopicFilters.Matches(subscription.Value.Filter, message.Topic))
+            {
+                Select(subscription.Value, message);
+            }
+        }
+
+        var chosen = selection;
+        selection = default;
+        return chosen.Qos == 0 && message.Position.IsBefore(resumedAt) ? default : chosen;
+    }
+
+    private bool TakeOwn()
+    {
+        if (backlog.IsEmpty || Services.Store.Peek(backlog, isWanted ??= one => Choose(one).IsMatch, session.Wake) is not { } message
+            || !TryDeliver(message, Choose(message)))
+        {
+            return false;
+        }
+
+        backlog.Take(message.Position);
+        return true;
+    }
+
+    private bool TakeAssigned()
+    {
+        if (assigned is null || !assigned.TryPeek(out var next) || !Services.Store.TryFind(next.At, session.Wake, out var message))
+        {
+            return false;
+        }
+
+        var subscription = next.Subscription;
+        if (message is not null && session.Access.MayRead(message) == false
+            && session.Access.CheckSubscribe(subscription.Filter) is { } refusal)
+        {
+            // The end of the connection returns the message to the other members.
+            throw new MqttException(ReasonCode.NotAuthorized, refusal.Reason);
+        }
+
+        if (message is null)
+        {
+            Counters.Drop(DropReason.Retention);
+        }
+        else if (!TryDeliver(
+            message, SelectionOf(subscription, message, subscription.RetainAsPublished && message.Retain), subscription.Filter))
+        {
+            return false;
+        }
+
+        LastAssignment = assigned.Dequeue().Number;
+        session.Journal.Touch(isUrgent: true);
+        return true;
+    }
+
+    private bool TakeRetained(Replay replay)
+    {
+        var (stored, tail) = (replay.Stored, Services.Store.Tail);
+        replay.Messages ??= new(
+            from message in Services.Retained.Match(stored.Filter)
+            let at = message.Position
+            where (at.IsBefore(stored.Until) || at.Offset >= tail.PositionOf(at.Stream))
+                && !(stored.After is { } after && (at.Stream, at.Offset).CompareTo((after.Stream, after.Offset)) <= 0)
+            orderby at.Stream, at.Offset
+            select message);
+        if (session.Subscriptions.Find(stored.Filter) is not { } subscription || !replay.Messages.TryPeek(out var next))
+        {
+            replays!.RemoveAt(0);
+        }
+        else if (next.ExpirySeconds is not null && next.IsExpired(Services.Context.NowMs))
+        {
+            replay.Messages.Dequeue();
+        }
+        else if (TryDeliver(next, SelectionOf(subscription, next, retain: true)))
+        {
+            replay.Stored = stored with { After = replay.Messages.Dequeue().Position };
+        }
+        else
+        {
+            return false;
+        }
+
+        if (session.IsJournaled)
+        {
+            session.Journal.Touch(isUrgent: false);
+        }
+
+        return true;
+    }
+
+    /// <summary>How a message is delivered: once, at the highest QoS, with the identifiers of all matching subscriptions.</summary>
+    private readonly record struct Selection(bool IsMatch, byte Qos, bool Retain, int[]? Ids);
+
+    private sealed class Replay(RetainedReplay stored)
+    {
+        public RetainedReplay Stored { get; set; } = stored;
+
+        /// <summary>Gets or sets the remaining messages. They are looked up when it is this subscription's turn.</summary>
+        public Queue<MqttMessage>? Messages { get; set; }
+    }
+}

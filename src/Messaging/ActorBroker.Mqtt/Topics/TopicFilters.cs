@@ -1,0 +1,77 @@
+using System.Text;
+using System.Text.Unicode;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Mqtt.Topics;
+
+/// <summary>The syntax of topic names and filters, and how they relate.</summary>
+internal static class TopicFilters
+{
+    public const string SharedPrefix = "$share/";
+
+    /// <summary>A shared filter is stored with each of its deliveries.</summary>
+    private const int MaxSharedBytes = 1024;
+
+    /// <summary>Returns whether bytes can be an MQTT string. Decoding would repair ill-formed UTF-8.</summary>
+    public static bool IsText(ReadOnlySpan<byte> bytes) =>
+        bytes.Length <= ushort.MaxValue && !bytes.Contains((byte)0) && Utf8.IsValid(bytes);
+
+    public static bool IsName(ReadOnlySpan<byte> bytes) => !bytes.IsEmpty && !bytes.ContainsAny((byte)'+', (byte)'#') && IsText(bytes);
+
+    public static int LevelsOf(ReadOnlySpan<char> text) => text.Count('/') + 1;
+
+    public static bool IsShared(string filter) => filter.StartsWith(SharedPrefix, StringComparison.Ordinal);
+
+    /// <summary>Returns the part of a subscription's filter that matches topics; null if the filter is invalid.</summary>
+    public static string? PatternOf(string filter)
+    {
+        if (!IsShared(filter))
+        {
+            return MqttRule.IsFilter(filter) ? filter : null;
+        }
+
+        return filter.Split('/', 3) is [_, not "" and var group, var pattern] && !group.AsSpan().ContainsAny('+', '#')
+            && MqttRule.IsFilter(pattern) && Encoding.UTF8.GetByteCount(filter) <= MaxSharedBytes
+                ? pattern
+                : null;
+    }
+
+    /// <summary>Returns whether a subscription gets a topic. A leading wildcard does not match a topic that starts with $.</summary>
+    public static bool Matches(string pattern, string topic) => !(topic[0] == '$' && pattern[0] is '+' or '#') && Covers(pattern, topic);
+
+    /// <summary>Returns whether a filter matches a topic, or everything that another filter matches. $ has no special meaning.</summary>
+    public static bool Covers(ReadOnlySpan<char> filter, ReadOnlySpan<char> other) => Compare(filter, other, isMutual: false);
+
+    /// <summary>Returns whether some topic matches both filters. $ has no special meaning.</summary>
+    public static bool Overlaps(ReadOnlySpan<char> filter, ReadOnlySpan<char> other) => Compare(filter, other, isMutual: true);
+
+    private static bool Compare(ReadOnlySpan<char> left, ReadOnlySpan<char> right, bool isMutual)
+    {
+        while (left is not "#")
+        {
+            if (right is "#")
+            {
+                return isMutual;
+            }
+
+            var (leftEnd, rightEnd) = (left.IndexOf('/'), right.IndexOf('/'));
+            var leftLevel = leftEnd < 0 ? left : left[..leftEnd];
+            var rightLevel = rightEnd < 0 ? right : right[..rightEnd];
+            if (!(leftLevel is "+" || (isMutual && rightLevel is "+") || leftLevel.SequenceEqual(rightLevel)))
+            {
+                return false;
+            }
+
+            if (leftEnd < 0 || rightEnd < 0)
+            {
+                // # also matches its parent.
+                return leftEnd == rightEnd || (leftEnd >= 0 ? left[(leftEnd + 1)..] is "#" : isMutual && right[(rightEnd + 1)..] is "#");
+            }
+
+            left = left[(leftEnd + 1)..];
+            right = right[(rightEnd + 1)..];
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,80 @@
+using System.Text;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Mqtt.Topics;
+
+/// <summary>The rules of mqtt.permissions that apply to one client, with its names substituted.</summary>
+internal sealed class TopicPermissions
+{
+    private static readonly TopicPermissions Unrestricted = new([], needsAllow: false);
+
+    private readonly MqttPermission[] rules;
+    private readonly bool needsAllow;
+
+    private TopicPermissions(MqttPermission[] rules, bool needsAllow) => (this.rules, this.needsAllow) = (rules, needsAllow);
+
+    /// <param name="principals">The client's principal and its groups.</param>
+    /// <param name="user">The authenticated user's name; null for the anonymous user.</param>
+    public static TopicPermissions Of(MqttPermission[] all, IEnumerable<string> principals, string? user, string clientId) => all is []
+        ? Unrestricted
+        : new(
+            [
+                .. from rule in all
+                   where rule.Principal is null or "User:*" || principals.Contains(rule.Principal)
+                   let filter = Substitute(rule, user, clientId)
+                   where filter is not null
+                   select rule with { Filter = filter },
+            ],
+            Array.Exists(all, static rule => rule.IsAllowed));
+
+    /// <summary>Returns whether no allow rule is needed, or one covers a topic or a whole filter.</summary>
+    public bool IsAllowed(bool isPublish, string filter) => !needsAllow || Covers(isAllowed: true, isPublish, filter);
+
+    /// <summary>Returns whether a deny rule covers a topic or a whole filter.</summary>
+    public bool IsDenied(bool isPublish, string filter) => Covers(isAllowed: false, isPublish, filter);
+
+    /// <summary>Returns whether a deny rule withholds some of a subscription's messages.</summary>
+    public bool IsPartlyDenied(string pattern) =>
+        Array.Exists(rules, rule => rule is { IsAllowed: false, Subscribes: true } && TopicFilters.Overlaps(rule.Filter, pattern));
+
+    /// <summary>
+    /// A name that is not one plain level must gain nothing: an allow rule with it is void, and a deny rule covers everything from that
+    /// level on.
+    /// </summary>
+    private static string? Substitute(MqttPermission rule, string? user, string clientId)
+    {
+        var (filter, result) = (rule.Filter, new StringBuilder());
+        for (var index = 0; index < filter.Length; index++)
+        {
+            if (filter.AsSpan(index) is not ['%', 'u' or 'c', ..])
+            {
+                result.Append(filter[index]);
+                continue;
+            }
+
+            var name = filter[++index] == 'u' ? user : clientId;
+            if (name is null or "" || name.AsSpan().ContainsAny("+#/") || (result.Length == 0 && name[0] == '$'))
+            {
+                var start = result.ToString();
+                return rule.IsAllowed ? null : $"{start[..(start.LastIndexOf('/') + 1)]}#";
+            }
+
+            result.Append(name);
+        }
+
+        return result.ToString();
+    }
+
+    private bool Covers(bool isAllowed, bool isPublish, string filter)
+    {
+        foreach (var rule in rules)
+        {
+            if (rule.IsAllowed == isAllowed && (isPublish ? rule.Publishes : rule.Subscribes) && TopicFilters.Covers(rule.Filter, filter))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+}

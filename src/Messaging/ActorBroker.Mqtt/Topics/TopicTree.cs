@@ -1,0 +1,146 @@
+namespace ActorBroker.Mqtt.Topics;
+
+/// <summary>A trie by topic level. Its keys are either filters or topic names.</summary>
+internal sealed class TopicTree<T>
+    where T : class
+{
+    private readonly Branch root = new();
+
+    public bool IsEmpty => root.Children is null;
+
+    public T? Find(string key)
+    {
+        var branch = root;
+        foreach (var level in key.AsSpan().Split('/'))
+        {
+            if (branch.Child(key.AsSpan(level)) is not { } child)
+            {
+                return null;
+            }
+
+            branch = child;
+        }
+
+        return branch.Value;
+    }
+
+    public void Set(string key, T value)
+    {
+        var branch = root;
+        foreach (var level in key.AsSpan().Split('/'))
+        {
+            branch = branch.Child(key.AsSpan(level)) ?? ((branch.Children ??= new(StringComparer.Ordinal))[key[level]] = new());
+        }
+
+        branch.Value = value;
+    }
+
+    public void Remove(string key) => Remove(root, key);
+
+    /// <summary>Adds the values whose keys are filters that match a topic.</summary>
+    public void MatchTopic(string topic, List<T> found) => MatchTopic(root, topic, topic[0] != '$', found);
+
+    /// <summary>Adds the values whose keys are topics that a filter matches.</summary>
+    public void MatchFilter(string filter, List<T> found) => MatchFilter(root, filter, isRoot: true, found);
+
+    private static void Remove(Branch parent, ReadOnlySpan<char> key)
+    {
+        var end = key.IndexOf('/');
+        var level = end < 0 ? key : key[..end];
+        if (parent.Child(level) is not { } child)
+        {
+            return;
+        }
+
+        if (end < 0)
+        {
+            child.Value = null;
+        }
+        else
+        {
+            Remove(child, key[(end + 1)..]);
+        }
+
+        if (child is { Value: null, Children: null })
+        {
+            parent.Children!.GetAlternateLookup<ReadOnlySpan<char>>().Remove(level);
+            parent.Children = parent.Children.Count == 0 ? null : parent.Children;
+        }
+    }
+
+    private static void MatchTopic(Branch parent, ReadOnlySpan<char> topic, bool allowsWildcards, List<T> found)
+    {
+        var end = topic.IndexOf('/');
+        Follow(parent.Child(end < 0 ? topic : topic[..end]), topic);
+        if (allowsWildcards)
+        {
+            Follow(parent.Child("+"), topic);
+            Add(parent.Child("#"), found);
+        }
+
+        void Follow(Branch? child, ReadOnlySpan<char> levels)
+        {
+            if (end < 0)
+            {
+                Add(child, found);
+                Add(child?.Child("#"), found);
+            }
+            else if (child is not null)
+            {
+                MatchTopic(child, levels[(end + 1)..], allowsWildcards: true, found);
+            }
+        }
+    }
+
+    private static void MatchFilter(Branch parent, ReadOnlySpan<char> filter, bool isRoot, List<T> found)
+    {
+        var end = filter.IndexOf('/');
+        var level = end < 0 ? filter : filter[..end];
+        if (level is "#")
+        {
+            Add(parent, found);
+        }
+
+        if (level is not ("+" or "#"))
+        {
+            Follow(parent.Child(level), filter);
+        }
+        else if (parent.Children is { } children)
+        {
+            foreach (var (name, child) in children)
+            {
+                Follow(isRoot && name is ['$', ..] ? null : child, filter);
+            }
+        }
+
+        void Follow(Branch? child, ReadOnlySpan<char> levels)
+        {
+            if (end < 0 && levels is not "#")
+            {
+                Add(child, found);
+            }
+            else if (child is not null)
+            {
+                MatchFilter(child, levels[(end + 1)..], isRoot: false, found);
+            }
+        }
+    }
+
+    private static void Add(Branch? branch, List<T> found)
+    {
+        if (branch?.Value is { } value)
+        {
+            found.Add(value);
+        }
+    }
+
+    private sealed class Branch
+    {
+        public T? Value { get; set; }
+
+        public Dictionary<string, Branch>? Children { get; set; }
+
+        public Branch? Child(ReadOnlySpan<char> level) =>
+            Children is not null && Children.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(level, out var child) ? child : null;
+    }
+}

@@ -1,0 +1,55 @@
+namespace ActorBroker.Mqtt.Wire;
+
+internal enum PacketType : byte
+{
+    Connect = 1,
+    ConnAck,
+    Publish,
+    PubAck,
+    PubRec,
+    PubRel,
+    PubComp,
+    Subscribe,
+    SubAck,
+    Unsubscribe,
+    UnsubAck,
+    PingReq,
+    PingResp,
+    Disconnect,
+    Auth,
+}
+
+/// <summary>The first two to five bytes of a packet.</summary>
+internal readonly record struct FixedHeader(PacketType Type, int Flags, int HeaderBytes, int BodyBytes)
+{
+    public const int MaxBodyBytes = 268_435_455;
+
+    public int PacketBytes => HeaderBytes + BodyBytes;
+
+    /// <summary>Returns false if the header is incomplete.</summary>
+    /// <exception cref="MqttException">The type, the flags or the length are invalid.</exception>
+    public static bool TryRead(ReadOnlySpan<byte> input, bool isVersion5, out FixedHeader header)
+    {
+        header = default;
+        if (input.IsEmpty)
+        {
+            return false;
+        }
+
+        var (type, flags) = ((PacketType)(input[0] >> 4), input[0] & 15);
+        if (type == 0 || (type == PacketType.Publish ? (flags & 6) == 6 : flags != FlagsOf(type)))
+        {
+            throw MqttException.Malformed($"a packet starts with the invalid byte 0x{input[0]:X2}");
+        }
+
+        if (!PacketReader.TryReadVarInt(input[1..], isVersion5, out var bodyBytes, out var length))
+        {
+            return false;
+        }
+
+        header = new(type, flags, 1 + length, bodyBytes);
+        return true;
+    }
+
+    public static int FlagsOf(PacketType type) => type is PacketType.PubRel or PacketType.Subscribe or PacketType.Unsubscribe ? 2 : 0;
+}
