@@ -1,0 +1,3 @@
+import "./mqttjs.mjs";
+import "./mosquitto.mjs";
+import "./browser.mjs";
