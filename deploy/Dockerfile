@@ -30,7 +30,8 @@ ENV ACTORBROKER_IMAGE=true ACTORBROKER_IMAGE_DATA=/var/lib/actorbroker \
 USER 1654
 VOLUME /var/lib/actorbroker
 # AMQP and its management API are off until ACTORBROKER__AMQP__LISTENER and ACTORBROKER__AMQP__MANAGEMENT_LISTENER are set.
-EXPOSE 9092 9093 8080 5672 15672
+# MQTT is off until ACTORBROKER__MQTT__LISTENER is set.
+EXPOSE 9092 9093 8080 5672 15672 1883
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=10s --start-period=30s --retries=6 CMD ["actorbroker", "--image-health"]
 ENTRYPOINT ["actorbroker"]

@@ -119,6 +119,15 @@ amqp:
   type: ClusterIP
   annotations: {}
 
+# A Service for MQTT clients, on port 1883, or on 8883 with tls.secretName.
+mqtt:
+  enabled: false
+  # Also serves MQTT over WebSocket, on port 9001, or on 9443 with tls.secretName.
+  websocket: false
+  # Any type other than ClusterIP requires SASL.
+  type: ClusterIP
+  annotations: {}
+
 # Azure's SDKs for Service Bus and Event Hubs, which use the Service of amqp.enabled.
 azure:
   # Shared access keys from Secrets. A key acts as the principal User:NAME, and must not contain a comma or a space. Pods

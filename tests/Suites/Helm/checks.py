@@ -25,6 +25,7 @@ VALUES = {
     "secured": SECURED | {
         "external": {"enabled": True, "host": "kafka-{id}.example.com", "annotations": {"dns": "kafka-{id}.example.com"}},
         "amqp": {"enabled": True, "type": "LoadBalancer", "annotations": {"dns": "amqp.example.com"}},
+        "mqtt": {"enabled": True, "websocket": True, "type": "LoadBalancer", "annotations": {"dns": "mqtt.example.com"}},
         "http": {"type": "LoadBalancer", "hosts": ["console.example.com"]},
         "apply": {"topics": [{"name": "orders"}], "env": [{"name": "PASSWORD", "value": "secret"}]}},
     "separate": {
@@ -41,6 +42,8 @@ REJECTED = [
     ({"replication": {"factor": 2}}, "below replication.factor"),
     ({"http": {"type": "LoadBalancer"}}, "without a login"),
     ({"amqp": {"enabled": True, "type": "NodePort"}}, "queues without a login"),
+    ({"mqtt": {"enabled": True, "type": "NodePort"}}, "MQTT without a login"),
+    ({"mqtt": {"websocket": True}}, "requires mqtt.enabled"),
     ({"azure": {"keys": [{"name": "shop", "secretName": "bus"}]}}, "require amqp.enabled"),
     ({"amqp": {"enabled": True}, "azure": {"port443": True}}, "requires tls.secretName"),
     ({"external": {"enabled": True, "type": "NodePort"}}, "without authentication"),
@@ -159,6 +162,17 @@ def anonymous_access_is_announced_and_ends_with_sasl():
     assert "WARNING" not in helm(namespace, SECURED, "--dry-run=server").split("NOTES:")[1]
     for values in SECURED, {"http": {"enabled": False}}:
         assert "CONSOLE__ALLOW_REMOTE_ANONYMOUS" not in settings_of(render(values))
+
+
+def mqtt_is_off_by_default_and_uses_the_tls_secret():
+    assert ("Service", "kafka-actorbroker-mqtt") not in render({})
+    for values, expected in (({"mqtt": {"enabled": True}}, {"LISTENER": 1883}),
+                             ({"mqtt": {"enabled": True, "websocket": True}}, {"LISTENER": 1883, "WEBSOCKET_LISTENER": 9001}),
+                             (VALUES["secured"], {"TLS_LISTENER": 8883, "WEBSOCKET_TLS_LISTENER": 9443})):
+        objects = render(values)
+        listeners = {name.removeprefix("MQTT__"): value for name, value in settings_of(objects).items() if name.startswith("MQTT__")}
+        assert listeners == {name: f"0.0.0.0:{port}" for name, port in expected.items()}, listeners
+        assert {one["port"] for one in objects["Service", "kafka-actorbroker-mqtt"]["spec"]["ports"]} == set(expected.values())
 
 
 def amqp_is_off_by_default_and_uses_the_tls_secret():
@@ -302,7 +316,7 @@ def main():
         separate_roles_get_their_own_ids_and_addresses, anonymous_access_is_announced_and_ends_with_sasl, declarations_get_a_job,
         monitoring_covers_every_node_and_alert, each_installation_gets_its_own_secret_and_keeps_it, only_a_drained_cluster_scales_down,
         upgrades_that_would_break_the_cluster_are_rejected, an_upgrade_waits_between_pods_on_every_version,
-        amqp_is_off_by_default_and_uses_the_tls_secret, azure_keys_come_from_secrets]
+        amqp_is_off_by_default_and_uses_the_tls_secret, azure_keys_come_from_secrets, mqtt_is_off_by_default_and_uses_the_tls_secret]
     failed = 0
     with api_server():
         for check in checks:

@@ -85,6 +85,12 @@ CASES = {
         {f'actorbroker_queues_transient_bytes{{{NODE}}}': "90x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"},
         {f'actorbroker_queues_transient_bytes{{{NODE}}}': "70x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"},
         "node"),
+    "MqttDropsMessages": (
+        {f'actorbroker_mqtt_dropped_total{{{NODE},reason="queue_full"}}': "0+1x60"},
+        {f'actorbroker_mqtt_dropped_total{{{NODE},reason="expired"}}': "0+1x60"}, "reason"),
+    "MqttRetainedNearlyFull": (
+        {f'actorbroker_mqtt_retained_bytes{{{NODE}}}': "90x60", f'actorbroker_mqtt_retained_limit_bytes{{{NODE}}}': "100x60"},
+        {f'actorbroker_mqtt_retained_bytes{{{NODE}}}': "70x60", f'actorbroker_mqtt_retained_limit_bytes{{{NODE}}}': "100x60"}, "node"),
     "ServiceUnhealthy": (
         {f'actorbroker_service_problems{{{node},service="registry",check="state"}}': "1x60" for node in (NODE, OTHER)},
         {f'actorbroker_service_problems{{{NODE},service="sql",check="queries"}}': "1x60",
@@ -119,7 +125,8 @@ def labels_of(kind):
     """The labels that the rule's expression leaves."""
     known = {"none": "", "instance": 'instance="node-1:9404"', "node": NODE, "connector": 'job="kafka",connector="orders"',
              "link": 'job="kafka",link="east"', "cluster": 'job="kafka"', "query": 'job="kafka",query="CTAS_A_1"',
-             "service": 'job="kafka",service="registry"', "queue": 'job="kafka",vhost="/",queue="orders"'}
+             "service": 'job="kafka",service="registry"', "queue": 'job="kafka",vhost="/",queue="orders"',
+             "reason": 'job="kafka",reason="queue_full"'}
     text = known.get(kind, f"{NODE},{kind}")
     return dict(re.findall(r'(\w+)="([^"]*)"', text))
 

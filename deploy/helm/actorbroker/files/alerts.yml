@@ -188,9 +188,21 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "Transient queues will soon block their publishers: consume them, or raise queues.max-transient-memory" }
 
-      # Queries and the status of backups have their own alerts.
+      - alert: MqttDropsMessages
+        expr: >-
+          sum by (job, reason) (increase(actorbroker_mqtt_dropped_total{reason=~"unconfirmed|queue_full|retention|retained_full|invalid_key"}[10m])) > 0
+        labels: { severity: warning }
+        annotations: { summary: "MQTT messages are dropped: actorbroker doctor shows what to change" }
+
+      - alert: MqttRetainedNearlyFull
+        expr: actorbroker_mqtt_retained_bytes / actorbroker_mqtt_retained_limit_bytes > 0.8
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "Retained MQTT messages will soon be rejected: delete some, or raise mqtt.max-retained-size" }
+
+      # Queries, dropped messages and the status of backups have their own alerts.
       - alert: ServiceUnhealthy
-        expr: max by (job, service) (actorbroker_service_problems{check!="queries"} unless actorbroker_service_problems{service="backup",check="state"}) > 0
+        expr: max by (job, service) (actorbroker_service_problems{check!~"queries|drops"} unless actorbroker_service_problems{service="backup",check="state"}) > 0
         for: 2m
         labels: { severity: critical }
         annotations: { summary: "A built-in service has failed or cannot work: actorbroker doctor shows the reason" }

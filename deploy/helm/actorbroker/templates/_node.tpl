@@ -103,6 +103,12 @@ amqp.{{ $setting }}: 0.0.0.0:{{ . }}
 azure.administration-listener: 0.0.0.0:8443
 {{- end }}
 {{- end }}
+{{- if .Values.mqtt.enabled }}
+{{- $settings := dict "mqtt" "listener" "mqtts" "tls-listener" "mqtt-ws" "websocket-listener" "mqtt-wss" "websocket-tls-listener" }}
+{{- range $protocol, $port := include "actorbroker.mqttPorts" . | fromYaml }}
+mqtt.{{ get $settings $protocol }}: 0.0.0.0:{{ $port }}
+{{- end }}
+{{- end }}
 {{- if .Values.http.enabled }}
 {{- $hosts := list }}
 {{- range ternary (list "http" "amqp") (list "http") .Values.amqp.enabled }}
@@ -126,6 +132,12 @@ console.listener: 127.0.0.1:8080
 {{/* The ports of the AMQP Service, as YAML. */}}
 {{- define "actorbroker.amqpPorts" -}}
 { {{ if .Values.tls.secretName }}amqps: 5671{{ else }}amqp: 5672{{ end }}{{ if .Values.http.enabled }}, management: 15672{{ end }} }
+{{- end -}}
+
+{{/* The ports of the MQTT Service, as YAML. */}}
+{{- define "actorbroker.mqttPorts" -}}
+{{- $isSecure := not (empty .Values.tls.secretName) -}}
+{ {{ ternary "mqtts: 8883" "mqtt: 1883" $isSecure }}{{ if .Values.mqtt.websocket }}, {{ ternary "mqtt-wss: 9443" "mqtt-ws: 9001" $isSecure }}{{ end }} }
 {{- end -}}
 
 {{/* The ports of the HTTP Service, as YAML. */}}

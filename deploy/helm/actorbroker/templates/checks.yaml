@@ -19,12 +19,18 @@
   {{- if and .Values.amqp.enabled (ne .Values.amqp.type "ClusterIP") }}
     {{- fail "This amqp.type would expose the queues without a login. Set sasl.enabled, or use ClusterIP." }}
   {{- end }}
+  {{- if and .Values.mqtt.enabled (ne .Values.mqtt.type "ClusterIP") }}
+    {{- fail "This mqtt.type would expose MQTT without a login. Set sasl.enabled, or use ClusterIP." }}
+  {{- end }}
   {{- if and .Values.external.enabled (not .Values.external.allowAnonymous) }}
     {{- fail "external.enabled would expose the brokers without authentication. Set sasl.enabled or external.allowAnonymous." }}
   {{- end }}
 {{- end }}
 {{- if and (or .Values.azure.keys .Values.azure.port443) (not .Values.amqp.enabled) }}
   {{- fail "azure.keys and azure.port443 require amqp.enabled." }}
+{{- end }}
+{{- if and .Values.mqtt.websocket (not .Values.mqtt.enabled) }}
+  {{- fail "mqtt.websocket requires mqtt.enabled." }}
 {{- end }}
 {{- if and .Values.azure.port443 (not .Values.tls.secretName) }}
   {{- fail "azure.port443 requires tls.secretName." }}

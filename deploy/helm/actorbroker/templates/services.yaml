@@ -80,6 +80,27 @@ spec:
     - { name: https, port: 443, targetPort: 8443 }
     {{- end }}
 {{- end }}
+{{- if .Values.mqtt.enabled }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-mqtt
+  labels:
+    {{- $brokers | nindent 4 }}
+  {{- with .Values.mqtt.annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .Values.mqtt.type }}
+  selector:
+    {{- $brokers | nindent 4 }}
+  ports:
+    {{- range $protocol, $port := include "actorbroker.mqttPorts" . | fromYaml }}
+    - { name: {{ $protocol }}, port: {{ $port }} }
+    {{- end }}
+{{- end }}
 {{- $external := .Values.external }}
 {{- if $external.enabled }}
 {{- range $id := until (int .Values.brokers.replicas) }}

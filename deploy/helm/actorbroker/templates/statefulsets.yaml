@@ -124,6 +124,11 @@ spec:
             {{- if .Values.external.enabled }}
             - { name: external, containerPort: 9095 }
             {{- end }}
+            {{- if .Values.mqtt.enabled }}
+            {{- range $protocol, $port := include "actorbroker.mqttPorts" . | fromYaml }}
+            - { name: {{ $protocol }}, containerPort: {{ $port }} }
+            {{- end }}
+            {{- end }}
             {{- if .Values.amqp.enabled }}
             {{- range $protocol, $port := include "actorbroker.amqpPorts" . | fromYaml }}
             - { name: {{ $protocol }}, containerPort: {{ $port }} }
