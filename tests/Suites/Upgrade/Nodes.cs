@@ -14,6 +14,8 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
 
     public const string AmqpSetting = "amqp.listener=127.0.0.1:{port+310}";
 
+    public const string MqttSetting = "mqtt.listener=127.0.0.1:{port+310}";
+
     private const string LocalCluster = "deploy/local-cluster";
 
     /// <summary>For a busy machine: nothing here says how fast anything is.</summary>
@@ -32,6 +34,9 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
 
     /// <summary>A port of a first node: those of the others, and those at which nodes talk to each other, are free as well.</summary>
     public static int FreePort() => FreePorts.With(1, 2, 101, 102, 103, 201, 202, 203, 300, 301, 302, 310, 311, 312);
+
+    /// <summary>Returns a node's MQTT port, if the nodes were started with <see cref="MqttSetting"/>.</summary>
+    public int MqttPort(int id) => port + 309 + id;
 
     public string DataOf(int id) => launcher.DataDirectoryOf(id);
 

@@ -28,6 +28,11 @@ foreach (var release in Release.All.Prepend(Release.FirstQueues).Where(static re
     await QueueFixture.CheckAsync(program, work, release, report);
 }
 
+foreach (var release in Release.All.Prepend(Release.FirstMqtt).Where(static release => release.HasMqtt))
+{
+    await MqttFixture.CheckAsync(program, work, release, report);
+}
+
 if (options.Text("earlier", "") is { Length: > 0 } earlier)
 {
     var (from, config) = (Release.Find(options.Text("from", "")), options.Text("config", ""));

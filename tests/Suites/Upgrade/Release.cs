@@ -8,22 +8,26 @@ namespace ActorBroker.Upgrade;
 /// <param name="HasLinks">Whether its new clusters have <c>mirror.version</c> and <c>tiering.version</c> 1. Its fixture then
 /// also has the state of links, tiering, the registry, Connect, SQL and Streams.</param>
 /// <param name="HasQueues">Whether it has queues. Its fixture then also has their state.</param>
-internal sealed record Release(string Name, short Level, bool HasCommitLog, bool HasLinks, bool HasQueues)
+/// <param name="HasMqtt">Whether it has MQTT. Its fixture then also has sessions, retained messages and wills.</param>
+internal sealed record Release(string Name, short Level, bool HasCommitLog, bool HasLinks, bool HasQueues, bool HasMqtt = false)
 {
     /// <summary>Gets the first commit with queues. It is not a release, so its fixture has only queues.</summary>
     public static Release FirstQueues { get; } = new("queues-dc591a03", 33, HasCommitLog: false, HasLinks: false, HasQueues: true);
+
+    /// <summary>Gets the first build with MQTT. It is not a release, so its fixture has only MQTT's state.</summary>
+    public static Release FirstMqtt { get; } = new("mqtt-first", 33, HasCommitLog: false, HasLinks: false, HasQueues: false, HasMqtt: true);
 
     public static IReadOnlyList<Release> All { get; } =
     [
         .. File.ReadLines("tests/Suites/Upgrade/versions").Where(static line => !line.StartsWith('#')).Select(static line => line.Split(' '))
             .Select(static words => new Release(
                 words[0], short.Parse(words[2], CultureInfo.InvariantCulture), words.Contains("commit-log"), words.Contains("links"),
-                words.Contains("queues"))),
+                words.Contains("queues"), words.Contains("mqtt"))),
     ];
 
     public string Fixture => $"tests/Suites/Upgrade/kept/{Name}.tar.gz";
 
     public static Release Find(string name) =>
-        All.Append(FirstQueues).FirstOrDefault(release => release.Name == name)
+        All.Concat([FirstQueues, FirstMqtt]).FirstOrDefault(release => release.Name == name)
         ?? throw new ArgumentException($"tests/Suites/Upgrade/versions does not list {name}.");
 }

@@ -18,7 +18,7 @@ internal static class Keeper
     public static async Task KeepAsync(string program, string work, Release release)
     {
         var kept = Directory.CreateDirectory(Path.Combine(work, "kept")).FullName;
-        foreach (var (name, count) in release == Release.FirstQueues ? [] : Clusters)
+        foreach (var (name, count) in Release.All.Contains(release) ? Clusters : [])
         {
             var nodes = new Nodes(Path.Combine(work, name), count, Nodes.FreePort());
             await nodes.StartAsync(program, [.. KeptData.Settings, .. release.HasCommitLog ? PowerCut.Settings : []]);
@@ -42,6 +42,11 @@ internal static class Keeper
         if (release.HasQueues)
         {
             await QueueFixture.KeepAsync(program, work, release, kept);
+        }
+
+        if (release.HasMqtt)
+        {
+            await MqttFixture.KeepAsync(program, work, release, kept);
         }
 
         await using var file = File.Create(release.Fixture);
