@@ -91,7 +91,8 @@ public sealed class MqttCluster : IAsyncDisposable
                 listener.EnableMeasurementEvents(instrument);
             }
         };
-        listener.SetMeasurementEventCallback<long>((_, value, tags, _) => sum += reason is null || reason.Equals(tags[0].Value) ? value : 0);
+        listener.SetMeasurementEventCallback<long>(
+            (_, value, tags, _) => sum += reason is null || reason.Equals(tags[0].Value) ? value : 0);
         listener.Start();
         listener.RecordObservableInstruments();
         return sum;

@@ -58,7 +58,8 @@ internal sealed class RawClient(Stream stream, int version) : IDisposable
     public Task PingAsync() => CallAsync(Ping, Kind.PingResp);
 
     public byte[] EncodeSubscribe(IEnumerable<(string Filter, int Options)> filters, params byte[][] properties) => Frame(
-        0x82, Number(NextId()), Properties(version, properties), Join(filters.Select(static one => Join(Text(one.Filter), [(byte)one.Options]))));
+        0x82, Number(NextId()), Properties(version, properties), Join(
+            filters.Select(static one => Join(Text(one.Filter), [(byte)one.Options]))));
 
     /// <summary>Returns the granted QoS or the error code.</summary>
     public async Task<int> TrySubscribeAsync(string filter, int options = 1, params byte[][] properties)
@@ -99,7 +100,8 @@ internal sealed class RawClient(Stream stream, int version) : IDisposable
 
     public async Task PublishAsync(Message message) => Assert.InRange(await TryPublishAsync(message), 0, 0x10);
 
-    public Task PublishAsync(string topic, string payload, int qos = 1, bool retain = false) => PublishAsync(new(topic, payload, qos, retain));
+    public Task PublishAsync(string topic, string payload, int qos = 1, bool retain = false) =>
+        PublishAsync(new(topic, payload, qos, retain));
 
     /// <summary>Publishes at QoS 1 with up to 500 messages in flight, and checks that the acknowledgements are in order.</summary>
     public async Task PublishAllAsync(IEnumerable<Message> messages)

@@ -60,7 +60,8 @@ internal sealed class ServerPacket
 
     public int Size => 1 + Packets.VarInt(body.Length).Length + body.Length;
 
-    public long[] SubscriptionIds => [.. properties.Where(static one => one.Id == Prop.SubscriptionId).Select(static one => one.Number).Order()];
+    public long[] SubscriptionIds =>
+        [.. properties.Where(static one => one.Id == Prop.SubscriptionId).Select(static one => one.Number).Order()];
 
     /// <summary>Gets the user properties in their order, each as NAME=VALUE.</summary>
     public string[] UserProperties => [.. properties.Where(static one => one.Id == Prop.User).Select(static one => one.Text)];

@@ -1,0 +1,228 @@
+using ActorBroker.Client;
+using ActorBroker.Model.Options;
+using ActorBroker.Testing;
+using static ActorBroker.Mqtt.Tests.Raw.Packets;
+
+namespace ActorBroker.Mqtt.Tests.Protocol;
+
+public sealed class SecurityTests : RawTest
+{
+    private const string Password = "secret";
+
+    [Theory]
+    [InlineData(4, 4, 5)]
+    [InlineData(5, 0x86, 0x87)]
+    public async Task A_login_needs_a_valid_password_and_cannot_take_another_users_session(int version, int badPassword, int notAuthorized)
+    {
+        await StartSecuredAsync();
+        var login = As("admin", version) with { IsClean = false, Expiry = 1000 };
+        var holder = await SubscriberAsync(Topic, 1, login);
+
+        Assert.Equal(badPassword, await RejectionOfAsync(login with { Password = "wrong" }));
+        Assert.Equal(badPassword, await RejectionOfAsync(login with { User = "unknown" }));
+        Assert.Contains(await RejectionOfAsync(login with { Password = null }), new[] { badPassword, notAuthorized });
+        Assert.Equal(notAuthorized, await RejectionOfAsync(login with { User = null, Password = null }));
+        Assert.Equal(notAuthorized, await RejectionOfAsync(login with { User = "alice", IsClean = true }));
+
+        await holder.PublishAsync(Topic, "m");
+        Assert.Equal("m", await holder.DrainTextAsync());
+    }
+
+    [Fact]
+    public async Task A_client_certificate_names_the_user()
+    {
+        using var certificates = new TestCertificates();
+        using var server = certificates.Issue("CN=localhost");
+        using var carol = certificates.Issue("CN=carol", isClient: true);
+        var tls = new TlsOptions
+        {
+            KeyStore = new() { Certificates = server.ExportCertificatePem(), Key = new(TestCertificates.KeyOf(server)) },
+            TrustStore = new() { Certificates = certificates.Root.ExportCertificatePem() },
+            ClientAuthentication = ClientAuthentication.Requested,
+        };
+        await StartAsync(1, options =>
+        {
+            var catalog = options.User("admin", Password).Config("mqtt.permissions", "allow all %u/#").Catalog;
+            (options.Tls, options.Catalog) = (true, node => catalog(node with { Mqtt = node.Mqtt with { Tls = tls } }));
+        });
+        var (known, unknown) =
+            (await DialAsync(tls: certificates.ClientOptions(carol)), await DialAsync(tls: certificates.ClientOptions()));
+
+        // A user name without a password proves nothing.
+        Assert.Equal((0, 0x87), (await known.LoginAsync(new() { User = "admin" }), await unknown.LoginAsync(new())));
+        Assert.Equal((0, 0x87), (await known.TryPublishAsync(new("CN=carol/a")), await known.TryPublishAsync(new("admin/a"))));
+    }
+
+    [Fact]
+    public async Task Publishing_needs_Write_and_subscribing_needs_Read_on_the_Kafka_topic()
+    {
+        await StartSecuredAsync(static options => options.Config("mqtt.rules", "in/#=in,out/#=out")
+            .Acl(Allow("in", AclOperation.Write)).Acl(Allow("out", AclOperation.Read)));
+        var (alice, admin) = (await ConnectAsync(As("alice")), await ConnectAsync(As("admin")));
+
+        Assert.Equal((0, 0x87), (await alice.TryPublishAsync(new("in/a")), await alice.TryPublishAsync(new("out/a"))));
+        Assert.Equal((0x87, 0x87), (await alice.TrySubscribeAsync("in/#"), await alice.TrySubscribeAsync("$share/g/#")));
+        await admin.PublishAsync("in/retained", "secret", retain: true);
+        await alice.SubscribeAsync("#");
+        await admin.PublishAsync("in/live", "secret");
+        await admin.UnsubscribeAsync("none");
+        await admin.PublishAsync("out/a", "public");
+
+        Assert.Equal("public", (await alice.ReceiveAsync()).Payload);
+        await Cluster.ExpectDroppedAsync("denied", 2);
+    }
+
+    [Fact]
+    public async Task A_denial_has_its_code_in_each_version_and_stores_nothing()
+    {
+        await StartSecuredAsync(static options => options.Acl(Allow("unused", AclOperation.Read)));
+        var (client, old) = (await ConnectAsync(As("alice")), await ConnectAsync(As("alice", 4)));
+        var will = new Message(Topic, "will");
+
+        Assert.Equal((0x87, 0x80), (await client.TrySubscribeAsync(Topic), await old.TrySubscribeAsync(Topic)));
+        await client.PublishAsync(Topic, "m", 0);
+        Assert.Equal(
+            (0x87, 0x87), (await client.TryPublishAsync(new(Topic, "m", 1, true)), await client.TryPublishAsync(new(Topic, "m", 2))));
+        await old.SendAsync(new Message(Topic).Encode(4));
+        await old.ExpectClosedAsync();
+        Assert.Equal((0x87, 5),
+            (await RejectionOfAsync(As("alice") with { Will = will }), await RejectionOfAsync(As("alice", 4) with { Will = will })));
+
+        Assert.Empty(await Kafka.RecordsAsync("mqtt"));
+        await Cluster.ExpectDroppedAsync("rejected", 4);
+    }
+
+    [Fact]
+    public async Task A_revoked_permission_ends_publishing_deliveries_and_stored_subscriptions()
+    {
+        await StartSecuredAsync(static options =>
+            options.Acl(Allow("unused", AclOperation.Read)).Acl(Allow("mqtt", AclOperation.Read)).Acl(Allow("mqtt", AclOperation.Write)));
+        var offline = await OfflineSubscriberAsync(Topic, 1, As("alice") with { IsClean = false, Expiry = 1000 });
+        var (alice, admin) = (await SubscriberAsync(Topic, 1, As("alice")), await ConnectAsync(As("admin")));
+
+        await Kafka.Admin.Acls.DeleteAsync([new() { ResourceName = "mqtt" }]);
+        await Eventually.Holds(async () => await alice.TryPublishAsync(new("probe")) == 0x87);
+        await admin.PublishAsync(Topic, "secret");
+
+        foreach (var client in new[] { alice, await ConnectAsync(offline) })
+        {
+            await client.UnsubscribeAsync("none");
+            await client.SendAsync(Ping);
+            await client.ExpectAsync(Kind.PingResp);
+        }
+    }
+
+    [Fact]
+    public async Task Permissions_confine_a_device_to_its_own_topics()
+    {
+        await StartSecuredAsync(static options => options.Config(
+            "mqtt.permissions", "allow all users/%u/#; allow publish devices/%c; deny all users/%u/private; allow all # for User:admin"));
+        var (alice, admin) = (await ConnectAsync(As("alice") with { Id = "d1" }), await ConnectAsync(As("admin")));
+
+        foreach (var (topic, code) in new[]
+        {
+            ("users/alice", 0), ("users/alice/a/b", 0), ("devices/d1", 0), ("devices/d2", 0x87), ("users/bob/a", 0x87),
+            ("users/alice2", 0x87), ("users/alice/private", 0x87), ("users/%u/a", 0x87),
+        })
+        {
+            Assert.Equal((topic, code), (topic, await alice.TryPublishAsync(new(topic))));
+        }
+
+        foreach (var filter in new[] { "#", "users/+/a", "users/#", "devices/d1", "users/alice/private", "$share/g/users/bob/#" })
+        {
+            Assert.True(await alice.TrySubscribeAsync(filter) >= 0x80, filter);
+        }
+
+        Assert.Equal(0x87, await RejectionOfAsync(As("alice") with { Will = new("users/bob/status") }));
+        await admin.PublishAsync("users/alice/private", "retained", retain: true);
+        await alice.SubscribeAsync("users/alice/#");
+        await admin.PublishAsync("users/alice/private", "live");
+        await admin.PublishAsync("users/alice/public", "public");
+        Assert.Equal("public", (await alice.ReceiveAsync()).Payload);
+    }
+
+    [Fact]
+    public async Task A_name_with_a_wildcard_or_a_separator_gains_nothing()
+    {
+        string[] names = ["+", "#", "bob/a", "/", "$SYS", "%c"];
+        await StartSecuredAsync(options =>
+        {
+            options.Config("mqtt.permissions", "allow all u/%u/#; allow all c/%c/#; allow all %c/status");
+            Array.ForEach(names, name => options.User(name, Password));
+        });
+
+        foreach (var login in names.SelectMany(static name => new[] { As(name) with { Id = "bob" }, As("alice") with { Id = name } }))
+        {
+            var client = await ConnectAsync(login);
+            string[] topics =
+                ["u/bob/a", "u/bob/a/b", "u///a", "$SYS/status", .. login.Id == "bob" ? [] : new[] { "c/bob/a", "c/bob/a/b" }];
+            foreach (var topic in topics)
+            {
+                Assert.Equal((login, topic, 0x87), (login, topic, await client.TryPublishAsync(new(topic))));
+            }
+
+            foreach (var filter in topics.Concat(["u/+/#", "u/#", "c/+/#", "c/#", "+/status"]))
+            {
+                Assert.Equal((login, filter, 0x87), (login, filter, await client.TrySubscribeAsync(filter)));
+            }
+
+            // The session must have ended before another user can have its client id.
+            await client.DisconnectAsync();
+        }
+    }
+
+    [Fact]
+    public async Task An_unchecked_user_name_gains_nothing_and_a_deny_rule_has_the_code_that_Paho_expects()
+    {
+        await StartAsync("permissions=allow all u/%u/#; allow all test/#; deny subscribe test/nosubscribe");
+        var client = await ConnectAsync(new() { User = "bob", Password = "unchecked" });
+
+        Assert.Equal(0x87, await client.TryPublishAsync(new("u/bob/a")));
+        Assert.Equal(0x80, await client.TrySubscribeAsync("test/nosubscribe"));
+        await client.PublishAsync("test/nosubscribe", "m");
+    }
+
+    [Theory]
+    [InlineData("producer_byte_rate")]
+    [InlineData("consumer_byte_rate")]
+    public async Task A_quota_slows_a_client_and_loses_nothing(string quota)
+    {
+        const int count = 12;
+        await StartSecuredAsync();
+        await Kafka.Admin.Quotas.AlterAsync([QuotaSubject.User("alice")], [new(quota, 10_000)]);
+        await Cluster.SyncAsync();
+        var client = await SubscriberAsync(Topic, 1, As("alice"));
+        var start = Kafka.Now;
+
+        var transfer = Task.Run(async () =>
+        {
+            for (var index = 0; index < count; index++)
+            {
+                await client.PublishAsync(Topic, $"{index}".PadRight(50_000));
+                Assert.Equal($"{index}", (await client.ReceiveAsync()).Payload.Trim());
+            }
+        });
+        await Eventually.Holds(async () =>
+        {
+            await Kafka.SettleAsync();
+            Kafka.Advance(TimeSpan.FromMilliseconds(100));
+            return transfer.IsCompleted;
+        });
+
+        // At the quota's rate, the transfer takes 60 s, less the first burst and the last pause.
+        await transfer;
+        Assert.InRange((Kafka.Now - start).TotalSeconds, 30, double.MaxValue);
+    }
+
+    private static Login As(string user, int version = 5) => new(version) { User = user, Password = Password };
+
+    private static AclBinding Allow(string topic, AclOperation operation) =>
+        new(new(AclResourceType.Topic, topic), "User:alice", operation);
+
+    /// <summary>The user admin is a super user. The first ACL turns the authorizer on.</summary>
+    private Task StartSecuredAsync(Action<TestKafkaOptions>? configure = null) => StartAsync(1, options =>
+    {
+        options.User("admin", Password).User("alice", Password);
+        configure?.Invoke(options);
+    });
+}
