@@ -1,5 +1,6 @@
 """Starts the brokers of benchmarks/services/mqtt, and reads their CPU time, memory and message counts."""
 import contextlib
+import importlib
 import json
 import os
 import shutil
@@ -12,15 +13,14 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from free_port import free_port
-from launcher import Launcher
-from protocol import Broker as KafkaNode
-from protocol import Partition
-from waiting import NotYet, require, retry
+launchers = importlib.import_module("launcher")
+ports = importlib.import_module("free_port")
+protocol = importlib.import_module("protocol")
+waiting = importlib.import_module("waiting")
 
 RABBITMQ = str(Path(os.environ.get("PEERS", Path(__file__).resolve().parents[3] / "shared" / "peers")) / "rabbitmq" / "run")
 MQTT_DISTANCE, MANAGEMENT_DISTANCE = 300, 10
-MESSAGES, SESSIONS = Partition("mqtt", 0), Partition("_actorbroker-mqtt-sessions", 0)
+MESSAGES, SESSIONS = protocol.Partition("mqtt", 0), protocol.Partition("_actorbroker-mqtt-sessions", 0)
 LATEST = -1
 FLUSH_MODES = {"actorbroker": "os", "actorbroker-sync": "group-commit"}
 QUEUE_TYPES = {"rabbitmq-classic": "classic", "rabbitmq-quorum": "quorum"}
@@ -36,12 +36,13 @@ def require_listener(port: int) -> None:
     try:
         socket.create_connection(("127.0.0.1", port)).close()
     except OSError as error:
-        raise NotYet(f"port {port} does not accept connections: {error}") from None
+        raise waiting.NotYet(f"port {port} does not accept connections: {error}") from None
 
 
 class Broker:
     def __init__(self, nodes: int) -> None:
-        self.port: int = free_port(MANAGEMENT_DISTANCE, 20, 21, *(base + i for base in (0, 101, 201, MQTT_DISTANCE) for i in range(nodes)))
+        distances = [distance + index for distance in (0, 101, 201, MQTT_DISTANCE) for index in range(nodes)]
+        self.port: int = ports.free_port(MANAGEMENT_DISTANCE, 20, 21, *distances)
         self.mqtt_ports = [self.port + MQTT_DISTANCE + index for index in range(nodes)]
         self.pids: list[int] = []
 
@@ -64,16 +65,17 @@ class ActorBroker(Broker):
         super().__init__(nodes)
         self.settings = [f"mqtt.listener=127.0.0.1:{{port+{MQTT_DISTANCE}}}", f"topics.defaults.flush.mode={flush_mode}",
                          "console.enabled=false", *settings]
-        self.nodes = [KafkaNode(index + 1, f"127.0.0.1:{self.port + index}") for index in range(nodes)]
+        self.nodes = [protocol.Broker(index + 1, f"127.0.0.1:{self.port + index}") for index in range(nodes)]
 
     def start(self, directory: str, cleanup: contextlib.ExitStack) -> None:
-        launcher = Launcher(directory, self.port, len(self.nodes), self.settings)
+        launcher = launchers.Launcher(directory, self.port, len(self.nodes), self.settings)
         cleanup.callback(launcher.stop)
         launcher.start()
         self.pids = [launcher.pid(node.node) for node in self.nodes]
-        retry(lambda: require(all(len(node.metadata().brokers) == len(self.nodes) for node in self.nodes), "the cluster does not form"))
+        for node in self.nodes:
+            waiting.retry(lambda one: waiting.require(len(one.metadata().brokers) == len(self.nodes), "the cluster does not form"), node)
 
-    def leader_of(self, partition: Partition) -> int:
+    def leader_of(self, partition: Any) -> int:
         return int(self.nodes[0].metadata(partition.topic).partitions[partition].leader)
 
     def count_messages(self) -> int:
@@ -100,11 +102,6 @@ class Mosquitto(Broker):
                                             "-t", "$SYS/broker/publish/messages/received"]))
 
 
-class RabbitLauncher(Launcher):
-    def _sets(self) -> list[str]:
-        return ["--mqtt", str(self.port + MQTT_DISTANCE)]
-
-
 class RabbitMq(Broker):
     """A durable queue receives every message. Without it, RabbitMQ would discard them."""
 
@@ -113,10 +110,9 @@ class RabbitMq(Broker):
         self.queue_type = queue_type
 
     def start(self, directory: str, cleanup: contextlib.ExitStack) -> None:
-        launcher = RabbitLauncher(directory, self.port, script=RABBITMQ)
-        cleanup.callback(launcher.stop)
-        launcher.start()
-        self.pids = [launcher.pid()]
+        cleanup.callback(launchers.Launcher(directory, self.port, script=RABBITMQ).stop)
+        command = [RABBITMQ, "start", "--dir", directory, "--port", str(self.port), "--mqtt", str(self.mqtt_ports[0])]
+        self.pids = [json.loads(subprocess.check_output(command).splitlines()[-1])["nodes"][0]["pid"]]
         self._manage("PUT", "queues/%2F/stored", {"durable": True, "arguments": {"x-queue-type": self.queue_type}})
         self._manage("POST", "bindings/%2F/e/amq.topic/q/stored", {"routing_key": "#"})
 
@@ -138,7 +134,7 @@ def running(name: str, settings: list[str], nodes: int = 1) -> Iterator[Broker]:
     with tempfile.TemporaryDirectory(prefix="mqtt.") as directory, contextlib.ExitStack() as cleanup:
         broker.start(directory, cleanup)
         for port in broker.mqtt_ports:
-            retry(require_listener, port)
+            waiting.retry(require_listener, port)
         print(f"# {name}: process {' '.join(map(str, broker.pids))} in {directory}", flush=True)
         try:
             yield broker
