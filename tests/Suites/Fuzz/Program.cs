@@ -1,6 +1,7 @@
 using ActorBroker.Fuzz;
 using ActorBroker.Fuzz.Amqp;
 using ActorBroker.Fuzz.Logins;
+using ActorBroker.Fuzz.Mqtt;
 using ActorBroker.Fuzz.Nodes;
 using ActorBroker.Harness;
 
@@ -20,7 +21,9 @@ switch (options.Text("target", "broker"))
         return await AmqpFuzz.RunAsync(options);
     case "amqp10":
         return await Amqp10Fuzz.RunAsync(options);
+    case "mqtt":
+        return MqttFuzz.Run(options);
     default:
-        Console.Error.WriteLine("fuzz: the targets are broker, login, cluster, link, http, amqp and amqp10");
+        Console.Error.WriteLine("fuzz: the targets are broker, login, cluster, link, http, amqp, amqp10 and mqtt");
         return 2;
 }
