@@ -167,7 +167,7 @@ internal sealed class ProduceOperation
     {
         // The registry must be able to write its own topic even if validation is the default for all topics.
         var check = new BatchSchemaCheck(broker.SchemaValidator, append.Partition.Id.Topic, rules, append.Batches);
-        if (context.Connection.IsNode || check.PassesImmediately())
+        if ((context.Connection.IsNode && context.ClientId != "actorbroker-mqtt") || check.PassesImmediately())
         {
             return false;
         }

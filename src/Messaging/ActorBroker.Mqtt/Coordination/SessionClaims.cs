@@ -82,7 +82,7 @@ internal sealed class SessionClaims(CoordinatorParts parts, SessionTable session
             session.SaveDefinition(Writer.Changes);
             Grant(link, session);
         }
-        else if (FindObstacle(session, claim, connectedMs) is var (code, reason))
+        else if (FindObstacle(session?.Stored, claim, connectedMs) is var (code, reason))
         {
             Writer.Reply(link.Channel, new ClaimRefused(claim.Connection, (byte)code, reason));
         }
@@ -176,15 +176,25 @@ internal sealed class SessionClaims(CoordinatorParts parts, SessionTable session
         }
     }
 
-    private (ReasonCode Code, string Reason)? FindObstacle(CoordinatedSession? session, ClaimSession claim, long connectedMs) =>
-        session is null ? (sessions.Count >= parts.Context.Options.MaxSessions
-            ? (ReasonCode.QuotaExceeded, "the cluster is at mqtt.max-sessions")
-            : null)
-        : session.Stored.Terms.Principal is not SessionTerms.Anonymous and var owner && owner != claim.Terms.Principal
-            ? (ReasonCode.NotAuthorized, "the client id belongs to another user's session")
-        : claim.AgeMs >= OutdatedMs && connectedMs < session.Stored.ConnectedMs - OutdatedMs
-            ? (ReasonCode.ServerBusy, "a later connection has the same client id")
-        : null;
+    private (ReasonCode Code, string Reason)? FindObstacle(StoredSession? stored, ClaimSession claim, long connectedMs)
+    {
+        // The first attempt may have got the session and lost it again, which has published this very will.
+        if (claim is { IsRepeat: true, Terms.Will.Qos: 2 })
+        {
+            return (ReasonCode.ServerBusy, "the connection to the coordinator was interrupted; connect again");
+        }
+
+        return stored switch
+        {
+            null when sessions.Count >= parts.Context.Options.MaxSessions =>
+                (ReasonCode.QuotaExceeded, "the cluster is at mqtt.max-sessions"),
+            { Terms.Principal: not SessionTerms.Anonymous and var owner } when owner != claim.Terms.Principal =>
+                (ReasonCode.NotAuthorized, "the client id belongs to another user's session"),
+            not null when claim.AgeMs >= OutdatedMs && connectedMs < stored.ConnectedMs - OutdatedMs =>
+                (ReasonCode.ServerBusy, "a later connection has the same client id"),
+            _ => null,
+        };
+    }
 
     private void Release(CoordinatedSession session, ConnectionEnd? end)
     {

@@ -13,7 +13,7 @@ internal sealed class EngineHost : IAsyncDisposable
     private const int StopTimeoutMs = 2000;
 
     /// <summary>How long a closed client has to read the last packets and close its side.</summary>
-    private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(15);
 
     private readonly CancellationTokenSource stopping = new();
     private readonly TaskCompletionSource failure = new(TaskCreationOptions.RunContinuationsAsynchronously);

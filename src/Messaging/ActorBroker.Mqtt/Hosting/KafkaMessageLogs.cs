@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using System.Runtime.InteropServices;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Services;
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.Wire;
@@ -77,10 +78,15 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
         },
         stopping);
 
-    public Task<long> FindEndAsync(TopicPartition partition, bool isStable) => GuardAsync(
-        async () => (await ClientOf(partition, isWriter: false).ListOffsetsAsync([partition], OffsetSpec.Latest, isStable, stopping)
-            .ConfigureAwait(false))[partition],
-        stopping);
+    /// <summary>A leader whose records are all committed needs no request.</summary>
+    public Task<long> FindEndAsync(TopicPartition partition, bool isStable) =>
+        isStable && partition.Partition == 0 && ((IQueueGateway)context.Node.Gateway!).OpenLog(partition.Topic) is
+            { MayBeReplaced: false, StableOffset: >= 0 and var stable } log && stable == log.EndOffset
+            ? Task.FromResult(stable)
+            : GuardAsync(
+                async () => (await ClientOf(partition, isWriter: false).ListOffsetsAsync([partition], OffsetSpec.Latest, isStable, stopping)
+                    .ConfigureAwait(false))[partition],
+                stopping);
 
     public TopicFacts? Describe(string topic)
     {

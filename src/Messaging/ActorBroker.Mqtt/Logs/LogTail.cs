@@ -14,7 +14,7 @@ internal sealed class LogTail(EngineContext context, IMessageLogs logs, Action<L
     private Func<LogStream, long?>? findStart;
     private long[] positions = [];
     private long[]? snapshot;
-    private TaskCompletionSource? nextSync;
+    private TaskCompletionSource<long[]>? nextSync;
     private bool isSyncing;
 
     /// <summary>Gets the registered streams, by number.</summary>
@@ -70,9 +70,10 @@ internal sealed class LogTail(EngineContext context, IMessageLogs logs, Action<L
 
     /// <summary>Waits until every record that was acknowledged before the call has been applied, or for a few seconds.</summary>
     /// <remarks>Concurrent calls share their requests.</remarks>
-    public Task SyncAsync()
+    /// <returns>The offsets that were reached of those at which the streams ended. The array must not be changed.</returns>
+    public Task<long[]> SyncAsync()
     {
-        var done = (nextSync ??= EngineContext.NewSignal()).Task;
+        var done = (nextSync ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         if (!isSyncing)
         {
             context.Run(ServeSyncsAsync());
@@ -91,7 +92,7 @@ internal sealed class LogTail(EngineContext context, IMessageLogs logs, Action<L
             var ends = Streams.Take(positions.Length).Select(stream => (stream.Number, End: FindEndAsync(stream))).ToList();
             await context.UntilAsync(
                 () => ends.TrueForAll(one => one.End.IsCompletedSuccessfully && positions[one.Number] >= one.End.Result), SyncTimeoutMs);
-            round.SetResult();
+            round.SetResult([.. ends.Select(one => Math.Min(positions[one.Number], one.End.IsCompletedSuccessfully ? one.End.Result : 0))]);
         }
 
         isSyncing = false;

@@ -72,7 +72,7 @@ internal sealed class ClientConnection
     private bool IsBlocked => isBusy || Session?.Inbox.IsBlocked == true;
 
     /// <summary>A client that sends without reading must not fill the memory with responses.</summary>
-    private bool IsCongested => port.UnsentBytes > Context.Options.MaxPacketBytes + (256 << 10);
+    private bool IsCongested => port.UnsentBytes > Writer.LargestBytes + (256 << 10);
 
     /// <summary>Handles the complete packets at the start of the input, and returns their length.</summary>
     public int Receive(ReadOnlySpan<byte> input)
@@ -294,8 +294,11 @@ internal sealed class ClientConnection
             case PacketType.PubRel:
                 session.Inbox.Release(PacketDecoder.ReadAcknowledgement(body, header.Type, Writer.IsVersion5).PacketId);
                 break;
-            case PacketType.Subscribe or PacketType.Unsubscribe:
-                RunBusy(session.Subscriptions.ChangeAsync(header.Type, PacketDecoder.ReadFilters(body, header.Type, Writer.IsVersion5)));
+            case PacketType.Subscribe:
+                RunBusy(session.Subscriptions.SubscribeAsync(PacketDecoder.ReadFilters(body, header.Type, Writer.IsVersion5)));
+                break;
+            case PacketType.Unsubscribe:
+                RunBusy(session.Subscriptions.UnsubscribeAsync(PacketDecoder.ReadFilters(body, header.Type, Writer.IsVersion5)));
                 break;
             case PacketType.PingReq:
                 new PacketReader(body).ExpectEnd();

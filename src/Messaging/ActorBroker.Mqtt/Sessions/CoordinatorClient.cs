@@ -94,8 +94,13 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
         }
     }
 
-    private void Send(Request request) => link?.Sender.Send(
-        request.Message is ClaimSession claim ? claim with { AgeMs = claim.AgeMs + context.UptimeMs - request.SentMs } : request.Message);
+    private void Send(Request request)
+    {
+        link?.Sender.Send(request.Message is ClaimSession claim
+            ? claim with { AgeMs = claim.AgeMs + context.UptimeMs - request.SentMs, IsRepeat = request.WasSent }
+            : request.Message);
+        request.WasSent |= link is not null;
+    }
 
     private void OnMessage(Link from, NodeMessage message)
     {
@@ -142,6 +147,8 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
 
     private sealed record Request(ConnectionMessage Message, long SentMs)
     {
+        public bool WasSent { get; set; }
+
         public TaskCompletionSource<ConnectionMessage> Response { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 

@@ -38,9 +38,7 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
     {
         foreach (var entry in stored ?? [])
         {
-            var delivery = inFlight[lastId = entry.Id] = new(entry, ++count) { IsDuplicate = true, IsSent = entry.IsReleased };
-            (entry.IsReleased ? releases ??= [] : unsent).Enqueue(delivery);
-            sent += entry.IsReleased ? 1 : 0;
+            unsent.Enqueue(inFlight[lastId = entry.Id] = new(entry, ++count) { IsDuplicate = true });
         }
     }
 
@@ -127,6 +125,13 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
 
     private bool TrySend(Delivery delivery)
     {
+        if (delivery.Entry.IsReleased)
+        {
+            MarkSent(delivery);
+            session.Writer.Acknowledge(PacketType.PubRel, delivery.Entry.Id);
+            return true;
+        }
+
         if ((delivery.Entry.Qos > 0 && sent >= size) || AwaitsRoom || quota.IsThrottled)
         {
             return false;
@@ -256,6 +261,6 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
         /// <summary>Gets or sets whether this connection has nothing more to do for its PUBLISH packet.</summary>
         public bool IsSent { get; set; }
 
-        public bool IsReleaseQueued { get; set; } = entry.IsReleased;
+        public bool IsReleaseQueued { get; set; }
     }
 }

@@ -70,11 +70,15 @@ internal sealed class SessionOutbox(ClientSession session)
 
     public RetainedReplay[]? Replays() => replays is [_, ..] ? [.. replays.Select(static replay => replay.Stored)] : null;
 
-    /// <summary>Queues the retained messages of a subscription, which replace any that it is still waiting for.</summary>
-    public void ReplayRetained(string filter)
+    /// <summary>Queues the retained messages of a subscription. A client that keeps repeating it without reading gets them once.</summary>
+    public void ReplayRetained(string filter, long[] until)
     {
-        replays?.RemoveAll(replay => replay.Stored.Filter == filter);
-        (replays ??= []).Add(new(new(filter, Services.Store.Tail.Snapshot(), null)));
+        if (replays?.Count >= Services.Context.Options.MaxSubscriptions)
+        {
+            replays.RemoveAll(replay => replay.Stored.Filter == filter || session.Subscriptions.Find(replay.Stored.Filter) is null);
+        }
+
+        (replays ??= []).Add(new(new(filter, until, null)));
     }
 
     public void Assign(SharedAssignment[] assignments)
@@ -92,8 +96,7 @@ internal sealed class SessionOutbox(ClientSession session)
     /// <summary>Adds a matching subscription to the choice for a message, and returns whether it is the first.</summary>
     public bool Select(MqttSubscription subscription, MqttMessage message)
     {
-        if (message.Position.IsBefore(subscription.Since)
-            || (subscription.NoLocal && message.ClientId.Span.SequenceEqual(session.ClientIdBytes)))
+        if (message.Position.IsBefore(subscription.Since) || IsLocal(subscription, message))
         {
             return false;
         }
@@ -139,6 +142,9 @@ internal sealed class SessionOutbox(ClientSession session)
 
     private static Selection SelectionOf(MqttSubscription subscription, MqttMessage message, bool retain) =>
         new(true, Math.Min(subscription.Qos, message.Qos), retain, subscription.Id == 0 ? null : [subscription.Id]);
+
+    private bool IsLocal(MqttSubscription subscription, MqttMessage message) =>
+        subscription.NoLocal && message.ClientId.Span.SequenceEqual(session.ClientIdBytes);
 
     /// <summary>Returns whether a message may be delivered, and counts it if not; null if the node cannot tell.</summary>
     private bool? Admits(MqttMessage message)
@@ -235,7 +241,7 @@ internal sealed class SessionOutbox(ClientSession session)
         {
             replays!.RemoveAt(0);
         }
-        else if (next.ExpirySeconds is not null && next.IsExpired(Services.Context.NowMs))
+        else if (IsLocal(subscription, next) || next.IsExpired(Services.Context.NowMs))
         {
             replay.Messages.Dequeue();
         }

@@ -37,33 +37,46 @@ internal sealed class SessionSubscriptions(ClientSession session)
         return !isPermitted.Contains(false);
     }
 
-    /// <summary>Applies a packet after everything that was published before it, and acknowledges it once the change is stored.</summary>
-    public async Task ChangeAsync(PacketType type, FilterPacket packet)
+    /// <summary>Handles SUBSCRIBE. A new subscription starts where the logs end when the packet arrives.</summary>
+    public async Task SubscribeAsync(FilterPacket packet)
     {
         await session.Inbox.WhenIdleAsync();
-        await Services.Store.Tail.SyncAsync();
         if (!session.Connection.IsOpen)
         {
             return;
         }
 
-        var (codes, reason) = (new byte[packet.Filters.Count], default(string));
+        // Until the ends are known, every match waits in the backlog, whose reader then skips the earlier ones.
         session.Outbox.IsHeld = true;
-        foreach (var (index, request) in packet.Filters.Index())
+        var read = Services.Store.Tail.Snapshot();
+        var results =
+            packet.Filters.ConvertAll(request => (IsNew: Find(request.Filter) is null, Refusal: Subscribe(request, packet, read)));
+        var ends = await Services.Store.Tail.SyncAsync();
+        var since = ends.Zip(read).All(static pair => pair.First <= pair.Second)
+            ? read
+            : [.. read.Select((offset, stream) => Math.Max(offset, ends.ElementAtOrDefault(stream)))];
+        foreach (var (request, (isNew, _)) in packet.Filters.Zip(results).Where(static one => one.Second.Refusal is null))
         {
-            var refusal = type == PacketType.Subscribe ? Subscribe(request, packet.SubscriptionId) : Unsubscribe(request.Filter);
-            codes[index] = (byte?)refusal?.Code ?? request.Qos;
-            reason ??= refusal?.Code >= ReasonCode.UnspecifiedError ? refusal.Reason : null;
+            var subscription = active[request.Filter];
+            subscription.Value = isNew ? subscription.Value with { Since = since } : subscription.Value;
+            if (!TopicFilters.IsShared(request.Filter)
+                && (request.RetainHandling == RetainHandling.Always || (request.RetainHandling == RetainHandling.IfNew && isNew)))
+            {
+                session.Outbox.ReplayRetained(request.Filter, since);
+            }
+
+            Touch(request.Filter);
         }
 
-        await session.Journal.FlushAsync();
-        if (session.Connection.IsOpen)
-        {
-            session.Outbox.IsHeld = false;
-            session.Writer.AcknowledgeFilters(type == PacketType.Subscribe
-                ? PacketType.SubAck
-                : PacketType.UnsubAck, packet.PacketId, codes, reason);
-        }
+        await AcknowledgeAsync(PacketType.SubAck, packet, results.ConvertAll(static result => result.Refusal));
+    }
+
+    /// <summary>Handles UNSUBSCRIBE, after everything that was published before it.</summary>
+    public async Task UnsubscribeAsync(FilterPacket packet)
+    {
+        await session.Inbox.WhenIdleAsync();
+        await Services.Store.Tail.SyncAsync();
+        await AcknowledgeAsync(PacketType.UnsubAck, packet, packet.Filters.ConvertAll(request => Unsubscribe(request.Filter)));
     }
 
     /// <summary>Stops routing to the session.</summary>
@@ -75,7 +88,19 @@ internal sealed class SessionSubscriptions(ClientSession session)
         }
     }
 
-    private PublishRefusal? Subscribe(FilterRequest request, int id)
+    private async Task AcknowledgeAsync(PacketType type, FilterPacket packet, List<PublishRefusal?> refusals)
+    {
+        await session.Journal.FlushAsync();
+        if (session.Connection.IsOpen)
+        {
+            session.Outbox.IsHeld = false;
+            session.Writer.AcknowledgeFilters(
+                type, packet.PacketId, [.. packet.Filters.Zip(refusals, static (request, refusal) => (byte?)refusal?.Code ?? request.Qos)],
+                refusals.Find(static refusal => refusal?.Code >= ReasonCode.UnspecifiedError)?.Reason);
+        }
+    }
+
+    private PublishRefusal? Subscribe(FilterRequest request, FilterPacket packet, long[] since)
     {
         var (filter, options, previous) = (request.Filter, Services.Context.Options, Find(request.Filter));
         var refusal = TopicFilters.PatternOf(filter) is not { } pattern || TopicFilters.LevelsOf(pattern) > options.MaxTopicLevels
@@ -90,16 +115,8 @@ internal sealed class SessionSubscriptions(ClientSession session)
             return refusal;
         }
 
-        Set(new(filter, request.Qos, request.NoLocal, request.RetainAsPublished, id, previous is null
-            ? Services.Store.Tail.Snapshot()
-            : previous.Since));
-        if (!TopicFilters.IsShared(filter)
-            && (request.RetainHandling == RetainHandling.Always || (request.RetainHandling == RetainHandling.IfNew && previous is null)))
-        {
-            session.Outbox.ReplayRetained(filter);
-        }
-
-        Touch(filter);
+        since = previous is null ? since : previous.Since ?? [];
+        Set(new(filter, request.Qos, request.NoLocal, request.RetainAsPublished, packet.SubscriptionId, since));
         return null;
     }
 

@@ -44,7 +44,11 @@ internal abstract record ConnectionMessage(long Connection) : NodeMessage;
 
 /// <param name="AgeMs">How long ago the CONNECT packet arrived.</param>
 internal sealed record ClaimSession(long Connection, string ClientId, bool IsClean, SessionTerms Terms, long AgeMs)
-    : ConnectionMessage(Connection);
+    : ConnectionMessage(Connection)
+{
+    /// <summary>Gets whether an earlier attempt may have succeeded.</summary>
+    public bool IsRepeat { get; init; }
+}
 
 /// <param name="From">The offsets from which the node must find the session's messages itself. The backlog has the earlier ones.</param>
 internal sealed record SessionClaimed(

@@ -24,6 +24,9 @@ internal sealed class PacketWriter(IBufferWriter<byte> output)
 
     public bool IsVersion5 { get; set; }
 
+    /// <summary>Gets the size of the largest body so far.</summary>
+    public int LargestBytes { get; private set; }
+
     /// <summary>Adopts the limits in the client's CONNECT packet.</summary>
     public void Adopt(PacketProperties client, int maxTopicAliases)
     {
@@ -212,6 +215,7 @@ internal sealed class PacketWriter(IBufferWriter<byte> output)
     private FieldWriter Start(PacketType type, int flags, int bodyBytes)
     {
         var writer = new FieldWriter(output.GetSpan(5 + bodyBytes));
+        LargestBytes = Math.Max(LargestBytes, bodyBytes);
         writer.WriteByte(((int)type << 4) | flags);
         writer.WriteVarInt(bodyBytes);
         return writer;

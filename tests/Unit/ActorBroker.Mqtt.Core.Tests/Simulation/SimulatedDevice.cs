@@ -199,10 +199,11 @@ internal sealed class SimulatedDevice(SimulatedCluster cluster, DeviceProfile pr
     {
         var (message, isReleased) = outgoing[id];
         Assert.True(!isReleased && message.Qos == type - 3
-            && isFailure == message.Payload.StartsWith("bad", StringComparison.Ordinal), $"{message}");
+            && isFailure == message.Payload.StartsWith("bad", StringComparison.Ordinal), message.Payload);
         if (!isFailure)
         {
-            Assert.Contains(cluster.Partitions.SelectMany(static one => one.Records), one => SimulationRun.TextOf(one) == message.Payload);
+            Assert.True(
+                Array.Exists(cluster.Partitions, one => one.Payloads.Contains(message.Payload)), "acknowledged before it is stored");
             Acknowledged.Add(message);
         }
 

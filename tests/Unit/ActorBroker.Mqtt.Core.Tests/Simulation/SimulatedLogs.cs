@@ -15,6 +15,8 @@ internal sealed class SimulatedPartition
     /// <summary>Gets the records by offset. A marker is null.</summary>
     public List<MqttMessage?> Records { get; } = [];
 
+    public HashSet<string?> Payloads { get; } = [];
+
     public List<Action> Waiting { get; } = [];
 
     public bool TryAppend(long producerId, int sequence, IReadOnlyList<MqttMessage> messages)
@@ -40,6 +42,7 @@ internal sealed class SimulatedPartition
     public void Add(IEnumerable<MqttMessage?> messages)
     {
         Records.AddRange(messages);
+        Payloads.UnionWith(messages.Select(SimulationRun.TextOf));
         var woken = Waiting.ToList();
         Waiting.Clear();
         woken.ForEach(static wake => wake());

@@ -89,6 +89,9 @@ internal sealed class SimulationRun
         return $"{time.Ms} {texts} {devices.Sum(static one => one.Received.Count)}";
     }
 
+    private static void Forbid<T>(string problem, IEnumerable<IGrouping<string, T>> copies, Func<IGrouping<string, T>, bool> isWrong) =>
+        Assert.True(copies.FirstOrDefault(isWrong)?.Key is var text && text is null, $"{problem}: {text}");
+
     private void Step()
     {
         devices.ForEach(static device => device.Tick());
@@ -210,8 +213,9 @@ internal sealed class SimulationRun
     private void CheckLog()
     {
         var copies = Log.Where(static one => one.Message.Topic != "$odd").ToLookup(static one => TextOf(one.Message)!);
-        Assert.DoesNotContain(copies, same => same.Count() > 1 && faultRate == 0 && same.First().Message.Topic.StartsWith('w'));
-        Assert.DoesNotContain(copies, static same => same.Count() > 1 && same.First().Message.Qos == 2);
+        Forbid("a will is published twice without a fault", copies, same => same.Count() > 1 && faultRate == 0
+            && same.First().Message.Topic.StartsWith('w'));
+        Forbid("QoS 2 is in the log twice", copies, static same => same.Count() > 1 && same.First().Message.Qos == 2);
         foreach (var device in devices)
         {
             foreach (var same in device.Acknowledged.GroupBy(static message => (message.Topic, message.Qos)))
@@ -241,8 +245,8 @@ internal sealed class SimulationRun
         }
 
         // Only QoS 1 is repeated, and then with DUP.
-        Assert.DoesNotContain(
-            live.GroupBy(static one => one.Message.Payload),
+        Forbid(
+            $"{device.Profile.Id} got a duplicate", live.GroupBy(static one => one.Message.Payload),
             same => same.Count(static one => one.Message.Qos != 1 || !one.IsDuplicate) > copies[same.Key].Count());
         foreach (var same in live.Select(static one => one.Message.Payload).Distinct().Where(text => copies[text].Count() == 1)
             .Select(text => copies[text].Single()).Where(static one => one.Message.Qos > 0)
@@ -257,7 +261,7 @@ internal sealed class SimulationRun
     {
         var received = devices.Where(static one => one.Profile.Filter == Shared).SelectMany(static one => one.Received)
             .Select(static one => one.Message);
-        Assert.DoesNotContain(received.Where(static one => one.Qos != 1)
+        Forbid("a shared message is repeated", received.Where(static one => one.Qos != 1)
             .GroupBy(static one => one.Payload), static same => same.Count() > 1);
     }
 
