@@ -81,6 +81,19 @@ public sealed class KafkaRecordTests : RawTest
     }
 
     [Fact]
+    public async Task A_record_beyond_the_retained_limit_is_delivered_and_counted()
+    {
+        await StartAsync("max-retained-messages=1");
+        var client = await SubscriberAsync("#");
+        RecordHeader[] retain = [Header("mqtt.retain", "true")];
+
+        await ProduceAsync(new("mqtt", "a", "a") { Headers = retain }, new("mqtt", "b", "b") { Headers = retain });
+
+        Assert.Equal(("a b", "a"), (await client.DrainTextAsync(), await (await SubscriberAsync("#")).DrainTextAsync()));
+        await Cluster.ExpectDroppedAsync("retained_full", 1);
+    }
+
+    [Fact]
     public async Task Only_committed_records_reach_live_offline_and_new_subscribers()
     {
         await StartAsync();

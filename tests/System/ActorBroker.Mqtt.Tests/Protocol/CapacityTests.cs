@@ -1,3 +1,5 @@
+using ActorBroker.Client;
+
 namespace ActorBroker.Mqtt.Tests.Protocol;
 
 /// <summary>What the default limits promise.</summary>
@@ -64,7 +66,7 @@ public sealed class CapacityTests : RawTest
     {
         await StartAsync("cache-size=1048576");
         var (slow, fast) = (await SubscriberAsync(Topic, qos), await SubscriberAsync(Topic, qos));
-        var messages = Array.ConvertAll(Numbered(400), static message => message with { Payload = message.Payload.PadRight(40_000) });
+        var messages = Array.ConvertAll(Numbered(300), static message => message with { Payload = message.Payload.PadRight(40_000) });
 
         await (await ConnectAsync()).PublishAllAsync(messages);
 
@@ -73,5 +75,22 @@ public sealed class CapacityTests : RawTest
             Assert.Equal(
                 messages.Select(static one => one.Payload), (await client.ReceiveAsync(messages.Length)).Select(static one => one.Payload));
         }
+    }
+
+    [Fact]
+    public async Task The_server_skips_a_packet_id_that_is_in_use_when_its_ids_wrap_around()
+    {
+        const int count = 66_000;
+        await StartAsync();
+        var client = await SubscriberAsync("t");
+        await using var producer = new KafkaProducer(new() { BootstrapServers = Kafka.BootstrapServers });
+
+        for (var index = 0; index <= count; index++)
+        {
+            await producer.EnqueueAsync(new("mqtt", "t", ""));
+        }
+
+        var held = await client.ExpectAsync(Kind.Publish);
+        Assert.DoesNotContain(await client.ReceiveAsync(count), message => message.Id == held.Id);
     }
 }

@@ -1,4 +1,3 @@
-using ActorBroker.Client;
 using static ActorBroker.Mqtt.Tests.Raw.Packets;
 
 namespace ActorBroker.Mqtt.Tests.Protocol;
@@ -181,22 +180,5 @@ public sealed class DeliveryTests(MqttClusters clusters) : RawTest(clusters.Sing
         Assert.Equal(
             messages.Select(static one => (one.Payload, one.Qos)), (await subscriber.ReceiveAsync(90))
                 .Select(static one => (one.Payload, one.Qos)));
-    }
-
-    [Fact]
-    public async Task The_server_skips_a_packet_id_that_is_in_use_when_its_ids_wrap_around()
-    {
-        const int count = 66_000;
-        await StartAsync();
-        var client = await SubscriberAsync("t");
-        await using var producer = new KafkaProducer(new() { BootstrapServers = Kafka.BootstrapServers });
-
-        for (var index = 0; index <= count; index++)
-        {
-            await producer.EnqueueAsync(new("mqtt", "t", ""));
-        }
-
-        var held = await client.ExpectAsync(Kind.Publish);
-        Assert.DoesNotContain(await client.ReceiveAsync(count), message => message.Id == held.Id);
     }
 }

@@ -94,6 +94,17 @@ public sealed class RetainedTests(MqttClusters clusters) : RawTest(clusters.Thre
     }
 
     [Fact]
+    public async Task A_filter_that_is_repeated_in_one_SUBSCRIBE_gets_them_twice()
+    {
+        await PublishAsync(new Message(Topic, "m", Retain: true));
+        var client = await ConnectAsync();
+
+        await client.CallAsync(client.EncodeSubscribe([(Topic, 1), (Topic, 1)]), Kind.SubAck);
+
+        Assert.Equal("m m", await client.DrainTextAsync());
+    }
+
+    [Fact]
     public async Task A_resumed_session_gets_only_those_that_it_has_not_acknowledged()
     {
         await PublishAsync([.. Enumerable.Range(0, 4).Select(index => new Message($"{Topic}/{index}", $"{index}", Retain: true))]);

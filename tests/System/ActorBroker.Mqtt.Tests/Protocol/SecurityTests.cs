@@ -1,5 +1,7 @@
+using System.Buffers.Text;
 using ActorBroker.Client;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Testing;
 using static ActorBroker.Mqtt.Tests.Raw.Packets;
 
@@ -26,6 +28,38 @@ public sealed class SecurityTests : RawTest
 
         await holder.PublishAsync(Topic, "m");
         Assert.Equal("m", await holder.DrainTextAsync());
+    }
+
+    [Fact]
+    public async Task A_removed_user_cannot_connect()
+    {
+        await StartSecuredAsync();
+        await Kafka.Admin.Users.SetPasswordAsync("device", Password, ScramMechanism.Sha512);
+        await Cluster.SyncAsync();
+        await ConnectAsync(As("device"));
+
+        await Kafka.Admin.Users.RemovePasswordAsync("device", ScramMechanism.Sha512);
+        await Cluster.SyncAsync();
+
+        Assert.Equal(0x86, await RejectionOfAsync(As("device")));
+    }
+
+    [Fact]
+    public async Task A_password_without_a_user_name_is_a_token_whose_expiry_ends_the_connection()
+    {
+        await StartSecuredAsync(static options => options.Config("mqtt.permissions", "allow all %u").Sasl =
+            new() { EnabledMechanisms = ["PLAIN", "OAUTHBEARER"], OAuthBearer = new() { AllowsUnsecured = true } });
+        string[] parts = ["""{"alg":"none"}""", $$"""{"sub":"tom","iat":1,"exp":{{Kafka.Now.ToUnixTimeSeconds() + 3600}}}""", ""];
+        var login = new Login { Password = string.Join('.', parts.Select(static part => Base64Url.EncodeToString(Utf8(part)))) };
+        var client = await ConnectAsync(login);
+        Assert.Equal((0, 0x87), (await client.TryPublishAsync(new("tom")), await client.TryPublishAsync(new("admin"))));
+
+        await Kafka.SettleAsync();
+        Kafka.Advance(TimeSpan.FromHours(2));
+
+        // DISCONNECT cannot have the code for a wrong password.
+        await client.ExpectClosedAsync(0x87, 0x98, 0xA0);
+        Assert.Equal(0x86, await RejectionOfAsync(login));
     }
 
     [Fact]
@@ -205,7 +239,7 @@ public sealed class SecurityTests : RawTest
         await Eventually.Holds(async () =>
         {
             await Kafka.SettleAsync();
-            Kafka.Advance(TimeSpan.FromMilliseconds(100));
+            Kafka.Advance(TimeSpan.FromMilliseconds(250));
             return transfer.IsCompleted;
         });
 

@@ -92,7 +92,11 @@ public sealed class WebSocketTests(MqttClusters clusters) : RawTest(clusters.Sin
         var socket = new ClientWebSocket { Options = { CollectHttpResponseDetails = true, Proxy = null } };
         socket.Options.AddSubProtocol("other");
         socket.Options.AddSubProtocol(protocol);
-        socket.Options.SetRequestHeader("Origin", origin);
+        if (origin is not null)
+        {
+            socket.Options.SetRequestHeader("Origin", origin);
+        }
+
         await Record.ExceptionAsync(() => socket.ConnectAsync(Kafka.MqttWebSocketAddress, default).WaitAsync(Eventually.Deadline));
         return socket;
     }

@@ -41,7 +41,16 @@ internal static class Packets
 
     public static byte[] Text(string text) => Binary(Utf8(text));
 
-    public static byte[] Join(params IEnumerable<byte[]> parts) => [.. parts.SelectMany(static part => part)];
+    public static byte[] Join(params IEnumerable<byte[]> parts)
+    {
+        List<byte> bytes = [];
+        foreach (var part in parts)
+        {
+            bytes.AddRange(part);
+        }
+
+        return [.. bytes];
+    }
 
     public static byte[] Frame(int first, params byte[][] parts) =>
         Join([[(byte)first], VarInt(parts.Sum(static part => part.Length)), .. parts]);

@@ -5,10 +5,11 @@ namespace ActorBroker.Mqtt.Tests.Raw;
 /// <summary>An MQTT client that sends only what a test tells it to. Every read has a deadline.</summary>
 internal sealed class RawClient(Stream stream, int version) : IDisposable
 {
-    private readonly BufferedStream input = new(stream);
-
     /// <summary>The deliveries that arrived while the client waited for a response.</summary>
     private readonly Queue<ServerPacket> deferred = [];
+    private byte[] input = new byte[16 << 10];
+    private int start;
+    private int end;
     private int lastId = 1000;
 
     public ServerPacket ConnAck { get; private set; } = null!;
@@ -112,7 +113,7 @@ internal sealed class RawClient(Stream stream, int version) : IDisposable
             for (var id = 1; id <= chunk.Length; id++)
             {
                 var response = await ExpectAsync(Kind.PubAck);
-                Assert.Equal((id, true), (response.Id, response.Code < 0x80));
+                Assert.True(response.Id == id && response.Code < 0x80, "PUBACK is out of order or reports an error");
             }
         }
     }
@@ -140,10 +141,26 @@ internal sealed class RawClient(Stream stream, int version) : IDisposable
 
     public async Task<List<ServerPacket>> ReceiveAsync(int count)
     {
-        List<ServerPacket> messages = [];
+        var (messages, acks) = (new List<ServerPacket>(), new List<byte[]>());
         while (messages.Count < count)
         {
-            messages.Add(await ReceiveAsync());
+            var message = await ExpectAsync(Kind.Publish);
+            messages.Add(message);
+            if (message.Qos == 1)
+            {
+                acks.Add(Ack(Kind.PubAck, message.Id));
+            }
+            else
+            {
+                await AcknowledgeAsync(message);
+            }
+
+            // One write acknowledges all messages that have arrived.
+            if (acks is not [] && (start == end || messages.Count == count))
+            {
+                await SendAsync(acks);
+                acks.Clear();
+            }
         }
 
         return messages;
@@ -179,37 +196,59 @@ internal sealed class RawClient(Stream stream, int version) : IDisposable
     }
 
     /// <summary>Closes the connection without DISCONNECT.</summary>
-    public void Dispose() => input.Dispose();
+    public void Dispose() => stream.Dispose();
 
     private static ServerPacket Check(ServerPacket? packet, Kind kind)
     {
-        Assert.True(packet?.Kind == kind, $"expected {kind}, but got {packet?.ToString() ?? "the end of the connection"}");
-        return packet!;
+        if (packet?.Kind != kind)
+        {
+            Assert.Fail($"expected {kind}, but got {packet?.ToString() ?? "the end of the connection"}");
+        }
+
+        return packet;
     }
 
     private int NextId() => lastId = (lastId % ushort.MaxValue) + 1;
 
     private async Task<ServerPacket?> ReadFromStreamAsync()
     {
-        using var deadline = new CancellationTokenSource(Eventually.Deadline);
-        var (first, next, length) = (new byte[1], new byte[] { 128 }, 0);
-        try
-        {
-            await input.ReadExactlyAsync(first, deadline.Token);
-        }
-        catch (IOException)
+        if (!await FillAsync(1))
         {
             return null;
         }
 
-        for (var shift = 0; next[0] >= 128; shift += 7)
+        var (header, length) = (1, 0);
+        do
         {
-            await input.ReadExactlyAsync(next, deadline.Token);
-            length |= (next[0] & 127) << shift;
+            Assert.True(await FillAsync(++header), "the connection ends within a header");
+            length |= (input[start + header - 1] & 127) << (7 * (header - 2));
+        }
+        while (input[start + header - 1] >= 128);
+
+        Assert.True(await FillAsync(header + length), "the connection ends within a packet");
+        var (first, body) = (input[start], input[(start + header)..(start += header + length)]);
+        return new(first, body, version);
+    }
+
+    /// <summary>Returns false if the connection ends before the buffer has this many bytes.</summary>
+    private async ValueTask<bool> FillAsync(int count)
+    {
+        if (end - start < count)
+        {
+            var target = count > input.Length ? new byte[count] : input;
+            input.AsSpan(start..end).CopyTo(target);
+            (input, start, end) = (target, 0, end - start);
+            using var deadline = new CancellationTokenSource(Eventually.Deadline);
+            try
+            {
+                end += await stream.ReadAtLeastAsync(input.AsMemory(end), count - end, throwOnEndOfStream: false, deadline.Token);
+            }
+            catch (IOException)
+            {
+                return false;
+            }
         }
 
-        var body = new byte[length];
-        await input.ReadExactlyAsync(body, deadline.Token);
-        return new(first[0], body, version);
+        return end - start >= count;
     }
 }

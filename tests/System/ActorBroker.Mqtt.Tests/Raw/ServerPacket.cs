@@ -14,13 +14,14 @@ internal sealed class ServerPacket
     public ServerPacket(int first, byte[] body, int version)
     {
         (Kind, Flags, this.body) = ((Kind)(first >> 4), first & 15, body);
-        Assert.True(Kind == Kind.Publish ? Qos < 3 && (Qos > 0 || !IsDuplicate) : Flags == (Kind == Kind.PubRel ? 2 : 0), $"{first:X2}");
+        Assert.True(Kind == Kind.Publish ? Qos < 3 && (Qos > 0 || !IsDuplicate) : Flags == (Kind == Kind.PubRel ? 2 : 0), "invalid flags");
         Assert.True(version == 5 || Kind != Kind.Disconnect, "MQTT 3.1.1 has no DISCONNECT from the server");
         Topic = Kind == Kind.Publish ? ReadText() : "";
         IsSessionPresent = Kind == Kind.ConnAck && ReadNumber(1) == 1;
         if (Kind is not (Kind.ConnAck or Kind.PingResp or Kind.Disconnect) && (Kind != Kind.Publish || Qos > 0))
         {
-            Assert.NotEqual(0, Id = (int)ReadNumber(2));
+            Id = (int)ReadNumber(2);
+            Assert.True(Id > 0, "packet id 0");
         }
 
         var hasRest = Kind is Kind.Publish or Kind.SubAck or Kind.UnsubAck;
@@ -31,7 +32,7 @@ internal sealed class ServerPacket
         }
 
         Rest = body[at..];
-        Assert.True(hasRest || Rest.Length == 0, $"{Kind} has extra bytes");
+        Assert.True(hasRest || Rest.Length == 0, "extra bytes");
     }
 
     public Kind Kind { get; }
@@ -88,7 +89,7 @@ internal sealed class ServerPacket
             });
         }
 
-        Assert.Equal(end, at);
+        Assert.True(end == at, "a property extends beyond its list");
     }
 
     private long ReadNumber(int bytes) => body[at..(at += bytes)].Aggregate(0L, static (value, next) => (value << 8) | next);
