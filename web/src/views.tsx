@@ -42,6 +42,7 @@ const all: readonly View[] = [
     { name: "Topics", path: "topics", key: "t", needs: "/topics", apart: true, page: later(async () => (await import("./views/Topics")).Topics) },
     { name: "Queues", path: "queues", key: "u", needs: () => session.value?.queues === true,
         page: later(async () => (await import("./views/Queues")).Queues) },
+    { name: "MQTT", path: "mqtt", key: "m", needs: "/mqtt/clients", page: later(async () => (await import("./views/Mqtt")).Mqtt) },
     { name: "Schemas", path: "schemas", key: "h", needs: "/schemas", page: later(async () => (await import("./views/Schemas")).Schemas) },
     { name: "Connectors", path: "connectors", key: "k", needs: () => session.value?.connect === true,
         page: later(async () => (await import("./views/Connectors")).Connectors) },

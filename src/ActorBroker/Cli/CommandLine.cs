@@ -36,7 +36,7 @@ internal static class CommandLine
         "streams-groups", "transactions", "get-offsets", "delete-records", "configs", "client-metrics", "features", "api-versions", "users", "acls", "quotas", "tokens",
         "certificates", "reassign", "elect", "log-dirs", "dump-log", "storage", "perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer",
         "verify-share-consumer",
-        "queues", "schemas", "connectors", "connect", "sql", "backup", "restore", "links", "apply", "export", "contexts", "completion",
+        "queues", "mqtt", "schemas", "connectors", "connect", "sql", "backup", "restore", "links", "apply", "export", "contexts", "completion",
     ];
 
     public static bool IsCommand(string name) => Names.Contains(name);
@@ -146,6 +146,7 @@ internal static class CommandLine
         "verify-consumer" => VerifyConsumerCommand.Build(context),
         "verify-share-consumer" => VerifyShareConsumerCommand.Build(context),
         "queues" => Queues.QueuesCommand.Build(context),
+        "mqtt" => Devices.MqttCommand.Build(context),
         "connectors" => Connectors.ConnectorsCommand.Build(context),
         "schemas" => SchemasCommand.Build(context),
         "connect" => ConnectCommand.Build(context),

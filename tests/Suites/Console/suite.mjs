@@ -11,6 +11,7 @@ import { flow } from "./flow.mjs";
 import { links } from "./links.mjs";
 import { logins } from "./logins.mjs";
 import { connectors } from "./connectors.mjs";
+import { mqtt } from "./mqtt.mjs";
 import { queues } from "./queues.mjs";
 import { schemas } from "./schemas.mjs";
 import { sql } from "./sql.mjs";
@@ -189,6 +190,7 @@ const base = cluster.console();
 const browser = await launch();
 
 const flowOnItsOwnNode = () => part("the flow diagram", () => flow({ browser, work, check, eventually }));
+const theDevices = () => part("MQTT clients are inspected and removed", () => mqtt({ browser, work, check, eventually }));
 const theQueues = () => part("queues are inspected, replayed and purged", () => queues({ browser, work, check, eventually }));
 const theDemo = (picturePath) => part("the demo", () => demo({ browser, check, picturePath }));
 
@@ -211,6 +213,7 @@ async function everything() {
     await part("a group shows uncommitted partitions", () => uncommitted(stories));
     await flowOnItsOwnNode();
     await theQueues();
+    await theDevices();
     await theDemo(short ? null : join(pictures, "demo.png"));
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));
@@ -244,6 +247,7 @@ try {
     const only = {
         "--flow": flowOnItsOwnNode,
         "--queues": theQueues,
+        "--mqtt": theDevices,
         "--demo": () => theDemo(join(pictures, "demo.png")),
         "--logins": () => part("logins", () => logins({ browser, work, check, eventually, get, picture: () => {} })),
     };

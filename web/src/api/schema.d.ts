@@ -443,6 +443,74 @@ export interface components {
             /** Format: int64 */
             throttle?: null | number;
         };
+        MqttClientBody: {
+            clientId: string;
+        };
+        MqttClientDetails: {
+            client: components["schemas"]["MqttClientRow"];
+            subscriptions: components["schemas"]["MqttSubscriptionRow"][];
+        };
+        MqttClientRow: {
+            clientId: string;
+            principal: string;
+            address: string;
+            /** Format: int32 */
+            node: null | number;
+            protocol: string;
+            transport: null | string;
+            /** Format: int32 */
+            keepAliveSeconds: null | number;
+            /** Format: int64 */
+            expirySeconds: null | number;
+            /** Format: int64 */
+            connectedMs: number;
+            /** Format: int64 */
+            disconnectedMs: null | number;
+            /** Format: int32 */
+            subscriptions: number;
+            /** Format: int64 */
+            queued: number;
+            /** Format: int32 */
+            inFlight: number;
+            willTopic: null | string;
+        };
+        MqttClients: {
+            /** Format: int32 */
+            matches: number;
+            /** Format: int32 */
+            connected: number;
+            /** Format: int32 */
+            offline: null | number;
+            clients: components["schemas"]["MqttClientRow"][];
+            omissions: string[];
+        };
+        MqttGroupRow: {
+            filter: string;
+            /** Format: int32 */
+            members: number;
+            /** Format: int32 */
+            connected: number;
+            /** Format: int64 */
+            queued: number;
+        };
+        MqttSubscriptionRow: {
+            clientId: string;
+            filter: string;
+            /** Format: int32 */
+            qos: number;
+            noLocal: boolean;
+            retainAsPublished: boolean;
+            /** Format: int32 */
+            id: null | number;
+            connected: boolean;
+        };
+        MqttSubscriptions: {
+            /** Format: int32 */
+            matches: number;
+            subscriptions: components["schemas"]["MqttSubscriptionRow"][];
+            groups: components["schemas"]["MqttGroupRow"][];
+            omissions: string[];
+        };
         NamedPartition: {
             topic: string;
             /** Format: int32 */
@@ -855,6 +923,35 @@ export interface components {
             time?: null | number;
             /** Format: int64 */
             by?: null | number;
+        };
+        RetainedBody: {
+            topic: string;
+        };
+        RetainedDetails: {
+            topic: string;
+            kafkaTopic: string;
+            /** Format: int64 */
+            timestampMs: number;
+            payload: components["schemas"]["Shown"];
+            headers: components["schemas"]["MessageHeader"][];
+            masked: boolean;
+        };
+        RetainedMessages: {
+            /** Format: int32 */
+            matches: number;
+            messages: components["schemas"]["RetainedRow"][];
+            omissions: string[];
+        };
+        RetainedReadBody: {
+            topic: string;
+            format?: null | string;
+        };
+        RetainedRow: {
+            topic: string;
+            kafkaTopic: string;
+            /** Format: int64 */
+            timestampMs: number;
+            payload: components["schemas"]["Shown"];
         };
         SecurityFeatures: {
             authorizer: null | boolean;

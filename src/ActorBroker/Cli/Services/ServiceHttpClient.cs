@@ -48,6 +48,9 @@ internal sealed class ServiceHttpClient : IDisposable
     /// <summary>Gets the time to wait for a response. The default is 100 seconds.</summary>
     public TimeSpan Timeout { get => http.Timeout; init => http.Timeout = value; }
 
+    /// <summary>Adds a header to all later requests.</summary>
+    public void AddHeader(string name, string value) => http.DefaultRequestHeaders.Add(name, value);
+
     public async Task<HttpResponseMessage> SendAsync(
         HttpMethod method, string path, JsonNode? body, HttpCompletionOption completion, CancellationToken cancellation)
     {

@@ -1,5 +1,6 @@
 using ActorBroker.WebConsole.Cluster;
 using ActorBroker.WebConsole.ClusterLinks;
+using ActorBroker.WebConsole.Devices;
 using ActorBroker.WebConsole.Flow;
 using ActorBroker.WebConsole.Groups;
 using ActorBroker.WebConsole.Http;
@@ -37,6 +38,8 @@ internal static class ApiRoutes
         GroupEndpoints.Map(routes);
         ShareGroupEndpoints.Map(routes);
         TransactionEndpoints.Map(routes);
+        MqttClientEndpoints.Map(routes);
+        new RetainedEndpoints(registries).Map(routes);
         ReassignmentEndpoints.Map(routes);
         new BalancingEndpoints().Map(routes);
         ClusterLinkEndpoints.Map(routes);

@@ -1,6 +1,7 @@
 using ActorBroker.Http;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
+using ActorBroker.WebConsole.Devices;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Messages.Reading;
 using ActorBroker.WebConsole.Sso;
@@ -20,6 +21,9 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
     private const int MaxLoginBytes = 64 * 1024;
 
     private volatile ConsoleServices? services;
+
+    /// <summary>Gets the factory of the connection to the MQTT service; null outside a node.</summary>
+    public Func<IServiceDirectory, IConsoleMqtt>? OpenMqtt { get; init; }
 
     public bool HasSessions => services?.Sessions.HasSessions == true;
 
@@ -42,13 +46,17 @@ internal sealed class ConsoleService(IConsoleNode node, bool asksForCertificates
         var secrets = from owned in context.Inventory.OwnedTopics()
                       where owned.Topic.Secrets is not null
                       select MaskingRule.TryParse($"{owned.Topic.Name}:{owned.Topic.Secrets}")!;
-        var options = context.Options.Console with { Masking = [.. context.Options.Console.Masking, .. secrets] };
+        var options = context.Options.Console with
+        {
+            Masking = [.. context.Options.Console.Masking, .. secrets, .. RetainedEndpoints.StateMasksOf(context.Options)],
+        };
         services = new ConsoleServices(options, node, sessions, context.Loggers.CreateLogger("ActorBroker.Console"), stopping)
         {
             Sso = options.Oidc.Issuer is null ? null
                 : new SingleSignOn(context.Node, sessions, context.Loggers.CreateLogger("ActorBroker.Http")),
             RegistryHost = context.Options.Registry.Enabled && context.Node is not ExternalNode ? context : null,
             Host = context.Node is ExternalNode ? null : context,
+            Mqtt = OpenMqtt?.Invoke(context.Services),
             Inventory = context.Inventory,
             Time = context.Time,
             HasConfiguredMasks = context.Options.Console.Masking.Count > 0,

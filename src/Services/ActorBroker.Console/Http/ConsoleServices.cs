@@ -27,6 +27,9 @@ internal sealed record ConsoleServices(ConsoleOptions Options, IConsoleNode Node
     /// <summary>Gets single sign-on; null if it is disabled.</summary>
     public ISingleSignOn? Sso { get; init; }
 
+    /// <summary>Gets the MQTT service; null for a <c>ConsoleServer</c>.</summary>
+    public IConsoleMqtt? Mqtt { get; init; }
+
     public bool HasConnect { get; init; }
 
     public bool HasSql { get; init; }

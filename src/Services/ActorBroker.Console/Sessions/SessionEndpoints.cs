@@ -52,6 +52,7 @@ internal static class SessionEndpoints
         var services = request.Services;
         var available = from route in routes.Routes
                         where services.RegistryHost is not null || !route.Path.StartsWith("/schemas", StringComparison.Ordinal)
+                        where services.Mqtt is not null || !route.Path.StartsWith("/mqtt", StringComparison.Ordinal)
                         select $"{route.Method} {route.Path}";
         var info = services.Sessions.Describe(session, ["GET /openapi.json", .. available]);
         return request.AnswerAsync(

@@ -60,8 +60,9 @@ public sealed partial class UnusedServicesTests
                 await http.GetStringAsync(path);
             }
 
+            await http.GetStringAsync("/api/v1/mqtt/clients");
             var maps = $"/proc/{cluster.Processes.First().Id}/maps";
-            Assert.DoesNotMatch(@"ActorBroker\.(Amqp|Queues)", await File.ReadAllTextAsync(maps));
+            Assert.DoesNotMatch(@"ActorBroker\.(Amqp|Queues|Mqtt)", await File.ReadAllTextAsync(maps));
             Assert.Equal("[]", await http.GetStringAsync("/rabbitmq/api/queues"));
             Assert.Contains("ActorBroker.Queues.dll", await File.ReadAllTextAsync(maps));
         }
@@ -85,6 +86,6 @@ public sealed partial class UnusedServicesTests
     }
 
     [GeneratedRegex(@"/(ActorBroker\.(Backup|Balancing|Client|Connect|Console|Http|Mirroring|Rest|Schema|Sql|Streams|Tiering)"
-        + @"|ActorBroker\.(Amqp|Queues|Services\.Runtime)|AWSSDK|Microsoft\.AspNetCore)[\w.]*\.dll")]
+        + @"|ActorBroker\.(Amqp|Mqtt|Queues|Services\.Runtime)|AWSSDK|Microsoft\.AspNetCore)[\w.]*\.dll")]
     private static partial Regex ServiceAssembly();
 }
