@@ -4,7 +4,7 @@ using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Diagnosis;
 
-/// <summary>Reports services that have failed or could not open their port, failing queries, and queues with problems.</summary>
+/// <summary>Reports services that have failed or could not open their port, failing queries, and problems of queues and MQTT.</summary>
 internal static partial class ServiceChecks
 {
     private const string EntryName = Model.Configs.ServiceProblemsEntry.Name;
@@ -42,6 +42,11 @@ internal static partial class ServiceChecks
             return Finding.Problem(text, $"Check the queue with actorbroker queues --describe, and see {logs}") with { Reporters = nodes };
         }
 
+        if (MqttProblem().Match(problem) is { Success: true, Groups: [_, { Value: var detail }] } && MqttChecks.Of(detail) is { } finding)
+        {
+            return finding with { Reporters = nodes };
+        }
+
         return FailingQuery().Match(problem) is { Success: true, Groups: [_, { Value: var id }] }
             ? Finding.Problem($"persistent query {id} is failing", $"Run the SQL statement EXPLAIN {id} to see its errors, or check {logs}")
                 with { Reporters = nodes, Subject = new(InventoryObject.Query, id) }
@@ -57,4 +62,7 @@ internal static partial class ServiceChecks
 
     [GeneratedRegex(@"^the queues service is unhealthy: (queue '.*)$")]
     private static partial Regex QueueProblem();
+
+    [GeneratedRegex("^the mqtt service is unhealthy: (.*)$")]
+    private static partial Regex MqttProblem();
 }
