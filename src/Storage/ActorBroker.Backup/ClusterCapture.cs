@@ -55,6 +55,14 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
             }
         }
 
+        foreach (var (state, input) in MqttInputs.Of(inventory))
+        {
+            if (copied.Contains(state) && visible.Contains(input) && !copied.Contains(input))
+            {
+                progress.Warn($"The backup has the MQTT sessions, but not their waiting messages in topic {input}. Include that topic.");
+            }
+        }
+
         var settings = (groups ?? previous?.Settings.Where(static saved => saved.Type == ConfigResourceType.Group) ?? [])
             .Concat(others ?? []);
         var skipped = visible.Except(copied).Order(StringComparer.Ordinal);

@@ -38,6 +38,12 @@ internal sealed class ManagedTopics
                 : $"the result may include managed topics. Grant {Reason}.");
         }
 
+        foreach (var service in forPruning ? found.services!.Objects : [])
+        {
+            found.Add($"service {service.Name}", service.Resources.Where(static one => one.Use == InventoryUse.Reads)
+                .Select(static one => one.Name));
+        }
+
         if (forPruning && (await target.MayHaveStateAsync("connect") || await target.MayHaveStateAsync("sql")))
         {
             var inventory = await target.ReadInventoryAsync();

@@ -22,6 +22,9 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
     /// <summary>Gets or sets the source's topics with secrets, which must not be mirrored under a name that has no protection.</summary>
     public IReadOnlyList<string> Sensitive { get; set; } = [.. Inventory.Of(options).SensitiveTopics()];
 
+    /// <summary>Gets or sets the source's topics with MQTT messages. Sessions only refer to them, so they follow the service.</summary>
+    public IReadOnlyList<string> MqttTopics { get; set; } = [];
+
     /// <summary>Gets or sets where the source's schemas go; null until the source's topics are known.</summary>
     public SchemaRoute? Schemas { get; set; }
 
@@ -47,7 +50,8 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
         {
             (Inventory.Registry, _) => Schemas is not { Mirror: not null } and not { IsBlocked: true },
             ({ } service, var isState) => isState && Carried.Contains(service),
-            _ => (MatchesPattern(sourceTopic) && !IsSensitive(sourceTopic)) || (CarriesQueues && QueueTopicRules.HasQueueName(name)),
+            _ => (MatchesPattern(sourceTopic) && !IsSensitive(sourceTopic)) || (CarriesQueues && QueueTopicRules.HasQueueName(name))
+                || (Carried.Contains(Inventory.Mqtt) && MqttTopics.Contains(name)),
         };
         return isSelected && !IsInternal(sourceTopic) && !IsInternal(name) ? name : null;
     }
@@ -92,6 +96,6 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
     private (string? Service, bool IsState) FindOwner(InventoryResourceType type, string name) => (
         from service in inventory.Objects
         from resource in service.Resources
-        where resource.Type == type && resource.Covers(name)
+        where resource.Type == type && resource.Use != InventoryUse.Reads && resource.Covers(name)
         select ((string?)service.Name, resource.IsState)).FirstOrDefault();
 }

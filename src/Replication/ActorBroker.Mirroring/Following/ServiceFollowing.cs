@@ -34,6 +34,12 @@ internal sealed class ServiceFollowing(FollowingSession session)
         (scope.Carried, Hints) = (selection.Carried, selection.Hints);
         scope.Sensitive = [.. inventory.SensitiveTopics().Union(remote.SensitiveTopics()).Union(Inventory.Of(new()).SensitiveTopics())];
         scope.Reserved = [.. ServicesWithOwnState().SelectMany(static service => service.Resources)];
+        scope.MqttTopics = MqttTopicsOf(remote) is [_, ..] listed ? listed : MqttTopicsOf(inventory);
+        if (scope.Carried.Contains(Inventory.Mqtt) && FindUnusedMqttTopics() is { } difference)
+        {
+            selection.Warnings.Add(difference);
+        }
+
         foreach (var (service, topic) in isActorBroker == true ? selection.Unlisted : [])
         {
             if (await IsHiddenAsync(topic, cancellation).ConfigureAwait(false))
@@ -129,6 +135,24 @@ internal sealed class ServiceFollowing(FollowingSession session)
 
         static bool IsGroup(InventoryResource resource) => resource is { Type: InventoryResourceType.Group, Use: InventoryUse.Owns };
     }
+
+    /// <summary>Returns nothing for a node without an MQTT listener.</summary>
+    private static List<string> MqttTopicsOf(Inventory services) =>
+    [
+        .. services.Objects.Where(static service => service.Name == Inventory.Mqtt).SelectMany(static service => service.Resources)
+            .Where(static resource => resource.Use == InventoryUse.Reads).Select(static resource => resource.Name),
+    ];
+
+    /// <summary>Returns a warning if the source's MQTT sessions would not get their waiting messages after a switch.</summary>
+    private string? FindUnusedMqttTopics() => (session.Scope.MqttTopics, MqttTopicsOf(inventory)) switch
+    {
+        ([], _) => "The link carries MQTT sessions, but failed to find out which topics hold their messages. Include those topics in "
+            + "--topics, and set an MQTT listener on every broker.",
+        (var carried, [_, ..] own) when carried.Except(own).ToList() is [_, ..] unused =>
+            $"After a switch, MQTT sessions lose their waiting messages in {string.Join(", ", unused)}. Set mqtt.topic and mqtt.rules to "
+            + "the same values in both clusters.",
+        _ => null,
+    };
 
     private bool IsQueue(string mirror) =>
         session.Scope.CarriesQueues && QueueTopicRules.IsQueue(mirror, session.Image.ConfigOf(Metadata.ConfigResource.Topic(mirror)));

@@ -42,6 +42,7 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
         await groups.CheckAsync(cancellation);
         await security.CheckAsync(cancellation);
         NameOmissions();
+        services.WarnAboutMqtt(Topics);
         await services.WarnAboutSchemasAsync(client, Topics, cancellation);
         WarnAboutContentsIf(ScansFirst);
         if (request.IsDryRun)
