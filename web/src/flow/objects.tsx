@@ -14,7 +14,7 @@ const kinds: Record<string, [string, string]> = {
     group: ["Group", "M2 6h8v7.5H2zM5.5 6V2.5H14V10h-4"],
     queue: ["Queue", "M2 4h8M2 8h12M2 12h8M11.5 5.5 14 8l-2.5 2.5"],
     exchange: ["Exchange", "M2 8h5l6-4.5M7 8h7M7 8l6 4.5"],
-    devices: ["MQTT devices", "M4.5 4.5h7v7h-7zM6.5 2v2.5M9.5 2v2.5M6.5 11.5V14M9.5 11.5V14M2 8h2.5M11.5 8H14"],
+    devices: ["Devices", "M4.5 4.5h7v7h-7zM6.5 2v2.5M9.5 2v2.5M6.5 11.5V14M9.5 11.5V14M2 8h2.5M11.5 8H14"],
     connector: ["Connector", "M6 2v3M10 2v3M4 5h8v2.5a4 4 0 0 1-8 0zM8 11.5V14"],
     query: ["Query", "M2 3h12L9.5 8.5V13l-3-1.5v-3z"],
     application: ["Application", "M8 2l5.5 3v6L8 14l-5.5-3V5zM2.5 5 8 8l5.5-3M8 8v6"],

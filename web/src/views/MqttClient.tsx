@@ -50,7 +50,7 @@ export function ClientDialog({ clientId, changed, onClose }: { clientId: string;
         <Dialog title={`Client ${name}`} wide onClose={onClose}>
             <Show of={loaded}>
                 {({ client, subscriptions }) => (
-                    <>
+                    <div class="dialog-parts">
                         <Details client={client} />
                         <Table label="Subscriptions of the client" rows={subscriptions} columns={subscriptionColumns}
                             rowKey={(one) => one.filter} empty={<p>No subscriptions.</p>} />
@@ -61,7 +61,7 @@ export function ClientDialog({ clientId, changed, onClose }: { clientId: string;
                             {has("POST", "/mqtt/clients/end-session")
                                 && <button type="button" class="small danger" onClick={() => setAction("end-session")}>End session</button>}
                         </div>
-                    </>
+                    </div>
                 )}
             </Show>
         </Dialog>

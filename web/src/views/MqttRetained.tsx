@@ -50,7 +50,7 @@ function RetainedDialog({ topic, changed, onClose }: { topic: string; changed: (
         <Dialog title={name} wide onClose={onClose}>
             <Show of={loaded}>
                 {({ kafkaTopic, timestampMs, headers, payload, masked }) => (
-                    <>
+                    <div class="dialog-parts">
                         <dl class="pairs">
                             <dt>Time</dt><dd>{time(timestampMs, true)}</dd>
                             <dt>Kafka topic</dt><dd><a href={route("topics", kafkaTopic, "messages")}>{kafkaTopic}</a></dd>
@@ -72,7 +72,7 @@ function RetainedDialog({ topic, changed, onClose }: { topic: string; changed: (
                             {has("POST", "/mqtt/retained/delete")
                                 && <button type="button" class="small danger" onClick={() => setDeleting(true)}>Delete</button>}
                         </div>
-                    </>
+                    </div>
                 )}
             </Show>
         </Dialog>
