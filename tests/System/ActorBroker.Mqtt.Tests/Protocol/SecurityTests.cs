@@ -49,9 +49,8 @@ public sealed class SecurityTests : RawTest
     {
         await StartSecuredAsync(static options => options.Config("mqtt.permissions", "allow all %u").Sasl =
             new() { EnabledMechanisms = ["PLAIN", "OAUTHBEARER"], OAuthBearer = new() { AllowsUnsecured = true } });
-        string[] parts = ["""{"alg":"none"}""", $$"""{"sub":"tom","iat":1,"exp":{{Kafka.Now.ToUnixTimeSeconds() + 3600}}}""", ""];
-        var login = new Login { Password = string.Join('.', parts.Select(static part => Base64Url.EncodeToString(Utf8(part)))) };
-        var client = await ConnectAsync(login);
+        Assert.Equal(0x86, await RejectionOfAsync(WithToken(hours: -1)));
+        var client = await ConnectAsync(WithToken(hours: 1));
         Assert.Equal((0, 0x87), (await client.TryPublishAsync(new("tom")), await client.TryPublishAsync(new("admin"))));
 
         await Kafka.SettleAsync();
@@ -59,7 +58,13 @@ public sealed class SecurityTests : RawTest
 
         // DISCONNECT cannot have the code for a wrong password.
         await client.ExpectClosedAsync(0x87, 0x98, 0xA0);
-        Assert.Equal(0x86, await RejectionOfAsync(login));
+
+        Login WithToken(int hours)
+        {
+            var expiry = Kafka.Now.AddHours(hours).ToUnixTimeSeconds();
+            string[] parts = ["""{"alg":"none"}""", $$"""{"sub":"tom","iat":1,"exp":{{expiry}}}""", ""];
+            return new() { Password = string.Join('.', parts.Select(static part => Base64Url.EncodeToString(Utf8(part)))) };
+        }
     }
 
     [Fact]
@@ -134,6 +139,8 @@ public sealed class SecurityTests : RawTest
         var offline = await OfflineSubscriberAsync(Topic, 1, As("alice") with { IsClean = false, Expiry = 1000 });
         var (alice, admin) = (await SubscriberAsync(Topic, 1, As("alice")), await ConnectAsync(As("admin")));
 
+        // A connection caches its decisions for a second, and then forgets all. A denied publish shows that it has.
+        await alice.PublishAsync("probe", "");
         await Kafka.Admin.Acls.DeleteAsync([new() { ResourceName = "mqtt" }]);
         await Eventually.Holds(async () => await alice.TryPublishAsync(new("probe")) == 0x87);
         await admin.PublishAsync(Topic, "secret");
@@ -150,7 +157,8 @@ public sealed class SecurityTests : RawTest
     public async Task Permissions_confine_a_device_to_its_own_topics()
     {
         await StartSecuredAsync(static options => options.Config(
-            "mqtt.permissions", "allow all users/%u/#; allow publish devices/%c; deny all users/%u/private; allow all # for User:admin"));
+            "mqtt.permissions",
+            """["allow all users/%u/#", "allow publish devices/%c", "deny all users/%u/private", "allow all # for User:admin"]"""));
         var (alice, admin) = (await ConnectAsync(As("alice") with { Id = "d1" }), await ConnectAsync(As("admin")));
 
         foreach (var (topic, code) in new[]
@@ -181,7 +189,7 @@ public sealed class SecurityTests : RawTest
         string[] names = ["+", "#", "bob/a", "/", "$SYS", "%c"];
         await StartSecuredAsync(options =>
         {
-            options.Config("mqtt.permissions", "allow all u/%u/#; allow all c/%c/#; allow all %c/status");
+            options.Config("mqtt.permissions", """["allow all u/%u/#", "allow all c/%c/#", "allow all %c/status"]""");
             Array.ForEach(names, name => options.User(name, Password));
         });
 
@@ -208,7 +216,7 @@ public sealed class SecurityTests : RawTest
     [Fact]
     public async Task An_unchecked_user_name_gains_nothing_and_a_deny_rule_has_the_code_that_Paho_expects()
     {
-        await StartAsync("permissions=allow all u/%u/#; allow all test/#; deny subscribe test/nosubscribe");
+        await StartAsync("""permissions=["allow all u/%u/#", "allow all test/#", "deny subscribe test/nosubscribe"]""");
         var client = await ConnectAsync(new() { User = "bob", Password = "unchecked" });
 
         Assert.Equal(0x87, await client.TryPublishAsync(new("u/bob/a")));
