@@ -936,7 +936,7 @@ export interface components {
             headers: components["schemas"]["MessageHeader"][];
             masked: boolean;
         };
-        RetainedMessages: {
+        RetainedList: {
             /** Format: int32 */
             matches: number;
             messages: components["schemas"]["RetainedRow"][];

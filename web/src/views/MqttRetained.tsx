@@ -14,7 +14,7 @@ import { brief, ServerSearch, useSearch } from "./MqttParts";
 /** The retained messages that match a topic filter. */
 export function RetainedMessages(): JSX.Element {
     const filter = useSearch();
-    const loaded = useApi<Schemas["RetainedMessages"]>(`/mqtt/retained${query({ filter })}`, 10_000);
+    const loaded = useApi<Schemas["RetainedList"]>(`/mqtt/retained${query({ filter })}`, 10_000);
     const [picked, setPicked] = useState<string | null>(null);
     const { data } = loaded;
     const topic: Column<Retained> = { id: "topic", head: "Topic", value: (one) => one.topic, title: (one) => brief(one.topic),

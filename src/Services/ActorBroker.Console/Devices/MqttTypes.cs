@@ -16,7 +16,7 @@ internal sealed record MqttClientDetails(MqttClientRow Client, IReadOnlyList<Mqt
 internal sealed record MqttSubscriptions(
     int Matches, IReadOnlyList<MqttSubscriptionRow> Subscriptions, IReadOnlyList<MqttGroupRow> Groups, IReadOnlyList<string> Omissions);
 
-internal sealed record RetainedMessages(int Matches, IReadOnlyList<RetainedRow> Messages, IReadOnlyList<string> Omissions);
+internal sealed record RetainedList(int Matches, IReadOnlyList<RetainedRow> Messages, IReadOnlyList<string> Omissions);
 
 /// <param name="Payload">The start of the payload, after masking.</param>
 internal sealed record RetainedRow(string Topic, string KafkaTopic, long TimestampMs, Shown Payload);
@@ -37,7 +37,7 @@ internal sealed record RetainedReadBody(string Topic, string? Format = null);
 [JsonSerializable(typeof(MqttClients))]
 [JsonSerializable(typeof(MqttClientDetails))]
 [JsonSerializable(typeof(MqttSubscriptions))]
-[JsonSerializable(typeof(RetainedMessages))]
+[JsonSerializable(typeof(RetainedList))]
 [JsonSerializable(typeof(RetainedDetails))]
 [JsonSerializable(typeof(MqttClientBody))]
 [JsonSerializable(typeof(RetainedBody))]

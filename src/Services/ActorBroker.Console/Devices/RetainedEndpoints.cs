@@ -28,7 +28,7 @@ internal sealed class RetainedEndpoints(RecordRegistries registries)
     public void Map(RouteTable routes)
     {
         routes.Get("/mqtt/retained?filter&limit", "Lists the retained MQTT messages that match a topic filter, by default #.",
-            static () => DeviceJson.Default.RetainedMessages, ListAsync);
+            static () => DeviceJson.Default.RetainedList, ListAsync);
         routes.Ask("/mqtt/retained/read", "Returns a topic's retained message with its properties.",
             static () => DeviceJson.Default.RetainedReadBody, static () => DeviceJson.Default.RetainedDetails, ReadAsync);
         routes.Change("POST", "/mqtt/retained/delete", "Deletes a topic's retained message by publishing an empty one.",
@@ -92,7 +92,7 @@ internal sealed class RetainedEndpoints(RecordRegistries registries)
         Cut = true,
     };
 
-    private async Task<RetainedMessages> ListAsync(ConsoleRequest request)
+    private async Task<RetainedList> ListAsync(ConsoleRequest request)
     {
         var service = MqttClientEndpoints.FindService(request, AclOperation.Describe);
         var filter = request.Query("filter") is { Length: > 0 } given ? given : "#";
