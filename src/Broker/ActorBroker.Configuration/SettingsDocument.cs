@@ -284,7 +284,12 @@ internal sealed class SettingsDocument
     private void AddSetting(string source, string name, string value)
     {
         var key = WithoutRoot(name);
-        Add(source, $"{SettingKey.Root}.{key} = {HoconText.Value(value, ListenerKeys.Find(key)?.Kind)}");
+        var known = ListenerKeys.Find(key);
+
+        // The reader splits a list with its own separator. Super users can also be separated by commas here.
+        var hasOwnSeparator = known is { Separator: not ',' and var separator }
+            && (key != "authorizer.super-users" || value.Contains(separator, StringComparison.Ordinal));
+        Add(source, $"{SettingKey.Root}.{key} = {HoconText.Value(value, hasOwnSeparator ? null : known?.Kind)}");
     }
 
     /// <summary>Whether a name was meant as one of ours: otherwise a mistyped one was probably meant as Kafka's.</summary>

@@ -12,10 +12,10 @@ internal sealed class MqttMetrics(MqttCounters counters)
     private const int RecentMinutes = 15;
 
     /// <summary>The reasons that an operator should act on. Clients choose or learn of the others.</summary>
-    private static readonly DropReason[] Losses =
-        [DropReason.Unconfirmed, DropReason.InvalidKey, DropReason.QueueFull, DropReason.Retention, DropReason.RetainedFull];
+    private static readonly MessageDrop[] Losses =
+        [MessageDrop.Unconfirmed, MessageDrop.InvalidKey, MessageDrop.QueueFull, MessageDrop.Retention, MessageDrop.RetainedFull];
 
-    private readonly Dictionary<DropReason, (long Count, long RoseMs)> losses = [];
+    private readonly Dictionary<MessageDrop, (long Count, long RoseMs)> losses = [];
     private volatile string[] recentLosses = [];
     private volatile Levels levels = new([], 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
@@ -36,7 +36,7 @@ internal sealed class MqttMetrics(MqttCounters counters)
         Total("headers.omitted", () => counters.OmittedHeaders, "Record headers that subscribers did not get, because they are not text");
         meter.CreateObservableCounter(
             "actorbroker.mqtt.dropped",
-            () => Enum.GetValues<DropReason>().Select(reason => new Measurement<long>(
+            () => Enum.GetValues<MessageDrop>().Select(reason => new Measurement<long>(
                 counters.Dropped(reason), new KeyValuePair<string, object?>("reason", NameOf(reason)))),
             description: "Messages that did not reach the log or a subscriber, by reason");
 
@@ -92,7 +92,7 @@ internal sealed class MqttMetrics(MqttCounters counters)
         return true;
     }
 
-    private static string NameOf(DropReason reason) => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{reason}");
+    private static string NameOf(MessageDrop reason) => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{reason}");
 
     private sealed record Levels(
         string[] Problems, int Subscriptions, int Retained, long RetainedBytes, int Sessions, int Offline, long Queued, long InFlight,

@@ -118,7 +118,7 @@ internal sealed class MqttOperations(ServiceContext context, EngineHost host)
         var isAdministrator = caller.Allows(AclOperation.Alter, AclResourceType.Cluster);
         return await host.AskAsync(engine =>
         {
-            var rules = ClientAccess.PermissionsOf(engine.Sessions, caller.Principal, caller.Groups.Principals, "");
+            var rules = SessionAccess.PermissionsOf(engine.Sessions, caller.Principal, caller.Groups.Principals, "");
             Func<bool, string, bool> allows = (isPublish, topic) =>
                 isAdministrator || (rules.IsAllowed(isPublish, topic) && !rules.IsDenied(isPublish, topic));
             return (engine.Retained.Match(filter), allows);

@@ -136,11 +136,17 @@ internal sealed class PartitionClient : IAsyncDisposable
         cancellation);
 
     /// <summary>Appends a batch with acks=all, and returns the milliseconds for which the caller's quota requires a pause.</summary>
-    public Task<int> ProduceAsync(TopicPartition partition, byte[] batch, CancellationToken cancellation) => AtLeaderAsync(
+    public Task<int> ProduceAsync(TopicPartition partition, byte[] batch, CancellationToken cancellation) =>
+        ProduceAsync(partition, batch, null, cancellation);
+
+    /// <inheritdoc cref="ProduceAsync(TopicPartition, byte[], CancellationToken)"/>
+    /// <param name="sending">Is called before each attempt.</param>
+    public Task<int> ProduceAsync(TopicPartition partition, byte[] batch, Action? sending, CancellationToken cancellation) => AtLeaderAsync(
         partition,
         ConnectionPurpose.General,
         async leader =>
         {
+            sending?.Invoke();
             var data = new ProduceRequest.PartitionProduceData { Index = partition.Partition, Records = new MemoryRecords(batch) };
             var request = new ProduceRequest
             {

@@ -21,6 +21,10 @@ internal static partial class ServiceTrace
     [LoggerMessage(7103, LogLevel.Error, "The {Service} service failed to serve the client at {Address}")]
     public static partial void ConnectionFailed(ILogger logger, string service, EndPoint address, Exception error);
 
+    [LoggerMessage(7104, LogLevel.Warning,
+        "Closed {Count} new connection(s), because the node is near its limit of {Limit} open files. Raise the limit (ulimit -n)")]
+    public static partial void OutOfDescriptors(ILogger logger, long count, int limit);
+
     [LoggerMessage(7140, LogLevel.Information, "{Reason}")]
     public static partial void Dormant(ILogger logger, string reason);
 

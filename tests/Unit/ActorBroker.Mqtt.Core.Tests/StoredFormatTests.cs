@@ -8,7 +8,7 @@ namespace ActorBroker.Mqtt;
 /// <summary>These values are stored in released clusters. See docs/formats/mqtt.md.</summary>
 public sealed class StoredFormatTests
 {
-    private static readonly StoredMessage Will = new("status/a", "mqtt", [1, 2], 2, true, [97])
+    private static readonly SavedMessage Will = new("status/a", "mqtt", [1, 2], 2, true, [97])
     {
         Properties = [1, 1], ExpirySeconds = 60, TimestampMs = 5, At = new(1, 7),
     };
@@ -52,7 +52,7 @@ public sealed class StoredFormatTests
 
     [Fact]
     public void Group() => Check(
-        MqttJson.Default.StoredGroup, new([8], [new(0, 8, 9, 1)], [new(0, 3)]),
+        MqttJson.Default.StoredSharedGroup, new([8], [new(0, 8, 9, 1)], [new(0, 3)]),
         """{"next":[8],"backlog":[{"first":8,"end":9,"count":1}],"returned":[{"offset":3}]}""");
 
     [Fact]

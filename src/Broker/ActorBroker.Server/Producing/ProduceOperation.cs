@@ -1,5 +1,6 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Records;
@@ -167,7 +168,7 @@ internal sealed class ProduceOperation
     {
         // The registry must be able to write its own topic even if validation is the default for all topics.
         var check = new BatchSchemaCheck(broker.SchemaValidator, append.Partition.Id.Topic, rules, append.Batches);
-        if ((context.Connection.IsNode && context.ClientId != "actorbroker-mqtt") || check.PassesImmediately())
+        if ((context.Connection.IsNode && context.ClientId != CallerIdentity.RelayClientId) || check.PassesImmediately())
         {
             return false;
         }

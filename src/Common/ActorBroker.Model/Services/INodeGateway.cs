@@ -48,6 +48,9 @@ internal interface INodeGateway
 /// <summary>The principal and address for which a service acts.</summary>
 internal sealed record CallerIdentity(string Principal, IPAddress Address)
 {
+    /// <summary>The client id with which the node writes users' records. Unlike its own, they must pass schema validation.</summary>
+    public const string RelayClientId = "actorbroker-relay";
+
     /// <summary>Gets the node's own identity.</summary>
     public static CallerIdentity Node { get; } = new("Node:actorbroker", IPAddress.Loopback) { IsNode = true };
 

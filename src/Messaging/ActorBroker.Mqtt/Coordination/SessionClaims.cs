@@ -8,7 +8,7 @@ namespace ActorBroker.Mqtt.Coordination;
 /// A takeover gives the previous holder a moment to report its last acknowledgements, and whether its client had disconnected. Safety
 /// does not depend on that report, because a holder stores what it does beforehand.
 /// </remarks>
-internal sealed class SessionClaims(CoordinatorParts parts, SessionTable sessions, SubscriptionIndex index, WillPublisher wills)
+internal sealed class SessionClaims(CoordinatorParts parts, ClusterSessions sessions, SubscriptionIndex index, WillPublisher wills)
 {
     private const string TakenOver = "another connection has taken over the session";
     private const int HandoverMs = 3000;

@@ -31,7 +31,7 @@ internal sealed class SessionCoordinator
         claims = new(parts, Sessions, index, wills);
     }
 
-    public SessionTable Sessions { get; }
+    public ClusterSessions Sessions { get; }
 
     public IEnumerable<SharedGroup> Groups => index.Groups;
 
@@ -118,26 +118,14 @@ internal sealed class SessionCoordinator
         var streams = StateChanges.Decode(
             context, topic, StateKeys.Streams, stored.GetValueOrDefault(StateKeys.Streams), json.LogStreamArray,
             static all => all.Index().All(static one => one.Item is { Topic: not null } && one.Item.Number == one.Index)) ?? [];
-        index.Follow(
-            streams, StateChanges.Decode(
-                context, topic, StateKeys.Indexed, stored.GetValueOrDefault(StateKeys.Indexed), json.Int64Array, static _ => true));
+        var indexed = StateChanges.Decode(
+            context, topic, StateKeys.Indexed, stored.GetValueOrDefault(StateKeys.Indexed), json.Int64Array, static _ => true);
+        index.Follow(streams, indexed);
         Sessions.Load(stored);
         var ready = EngineContext.NewSignal();
-        foreach (var (key, will) in from one in stored
-                                    where one.Key.StartsWith(StateKeys.Will, StringComparison.Ordinal)
-                                    let will = StateChanges.Decode(
-                                        context, topic, one.Key, one.Value, json.StoredWill,
-                                        static will =>
-                                            will.Message is { Topic: not (null or ""), KafkaTopic: not null, ClientId: not null })
-                                    where will is not null
-                                    orderby will.Message.TimestampMs
-                                    select (one.Key, will))
-        {
-            wills.Start(key, will, ready.Task);
-        }
-
+        wills.Load(stored, ready.Task);
         stored.Clear();
-        context.Run((registry = new(parts, index, streams)).RunAsync());
+        context.Run((registry = new(parts, index, streams, FindUsedOffsets(streams.Length))).RunAsync());
         context.Run(index.StoreCheckpointsAsync());
         await context.UntilAsync(() => registry.Streams is not null || Writer.IsStopped);
 
@@ -146,6 +134,22 @@ internal sealed class SessionCoordinator
         early!.ForEach(Writer.Decide);
         early = null;
         ready.SetResult();
+    }
+
+    private long[] FindUsedOffsets(int streams)
+    {
+        var used = new long[streams];
+        var all = Sessions.All.SelectMany(session =>
+            (session.Stored.Subscriptions ?? []).Select(static one => one.Since).Append(index.EndsOf(session)));
+        foreach (var offsets in all.Concat(Groups.Select(static group => group.Next)))
+        {
+            for (var stream = 0; stream < Math.Min(streams, offsets?.Length ?? 0); stream++)
+            {
+                used[stream] = Math.Max(used[stream], offsets![stream]);
+            }
+        }
+
+        return used;
     }
 
     private void Decide(Action decision)

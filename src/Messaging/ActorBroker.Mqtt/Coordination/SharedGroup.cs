@@ -21,7 +21,7 @@ internal sealed class SharedGroup
     private int turn;
     private bool isScheduled;
 
-    public SharedGroup(CoordinatorParts parts, string filter, StoredGroup stored)
+    public SharedGroup(CoordinatorParts parts, string filter, StoredSharedGroup stored)
     {
         (this.parts, Filter, Pattern, next, wake) = (parts, filter, TopicFilters.PatternOf(filter)!, [.. stored.Next ?? []], Schedule);
         returned.AddRange(stored.Returned ?? []);
@@ -33,6 +33,9 @@ internal sealed class SharedGroup
     public string Pattern { get; }
 
     public IDictionary<CoordinatedSession, MqttSubscription> Members => members;
+
+    /// <inheritdoc cref="StoredSharedGroup.Next"/>
+    public long[] Next => next;
 
     public long Queued => backlog.Count + returned.Count;
 
@@ -48,6 +51,9 @@ internal sealed class SharedGroup
         Schedule();
         return true;
     }
+
+    /// <inheritdoc cref="OffsetBacklog.TrimBelow"/>
+    public long TrimBelow(int stream, long offset) => backlog.TrimBelow(stream, offset);
 
     /// <summary>Takes back a message that a member has not delivered.</summary>
     public void Return(StreamOffset position)
@@ -69,7 +75,8 @@ internal sealed class SharedGroup
     {
         if (members.Count > 0)
         {
-            parts.Writer.Changes.Put(StateKeys.Group + Filter, new(next, [.. backlog.Ranges], [.. returned]), MqttJson.Default.StoredGroup);
+            parts.Writer.Changes.Put(
+                StateKeys.Group + Filter, new(next, [.. backlog.Ranges], [.. returned]), MqttJson.Default.StoredSharedGroup);
         }
     }
 
@@ -139,4 +146,4 @@ internal sealed class SharedGroup
 }
 
 /// <summary>What the parts of one coordinator share.</summary>
-internal sealed record CoordinatorParts(EngineContext Context, MessageStore Store, StateWriter Writer, NodeLinks Links);
+internal sealed record CoordinatorParts(EngineContext Context, MessageStore Store, StateWriter Writer, CoordinatorLinks Links);

@@ -7,14 +7,20 @@ namespace ActorBroker.Mqtt.Coordination;
 
 /// <summary>Creates the Kafka topics of the nodes' rules, and numbers their partitions for the whole cluster.</summary>
 /// <remarks>When a partition's offsets change their meaning, its stream is closed, so that no stored offset is misread.</remarks>
-internal sealed class StreamRegistry(CoordinatorParts parts, SubscriptionIndex index, LogStream[] stored)
+/// <param name="used">The highest offsets in the stored state, by stream.</param>
+internal sealed class StreamRegistry(CoordinatorParts parts, SubscriptionIndex index, LogStream[] stored, long[] used)
 {
     private const int PollMs = 1000;
+    private const int TrimMs = 10_000;
+    private const int FirstCheckMs = 3000;
+    private const int ReplacedCheckMs = 10_000;
 
     private readonly Dictionary<string, string> problems = [];
     private readonly HashSet<string> refreshing = [];
     private readonly HashSet<string> current = [];
+    private readonly Dictionary<int, (long Offset, long DueMs)> starts = [];
     private LogStream[] decided = stored;
+    private bool isRunning;
     private bool isPublished;
 
     /// <summary>Gets the stored streams; null until those of the previous coordinator have been compared with their topics.</summary>
@@ -24,12 +30,17 @@ internal sealed class StreamRegistry(CoordinatorParts parts, SubscriptionIndex i
 
     private IMessageLogs Logs => parts.Store.Logs;
 
+    private IEnumerable<LogStream> Unchecked => decided.Where(stream => stream.End is null && !current.Contains(stream.Topic));
+
     public async Task RunAsync()
     {
-        // Only what the metadata shows must be known before the first client. An unavailable partition must not delay it.
+        // Clients must not refill a shortened log before that is noticed, but an unavailable partition may delay them only briefly.
+        var (context, tail) = (parts.Context, parts.Store.Tail);
+        await context.UntilAsync(() => tail.IsStarted || decided is [], FirstCheckMs);
+        isRunning = true;
         Refresh();
-        await parts.Context.UntilAsync(() => parts.Writer.IsStopped || decided.All(stream =>
-            stream.End is not null || current.Contains(stream.Topic) || Logs.Describe(stream.Topic)?.Origin == stream.Origin), 10_000);
+        await context.UntilAsync(() => !Unchecked.Any(), FirstCheckMs);
+        await context.UntilAsync(() => Unchecked.All(stream => Logs.Describe(stream.Topic)?.Origin == stream.Origin), ReplacedCheckMs);
         await parts.Writer.DecideAsync(() => Publish(decided));
         while (!parts.Writer.IsStopped)
         {
@@ -43,7 +54,7 @@ internal sealed class StreamRegistry(CoordinatorParts parts, SubscriptionIndex i
         var wanted = parts.Links.Open.SelectMany(static link => link.Topics).ToHashSet();
         foreach (var topic in wanted.Union(decided.Where(static stream => stream.End is null).Select(static stream => stream.Topic)))
         {
-            if (refreshing.Add(topic))
+            if (isRunning && refreshing.Add(topic))
             {
                 parts.Context.Run(
                     RefreshAsync(topic, wanted.Contains(topic) ? true : wanted.Count > 0 && parts.Links.AreComplete ? false : null));
@@ -77,6 +88,7 @@ internal sealed class StreamRegistry(CoordinatorParts parts, SubscriptionIndex i
             }
 
             current.Add(topic);
+            await TrimAsync(changes is [] && facts is not null ? open : []);
             problems.Remove(topic);
         }
         catch (IOException error)
@@ -87,14 +99,31 @@ internal sealed class StreamRegistry(CoordinatorParts parts, SubscriptionIndex i
         refreshing.Remove(topic);
     }
 
+    private async Task TrimAsync(LogStream[] streams)
+    {
+        foreach (var stream in streams)
+        {
+            if (starts.GetValueOrDefault(stream.Number) is var (known, dueMs) && dueMs <= parts.Context.UptimeMs)
+            {
+                var start = await Logs.FindStartAsync(stream.ToPartition());
+                starts[stream.Number] = (start, parts.Context.UptimeMs + TrimMs);
+                if (start > known)
+                {
+                    index.TrimBelow(stream.Number, start);
+                }
+            }
+        }
+    }
+
     /// <summary>Adds the streams of a partition that must be closed, and a new one without a number.</summary>
     private async Task CompareAsync(TopicPartition partition, TopicFacts facts, LogStream[] open, bool isWanted, List<LogStream> changes)
     {
         long? start = open is [] ? await Logs.FindEndAsync(partition, isStable: true) : 0;
         if (Array.Find(open, stream => stream.Partition == partition.Partition) is { } stream)
         {
-            // Only an unclean election or a mirror's truncation moves the end of a log backwards.
-            var reached = index.PositionOf(stream.Number);
+            // A power cut, an unclean election or a mirror's truncation can move the end of a log backwards.
+            var reached = Math.Max(index.PositionOf(stream.Number), parts.Store.Tail.PositionOf(stream.Number));
+            reached = Math.Max(reached, Math.Max(used.ElementAtOrDefault(stream.Number), parts.Store.Tail.StartOf(stream)));
             var kept = stream.Origin == facts.Origin ? long.MaxValue : facts.CopiedEnds.GetValueOrDefault(partition.Partition);
             var end = kept == 0 ? 0 : Math.Min(kept, await Logs.FindEndAsync(partition, isStable: false));
             start = stream.Origin != facts.Origin || end < reached || !isWanted ? end : null;

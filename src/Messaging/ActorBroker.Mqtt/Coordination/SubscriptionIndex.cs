@@ -27,7 +27,7 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
 
     public bool IsCurrent => positions.Index().All(one => !IsBehind(one.Index));
 
-    private LogTail Tail => parts.Store.Tail;
+    private MessageTail Tail => parts.Store.Tail;
 
     public long PositionOf(int stream) => positions.ElementAtOrDefault(stream);
 
@@ -51,7 +51,7 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
     }
 
     /// <param name="load">Returns a group's stored state while the coordinator is loading; null afterwards.</param>
-    public void Add(CoordinatedSession session, MqttSubscription subscription, Func<string, StoredGroup?>? load = null)
+    public void Add(CoordinatedSession session, MqttSubscription subscription, Func<string, StoredSharedGroup?>? load = null)
     {
         var filter = subscription.Filter;
         if (!TopicFilters.IsShared(filter))
@@ -91,7 +91,7 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
             groups.Remove(filter, out entry);
             entries.Remove(group.Pattern, entry!);
             parts.Writer.Changes.Delete(StateKeys.Group + filter);
-            parts.Context.Counters.Drop(DropReason.SessionEnded, group.Queued);
+            parts.Context.Counters.Drop(MessageDrop.SessionEnded, group.Queued);
         }
     }
 
@@ -104,8 +104,8 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         }
 
         var counters = parts.Context.Counters;
-        counters.Drop(DropReason.InvalidKey, block.InvalidKeys);
-        counters.Drop(DropReason.Retention, block.IsGone && entries.Count > 0 ? block.End - positions[stream] : 0);
+        counters.Drop(MessageDrop.InvalidKey, block.InvalidKeys);
+        counters.Drop(MessageDrop.Retention, block.IsGone && entries.Count > 0 ? block.End - positions[stream] : 0);
         counters.OmittedHeaders += block.OmittedHeaders;
         foreach (var message in entries.Count == 0 ? [] : block.Messages.AsSpan(block.IndexOf(positions[stream])))
         {
@@ -113,6 +113,19 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         }
 
         (positions[stream], hasMoved) = (block.End, true);
+    }
+
+    /// <summary>Removes deleted records from the backlogs that no node is reading, so that they do not take the room of new ones.</summary>
+    public void TrimBelow(int stream, long start)
+    {
+        foreach (var entry in own.Values.Concat(groups.Values).Where(static entry => entry.Session?.Holder is null))
+        {
+            if ((entry.Session?.Backlog.TrimBelow(stream, start) ?? entry.Group!.TrimBelow(stream, start)) is > 0 and var lost)
+            {
+                parts.Context.Counters.Drop(MessageDrop.Retention, lost);
+                hasMoved |= changed.Add(entry);
+            }
+        }
     }
 
     /// <summary>Starts reading the records that this node's tail has passed.</summary>
@@ -214,7 +227,7 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
                     return true;
                 }
 
-                parts.Context.Counters.Drop(DropReason.QueueFull, full == session ? 0 : 1);
+                parts.Context.Counters.Drop(MessageDrop.QueueFull, full == session ? 0 : 1);
                 full = session;
                 return false;
             }

@@ -23,7 +23,7 @@ internal sealed class WillPublisher(CoordinatorParts parts)
     public Task? FindPending(string clientId) => pending.GetValueOrDefault(clientId);
 
     /// <summary>Makes a will due, as a part of the current decision.</summary>
-    public void Add(StoredMessage message)
+    public void Add(SavedMessage message)
     {
         var (key, will) =
             ($"{StateKeys.Will}{parts.Context.NewToken()}", new StoredWill(message with { TimestampMs = parts.Context.NowMs }, null));
@@ -33,8 +33,23 @@ internal sealed class WillPublisher(CoordinatorParts parts)
         Start(key, will, stored.Task);
     }
 
-    /// <param name="ready">Completes when the will may be published.</param>
-    public void Start(string key, StoredWill will, Task ready)
+    /// <summary>Resumes the wills that an earlier coordinator has not finished.</summary>
+    /// <param name="ready">Completes when they may be published.</param>
+    public void Load(Dictionary<string, byte[]> stored, Task ready)
+    {
+        var (context, type) = (parts.Context, MqttJson.Default.StoredWill);
+        var due = from one in stored
+                  where one.Key.StartsWith(StateKeys.Will, StringComparison.Ordinal)
+                  let will = StateChanges.Decode(context, context.Options.SessionTopic, one.Key, one.Value, type, IsValid)
+                  where will is not null
+                  orderby will.Message.TimestampMs
+                  select (one.Key, Will: will);
+        due.ToList().ForEach(one => Start(one.Key, one.Will, ready));
+
+        static bool IsValid(StoredWill will) => will.Message is { Topic: not (null or ""), KafkaTopic: not null, ClientId: not null };
+    }
+
+    private void Start(string key, StoredWill will, Task ready)
     {
         var (clientId, done) = (Encoding.UTF8.GetString(will.Message.ClientId), EngineContext.NewSignal());
         var previous = FindPending(clientId);
@@ -84,7 +99,7 @@ internal sealed class WillPublisher(CoordinatorParts parts)
             await write.Completion.Task;
             if (write.State == WriteState.Refused)
             {
-                context.Counters.Drop(DropReason.Rejected);
+                context.Counters.Drop(MessageDrop.Rejected);
                 MqttTrace.WillDropped(context.Logger, MqttTrace.Quote(clientId), write.Failure!.Reason);
             }
 
@@ -95,7 +110,7 @@ internal sealed class WillPublisher(CoordinatorParts parts)
             }
         }
 
-        async Task<bool> TryBindAsync(WillWrite write, PartitionWriter writer)
+        async Task<bool> TryBindAsync(WillWrite write, PublishWriter writer)
         {
             try
             {

@@ -47,7 +47,17 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
     /// <summary>Observes background work. Ports cancel their operations when the service stops.</summary>
     public void Run(Task work) => _ = ObserveAsync(work);
 
-    public void Fail(Exception error) => fail(error);
+    /// <summary>Runs an action in the next turn, so that long work lets others proceed.</summary>
+    public void Later(Action action)
+    {
+        Run(RunAsync());
+
+        async Task RunAsync()
+        {
+            await Task.Yield();
+            action();
+        }
+    }
 
     public Task DelayAsync(long delayMs)
     {

@@ -1,7 +1,7 @@
 namespace ActorBroker.Mqtt.Core;
 
 /// <summary>Why a message did not reach the log or a subscriber.</summary>
-internal enum DropReason
+internal enum MessageDrop
 {
     /// <summary>A publish was denied, exceeded a limit, or was refused by its Kafka topic.</summary>
     Rejected,
@@ -37,7 +37,7 @@ internal enum DropReason
 /// <summary>The totals of one node. The engine writes them, and any thread may read them.</summary>
 internal sealed class MqttCounters
 {
-    private readonly long[] dropped = new long[Enum.GetValues<DropReason>().Length];
+    private readonly long[] dropped = new long[Enum.GetValues<MessageDrop>().Length];
 
     public long Published { get; set; }
 
@@ -64,7 +64,7 @@ internal sealed class MqttCounters
     /// <summary>Gets or sets how many records of the service's own topics could not be read.</summary>
     public long InvalidRecords { get; set; }
 
-    public long Dropped(DropReason reason) => dropped[(int)reason];
+    public long Dropped(MessageDrop reason) => dropped[(int)reason];
 
-    public void Drop(DropReason reason, long count = 1) => dropped[(int)reason] += count;
+    public void Drop(MessageDrop reason, long count = 1) => dropped[(int)reason] += count;
 }

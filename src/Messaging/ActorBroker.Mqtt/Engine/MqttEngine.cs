@@ -167,13 +167,15 @@ internal sealed class MqttEngine
     {
         if (block.IsGone && Sessions.Subscriptions.Count > 0)
         {
-            Context.Counters.Drop(DropReason.Retention, block.End - block.Start);
+            Context.Counters.Drop(MessageDrop.Retention, block.End - block.Start);
             MqttTrace.RecordsLost(Context.Logger, block.Start, block.End - 1, $"{stream.ToPartition()}");
         }
 
         foreach (var message in block.Messages)
         {
-            if (message.Retain)
+            // Write access to one Kafka topic must not replace the retained messages of another.
+            if (message.Retain && ((Retained.Find(message.Topic)?.KafkaTopic ?? stream.Topic) == stream.Topic
+                || Sessions.Rules.KafkaTopicOf(message.Topic) == stream.Topic))
             {
                 Retained.Apply(message);
             }

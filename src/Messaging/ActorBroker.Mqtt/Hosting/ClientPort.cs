@@ -9,7 +9,7 @@ namespace ActorBroker.Mqtt.Hosting;
 
 /// <summary>Moves bytes between a client and its connection in the engine. An idle client has only a small input buffer.</summary>
 /// <remarks>Only a read or write in progress runs outside the mailbox.</remarks>
-internal sealed class ClientPort : IClientPort
+internal sealed class ClientPort : IClientPort, ISharingOutput
 {
     private const int IdleBytes = 256;
     private const int BusyBytes = 32 << 10;
@@ -35,6 +35,10 @@ internal sealed class ClientPort : IClientPort
     private byte[] output = [];
     private int outputLength;
     private byte[] sending = [];
+
+    /// <summary>A payload that belongs at an index of the output. Further deliveries wait until it is sent.</summary>
+    private (int Index, ReadOnlyMemory<byte> Bytes) shared;
+    private (int Index, ReadOnlyMemory<byte> Bytes) sendingShared;
     private volatile int sendingLength;
     private int wantsWake;
     private bool isClosed;
@@ -50,7 +54,7 @@ internal sealed class ClientPort : IClientPort
 
     public string Transport => stream.Transport;
 
-    public int UnsentBytes => outputLength + sendingLength;
+    public int UnsentBytes => outputLength + shared.Bytes.Length + sendingLength;
 
     /// <summary>Gets a source that completes when the engine has closed the connection.</summary>
     public TaskCompletionSource Closed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -81,7 +85,7 @@ internal sealed class ClientPort : IClientPort
     {
         if (output.Length - outputLength < Math.Max(1, sizeHint))
         {
-            var larger = ArrayPool<byte>.Shared.Rent(Math.Max(MinOutputBytes, Math.Max(4 * output.Length, outputLength + sizeHint)));
+            var larger = ArrayPool<byte>.Shared.Rent(Math.Max(MinOutputBytes, Math.Max(2 * output.Length, outputLength + sizeHint)));
             output.AsSpan(0, outputLength).CopyTo(larger);
             Return(output);
             output = larger;
@@ -92,11 +96,24 @@ internal sealed class ClientPort : IClientPort
 
     public void Advance(int count) => outputLength += count;
 
+    public void Share(ReadOnlyMemory<byte> bytes)
+    {
+        if (shared.Bytes.IsEmpty)
+        {
+            shared = (outputLength, bytes);
+        }
+        else
+        {
+            this.Write(bytes.Span);
+        }
+    }
+
     public void Flush(bool awaitsRoom)
     {
         if (sendingLength == 0 && outputLength > 0)
         {
-            (sending, sendingLength, output, outputLength) = (output, outputLength, [], 0);
+            (sending, sendingShared, sendingLength) = (output, shared, outputLength + shared.Bytes.Length);
+            (output, outputLength, shared) = ([], 0, default);
             writes.Add(this);
         }
 
@@ -133,7 +150,17 @@ internal sealed class ClientPort : IClientPort
     {
         try
         {
-            await stream.WriteAsync(sending.AsMemory(0, sendingLength)).ConfigureAwait(false);
+            var (index, payload) = sendingShared;
+            if (!payload.IsEmpty)
+            {
+                await stream.WriteAsync(sending.AsMemory(0, index)).ConfigureAwait(false);
+                await stream.WriteAsync(payload).ConfigureAwait(false);
+            }
+
+            if (sending.AsMemory(index..(sendingLength - payload.Length)) is { IsEmpty: false } rest)
+            {
+                await stream.WriteAsync(rest).ConfigureAwait(false);
+            }
         }
         catch (Exception)
         {
@@ -141,7 +168,7 @@ internal sealed class ClientPort : IClientPort
         }
 
         Return(sending);
-        (sending, sendingLength) = ([], 0);
+        (sending, sendingShared, sendingLength) = ([], default, 0);
         WakeIfWanted();
     }
 

@@ -7,6 +7,9 @@ namespace ActorBroker.Mqtt.Hosting;
 /// <summary>A client's bytes, whether they travel directly or in WebSocket messages. One read and one write may be in progress.</summary>
 internal sealed class ClientStream(ServiceConnection connection, WebSocket? socket) : IDisposable
 {
+    /// <summary>TLS and WebSocket copy what they send.</summary>
+    private const int SliceBytes = 32 << 10;
+
     public string Transport => (socket is null, connection.IsEncrypted) switch
     {
         (true, false) => "mqtt",
@@ -19,8 +22,9 @@ internal sealed class ClientStream(ServiceConnection connection, WebSocket? sock
     public ValueTask<int> ReadAsync(Memory<byte> buffer) =>
         socket is null ? connection.Stream.ReadAsync(buffer) : ReadFrameAsync(socket, buffer);
 
-    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes) => socket is null
-        ? connection.Stream.WriteAsync(bytes)
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes) =>
+        bytes.Length > SliceBytes && (socket is not null || connection.IsEncrypted) ? WriteSlicesAsync(bytes)
+        : socket is null ? connection.Stream.WriteAsync(bytes)
         : socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, CancellationToken.None);
 
     /// <summary>Tells the client that nothing follows, at every layer.</summary>
@@ -51,5 +55,13 @@ internal sealed class ClientStream(ServiceConnection connection, WebSocket? sock
         }
         while (result is { MessageType: WebSocketMessageType.Binary, Count: 0 });
         return result.MessageType == WebSocketMessageType.Binary ? result.Count : 0;
+    }
+
+    private async ValueTask WriteSlicesAsync(ReadOnlyMemory<byte> bytes)
+    {
+        for (var start = 0; start < bytes.Length; start += SliceBytes)
+        {
+            await WriteAsync(bytes[start..Math.Min(bytes.Length, start + SliceBytes)]).ConfigureAwait(false);
+        }
     }
 }

@@ -50,7 +50,7 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
         }
         catch (KafkaException error) when (error.Error == ErrorCode.OffsetOutOfRange)
         {
-            var start = (await client.ListOffsetsAsync([partition], OffsetSpec.Earliest, stopping).ConfigureAwait(false))[partition];
+            var start = await FindStartAsync(partition).ConfigureAwait(false);
             return start > offset ? (null, start) : throw new IOException($"{partition} ends before offset {offset}", error);
         }
     }
@@ -88,6 +88,11 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
                     .ConfigureAwait(false))[partition],
                 stopping);
 
+    public Task<long> FindStartAsync(TopicPartition partition) => GuardAsync(
+        async () => (await ClientOf(partition, isWriter: false).ListOffsetsAsync([partition], OffsetSpec.Earliest, stopping)
+            .ConfigureAwait(false))[partition],
+        stopping);
+
     public TopicFacts? Describe(string topic)
     {
         if (context.FindTopic(topic) is not { TopicId: var id, PartitionCount: var count })
@@ -120,11 +125,17 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
         GuardAsync(
             async () =>
             {
+                var (batch, attempts) = (Encode(producerId, sequence, messages), 0);
                 try
                 {
-                    await ClientOf(partition, isWriter: true).ProduceAsync(partition, Encode(producerId, sequence, messages), stopping)
+                    await ClientOf(partition, isWriter: true).ProduceAsync(partition, batch, () => attempts++, stopping)
                         .ConfigureAwait(false);
                     return null;
+                }
+                catch (KafkaException error) when (attempts == 1 && error.Error is ErrorCode.InvalidProducerEpoch
+                    or ErrorCode.ProducerFenced or ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId)
+                {
+                    throw new StaleProducerException(error.Message);
                 }
                 catch (KafkaException error) when (error.Error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge
                     or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.PolicyViolation)
@@ -180,7 +191,7 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
             stopping.ThrowIfCancellationRequested();
             return clients.TryGetValue((partition, isWriter), out var client)
                 ? client
-                : clients[(partition, isWriter)] = new(context.Self, "actorbroker-mqtt", context.Options.Mqtt.RequestTimeoutMs);
+                : clients[(partition, isWriter)] = new(context.Self, CallerIdentity.RelayClientId, context.Options.Mqtt.RequestTimeoutMs);
         }
     }
 }

@@ -4,7 +4,7 @@ using ActorBroker.Mqtt.Messages;
 namespace ActorBroker.Mqtt.Logs;
 
 /// <summary>Reads older records for all sessions of a node. Each stream has one sweep, so sessions that return together share it.</summary>
-internal sealed class BlockCache(EngineContext context, IMessageLogs logs, LogTail tail)
+internal sealed class BlockCache(EngineContext context, IMessageLogs logs, MessageTail tail)
 {
     private const int MaxBlocks = 4096;
     private const int MessageOverhead = 300;

@@ -15,6 +15,9 @@ internal interface IMessageLogs
     /// <param name="isStable">Whether to stop at the first open transaction, as reads do.</param>
     Task<long> FindEndAsync(TopicPartition partition, bool isStable);
 
+    /// <summary>Returns the first offset that retention has not deleted.</summary>
+    Task<long> FindStartAsync(TopicPartition partition);
+
     /// <summary>Returns null if the topic does not exist.</summary>
     TopicFacts? Describe(string topic);
 
@@ -73,3 +76,6 @@ internal sealed record LogBlock(long Start, long End, MqttMessage[] Messages)
 
 /// <summary>Why a message is certainly not stored.</summary>
 internal sealed record PublishRefusal(ReasonCode Code, string Reason);
+
+/// <summary>A batch is certainly not stored, because the partition accepts no more from its producer id.</summary>
+internal sealed class StaleProducerException(string message) : IOException(message);

@@ -8,10 +8,13 @@ internal sealed class MessageStore
 {
     private const int RetryMs = 200;
 
+    /// <summary>The number of unwanted records after which a search lets others proceed.</summary>
+    private const int MaxExamined = 5000;
+
     private readonly EngineContext context;
     private readonly Dictionary<(int Stream, long ProducerId), Task<long>> fences = [];
 
-    /// <inheritdoc cref="LogTail"/>
+    /// <inheritdoc cref="MessageTail"/>
     public MessageStore(EngineContext context, IMessageLogs logs, Action<LogStream, LogBlock> apply)
     {
         (this.context, Logs, Tail) = (context, logs, new(context, logs, apply));
@@ -20,7 +23,7 @@ internal sealed class MessageStore
 
     public IMessageLogs Logs { get; }
 
-    public LogTail Tail { get; }
+    public MessageTail Tail { get; }
 
     public BlockCache Cache { get; }
 
@@ -29,7 +32,7 @@ internal sealed class MessageStore
     {
         if (backlog.Count >= context.Options.MaxQueuedMessages)
         {
-            context.Counters.Drop(DropReason.QueueFull);
+            context.Counters.Drop(MessageDrop.QueueFull);
             return;
         }
 
@@ -92,12 +95,18 @@ internal sealed class MessageStore
 
     private MqttMessage? Peek(OffsetBacklog backlog, int stream, Predicate<MqttMessage> isWanted, Action wake)
     {
+        var examined = 0;
         while (backlog.FirstFrom(stream) is { } range && range.Stream == stream
             && Cache.TryGet(new(stream, range.First), wake) is { } block)
         {
+            if (examined >= MaxExamined)
+            {
+                context.Later(wake);
+                break;
+            }
+
             var end = Math.Min(range.End, block.End);
-            for (var index = block.IndexOf(range.First); index < block.Messages.Length
-                && block.Messages[index].Position.Offset < end; index++)
+            for (var (index, last) = (block.IndexOf(range.First), block.IndexOf(end)); index < last; index++, examined++)
             {
                 if (isWanted(block.Messages[index]))
                 {
@@ -107,7 +116,7 @@ internal sealed class MessageStore
             }
 
             var removed = backlog.TrimBelow(stream, end);
-            context.Counters.Drop(DropReason.Retention, block.IsGone ? removed : 0);
+            context.Counters.Drop(MessageDrop.Retention, block.IsGone ? removed : 0);
         }
 
         return null;

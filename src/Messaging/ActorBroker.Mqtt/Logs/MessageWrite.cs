@@ -22,6 +22,9 @@ internal abstract class MessageWrite(MqttMessage message)
 
     public WriteState State { get; private set; }
 
+    /// <summary>Gets or sets whether the message was in a batch whose outcome is unknown.</summary>
+    public bool MayBeStored { get; set; }
+
     /// <summary>Gets why the message is not known to be stored.</summary>
     public PublishRefusal? Failure { get; private set; }
 

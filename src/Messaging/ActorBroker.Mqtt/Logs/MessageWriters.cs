@@ -6,12 +6,12 @@ namespace ActorBroker.Mqtt.Logs;
 /// <summary>Chooses a message's partition by its topic, as Kafka's Java producer does by the key.</summary>
 internal sealed class MessageWriters(EngineContext context, MessageStore store)
 {
-    private readonly Dictionary<string, List<PartitionWriter>> topics = [];
+    private readonly Dictionary<string, List<PublishWriter>> topics = [];
 
     /// <summary>Gets or sets the size of all clients' messages that are not yet stored.</summary>
     public long PendingBytes { get; set; }
 
-    public PartitionWriter For(string kafkaTopic, ReadOnlySpan<byte> key)
+    public PublishWriter For(string kafkaTopic, ReadOnlySpan<byte> key)
     {
         var count = store.Tail.StreamsOf(kafkaTopic).Length;
         var index = count > 1 ? Murmur2.PartitionOf(key, count) : 0;

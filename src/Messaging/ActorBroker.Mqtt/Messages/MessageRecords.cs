@@ -146,7 +146,7 @@ internal static class MessageRecords
                 return false;
             }
 
-            var writer = new FieldWriter((buffer ??= new(64)).GetSpan(5 + name.Length + value.Length));
+            var writer = new PacketBuffer((buffer ??= new(64)).GetSpan(5 + name.Length + value.Length));
             writer.WriteId(id);
             if (id == PropertyId.UserProperty)
             {

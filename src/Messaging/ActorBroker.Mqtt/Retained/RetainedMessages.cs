@@ -34,8 +34,8 @@ internal sealed class RetainedMessages(EngineContext context)
         context, context.Options.RetainedTopic, MarksKey, stored.GetValueOrDefault(MarksKey), MqttJson.Default.RetainedMarkArray,
         static marks => Array.TrueForAll(marks, static mark => mark is not null)) ?? [];
 
-    public StoredMessage? Decode(string topic, byte[] value) => topic == MarksKey ? null : StateChanges.Decode(
-        context, context.Options.RetainedTopic, topic, value, MqttJson.Default.StoredMessage,
+    public SavedMessage? Decode(string topic, byte[] value) => topic == MarksKey ? null : StateChanges.Decode(
+        context, context.Options.RetainedTopic, topic, value, MqttJson.Default.SavedMessage,
         message => message is { KafkaTopic: not null, Payload: not null, Topic: not "" } && message.Topic == topic);
 
     /// <summary>Adopts a snapshot, whatever the limits are.</summary>
@@ -64,7 +64,7 @@ internal sealed class RetainedMessages(EngineContext context)
         var (options, previous) = (context.Options, byTopic.Find(message.Topic));
         return message.Payload.IsEmpty ? null
             : previous is null && Count >= options.MaxRetainedMessages ? "mqtt.max-retained-messages"
-            : message.Size - (previous?.Size ?? 0) is > 0 and var growth && Bytes + growth > options.MaxRetainedBytes
+            : CostOf(message) - CostOf(previous) is > 0 and var growth && Bytes + growth > options.MaxRetainedBytes
                 ? "mqtt.max-retained-size"
             : message.Size - message.ClientId.Length > options.MaxPacketBytes ? "mqtt.max-packet-size"
             : null;
@@ -74,7 +74,7 @@ internal sealed class RetainedMessages(EngineContext context)
     public void Apply(MqttMessage message)
     {
         var isKept = !message.Payload.IsEmpty && FindLimit(message) is null;
-        context.Counters.Drop(DropReason.RetainedFull, isKept || message.Payload.IsEmpty ? 0 : 1);
+        context.Counters.Drop(MessageDrop.RetainedFull, isKept || message.Payload.IsEmpty ? 0 : 1);
         Replace(message.Topic, isKept ? message.Detach() : null);
     }
 
@@ -84,12 +84,14 @@ internal sealed class RetainedMessages(EngineContext context)
         All.Where(message => message.IsExpired(nowMs)).ToList().ForEach(message => Replace(message.Topic, null));
     }
 
+    private static int CostOf(MqttMessage? message) => message is null ? 0 : message.Size + TopicFilters.DepthCostOf(message.Topic);
+
     private void Replace(string topic, MqttMessage? message)
     {
         if (byTopic.Find(topic) is { } previous)
         {
             byPosition.Remove(previous.Position);
-            (Count, Bytes) = (Count - 1, Bytes - previous.Size);
+            (Count, Bytes) = (Count - 1, Bytes - CostOf(previous));
         }
 
         if (message is null)
@@ -99,7 +101,7 @@ internal sealed class RetainedMessages(EngineContext context)
         else
         {
             byTopic.Set(topic, byPosition[message.Position] = message);
-            (Count, Bytes) = (Count + 1, Bytes + message.Size);
+            (Count, Bytes) = (Count + 1, Bytes + CostOf(message));
         }
 
         Changed?.Add(topic);

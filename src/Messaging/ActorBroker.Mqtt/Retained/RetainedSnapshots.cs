@@ -5,7 +5,7 @@ using ActorBroker.Mqtt.State;
 namespace ActorBroker.Mqtt.Retained;
 
 /// <summary>Loads the retained topic at the start, and keeps it up to date while this node leads it.</summary>
-internal sealed class RetainedSnapshots(EngineContext context, IMqttCluster cluster, LogTail tail, RetainedMessages retained)
+internal sealed class RetainedSnapshots(EngineContext context, IMqttCluster cluster, MessageTail tail, RetainedMessages retained)
 {
     private const int IntervalMs = 1000;
     private const int IdleIntervalMs = 10_000;
@@ -88,7 +88,7 @@ internal sealed class RetainedSnapshots(EngineContext context, IMqttCluster clus
         {
             if (retained.Find(topic) is { } message)
             {
-                changes.Put(topic, StoredMessage.Of(message), MqttJson.Default.StoredMessage);
+                changes.Put(topic, SavedMessage.Of(message), MqttJson.Default.SavedMessage);
             }
             else
             {

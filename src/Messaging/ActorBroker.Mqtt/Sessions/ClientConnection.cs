@@ -77,7 +77,9 @@ internal sealed class ClientConnection
     /// <summary>Handles the complete packets at the start of the input, and returns their length.</summary>
     public int Receive(ReadOnlySpan<byte> input)
     {
+        // A large packet on a slow link can take longer than the keep-alive interval.
         var consumed = 0;
+        heardMs = hasConnect && !isPaused ? Context.UptimeMs : heardMs;
         Wake();
         try
         {
@@ -342,7 +344,7 @@ internal sealed class ClientConnection
         var (terms, arrivedMs) = (new ConnectTerms(packet, Writer.IsVersion5, Context.Options, $"auto-{Number:x}"), Context.UptimeMs);
         Writer.Adopt(packet.Properties, Context.Options.MaxTopicAliases);
         terms.Check();
-        var access = new ClientAccess(Services, await port.AuthenticateAsync(packet.UserName, packet.Password), terms.ClientId);
+        var access = new SessionAccess(Services, await port.AuthenticateAsync(packet.UserName, packet.Password), terms.ClientId);
         var sessionTerms = terms.ToSession(Services, access, port.Address);
         while (IsOpen && !Services.Coordinator.HasTopics)
         {

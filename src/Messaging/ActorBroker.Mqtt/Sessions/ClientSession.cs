@@ -13,7 +13,7 @@ internal sealed class ClientSession
     private bool isResumed;
     private bool isEnded;
 
-    public ClientSession(ClientConnection connection, ClientAccess access, ClaimSession claim)
+    public ClientSession(ClientConnection connection, SessionAccess access, ClaimSession claim)
     {
         (Connection, Access, ClientId, ClientIdBytes) = (connection, access, claim.ClientId, Encoding.UTF8.GetBytes(claim.ClientId));
         (Terms, WillTopic, connectedMs) = (claim.Terms with { Will = null }, claim.Terms.Will?.Topic, Services.Context.NowMs);
@@ -29,7 +29,7 @@ internal sealed class ClientSession
 
     public Action Wake => Connection.Wake;
 
-    public ClientAccess Access { get; }
+    public SessionAccess Access { get; }
 
     public string ClientId { get; }
 
@@ -75,6 +75,7 @@ internal sealed class ClientSession
 
     public void Deliver()
     {
+        Window.AwaitsRoom = false;
         Window.Advance();
         Outbox.Advance();
     }
@@ -87,7 +88,8 @@ internal sealed class ClientSession
             isEnded = true;
             Journal.End(end);
             Subscriptions.Detach();
-            Services.Context.Counters.Drop(DropReason.SessionEnded, IsPersistent ? 0 : Outbox.Queued + (IsJournaled ? 0 : Window.InFlight));
+            Services.Context.Counters.Drop(MessageDrop.SessionEnded, IsPersistent
+                ? 0 : Outbox.Queued + (IsJournaled ? 0 : Window.InFlight));
         }
     }
 

@@ -7,7 +7,7 @@ namespace ActorBroker.Mqtt.Sessions;
 
 /// <summary>A node's connection to the coordinator. It repeats unanswered requests, so that clients do not notice a new one.</summary>
 /// <param name="notify">Gets the coordinator's messages for a connection, apart from responses.</param>
-internal sealed class CoordinatorClient(EngineContext context, IMqttCluster cluster, LogTail tail, Action<long, NodeMessage> notify)
+internal sealed class CoordinatorClient(EngineContext context, IMqttCluster cluster, MessageTail tail, Action<long, NodeMessage> notify)
 {
     private const int PingMs = 500;
     private const int SilenceMs = 6000;

@@ -13,12 +13,12 @@ namespace ActorBroker.Mqtt.Sessions;
 internal sealed class DeliveryWindow(ClientSession session, int size)
 {
     /// <summary>The unsent output at which deliveries wait.</summary>
-    private const int MaxOutputBytes = 32 * 1024;
+    private const int MaxOutputBytes = 16 * 1024;
 
     private const int MaxUnsent = 1024;
     private const int MaxUnsentBytes = 1 << 20;
 
-    private readonly ClientQuota quota = new(session, isProduce: false);
+    private readonly SessionQuota quota = new(session, isProduce: false);
     private readonly Dictionary<ushort, Delivery> inFlight = [];
     private readonly Queue<Delivery> unsent = [];
     private Queue<Delivery>? releases;
@@ -29,8 +29,8 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
 
     public int InFlight => inFlight.Count;
 
-    /// <summary>Gets whether deliveries wait for the client to read.</summary>
-    public bool AwaitsRoom => session.Connection.UnsentBytes >= MaxOutputBytes;
+    /// <summary>Gets or sets whether a delivery has waited for the client to read. That write may have completed since.</summary>
+    public bool AwaitsRoom { get; set; }
 
     private EngineContext Context => session.Services.Context;
 
@@ -46,8 +46,7 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
         inFlight.Count == 0 ? null : [.. inFlight.Values.OrderBy(static one => one.Order).Select(static one => one.Entry)];
 
     public bool HasRoom(int qos) =>
-        (qos == 0 || inFlight.Count < size) && unsent.Count < MaxUnsent && unsentBytes < MaxUnsentBytes && !AwaitsRoom
-            && !quota.IsThrottled;
+        (qos == 0 || inFlight.Count < size) && unsent.Count < MaxUnsent && unsentBytes < MaxUnsentBytes && MayWrite();
 
     /// <param name="group">The shared subscription that has assigned the message; null for the session's own.</param>
     public void Add(MqttMessage message, byte qos, bool retain, int[]? ids, string? group = null)
@@ -59,9 +58,8 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
             return;
         }
 
-        var entry = new InFlightDelivery(qos > 0
-            ? NextId()
-            : default, message.Position, qos) { Retain = retain, SubscriptionIds = ids, Group = group };
+        var id = qos > 0 ? NextId() : default;
+        var entry = new InFlightDelivery(id, message.Position, qos) { Retain = retain, SubscriptionIds = ids, Group = group };
         var delivery = new Delivery(entry, ++count) { Version = isJournaled ? session.Journal.Touch(isUrgent: true) : 0 };
         if (qos > 0)
         {
@@ -123,6 +121,13 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
         }
     }
 
+    private bool MayWrite()
+    {
+        var isFull = session.Connection.UnsentBytes >= MaxOutputBytes;
+        AwaitsRoom |= isFull;
+        return !isFull && !quota.IsThrottled;
+    }
+
     private bool TrySend(Delivery delivery)
     {
         if (delivery.Entry.IsReleased)
@@ -132,7 +137,7 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
             return true;
         }
 
-        if ((delivery.Entry.Qos > 0 && sent >= size) || AwaitsRoom || quota.IsThrottled)
+        if ((delivery.Entry.Qos > 0 && sent >= size) || !MayWrite())
         {
             return false;
         }
@@ -144,13 +149,13 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
             return false;
         }
 
-        if (message is not null && (!delivery.IsDuplicate || (session.Access.MayRead(message) ?? throw ClientAccess.Unavailable())))
+        if (message is not null && (!delivery.IsDuplicate || (session.Access.MayRead(message) ?? throw SessionAccess.Unavailable())))
         {
             Send(delivery, message);
         }
         else
         {
-            Context.Counters.Drop(message is null ? DropReason.Retention : DropReason.Denied);
+            Context.Counters.Drop(message is null ? MessageDrop.Retention : MessageDrop.Denied);
             Skip(delivery);
         }
 
@@ -174,11 +179,11 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
     {
         var expiry = message.ExpirySeconds is null || !session.Writer.IsVersion5 ? null : message.RemainingSeconds(Context.NowMs);
         var bytes =
-            session.Writer.Publish(header, message.Topic, message.TopicBytes.Span, message.Properties.Span, expiry, message.Payload.Span);
+            session.Writer.Publish(header, message.Topic, message.TopicBytes.Span, message.Properties.Span, expiry, message.Payload);
         var counters = Context.Counters;
         if (bytes == 0)
         {
-            counters.Drop(DropReason.TooLarge);
+            counters.Drop(MessageDrop.TooLarge);
             return false;
         }
 

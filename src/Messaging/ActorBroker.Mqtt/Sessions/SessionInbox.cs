@@ -17,7 +17,7 @@ internal sealed class SessionInbox(ClientSession session)
     private const int MaxPendingBytes = 4 << 20;
     private const int MaxNodeBytes = 128 << 20;
 
-    private readonly ClientQuota quota = new(session, isProduce: true);
+    private readonly SessionQuota quota = new(session, isProduce: true);
     private readonly Queue<ClientWrite> pending = [];
     private Dictionary<ushort, Unreleased>? received;
     private Queue<(ushort Id, long Version, bool WasKnown)>? completions;
@@ -202,7 +202,7 @@ internal sealed class SessionInbox(ClientSession session)
         waiting = null;
     }
 
-    private async Task BindAsync(ClientWrite write, PartitionWriter writer)
+    private async Task BindAsync(ClientWrite write, PublishWriter writer)
     {
         if (write.Entry!.Intent is { } earlier && await session.Services.Store.WasWrittenAsync(earlier))
         {
@@ -231,8 +231,10 @@ internal sealed class SessionInbox(ClientSession session)
         if (entry is not null)
         {
             (entry.IsPending, entry.Intent) = (false, write.State == WriteState.Stored ? null : entry.Intent);
-            if (write.State != WriteState.Stored
-                && (entry.Intent is null || (write.State == WriteState.Refused && session.Writer.IsVersion5)))
+
+            // Resolving an intent fences a producer that others use, so it stays only while its outcome is unknown.
+            var isResolved = entry.Intent is null || write is { Intent: not null, MayBeStored: false };
+            if (write.State != WriteState.Stored && (isResolved || (write.State == WriteState.Refused && session.Writer.IsVersion5)))
             {
                 received!.Remove(id);
             }
@@ -266,7 +268,7 @@ internal sealed class SessionInbox(ClientSession session)
     private void Report(ClientWrite write)
     {
         var (code, reason) = write.Failure!;
-        Context.Counters.Drop(write.State == WriteState.Refused ? DropReason.Rejected : DropReason.Unconfirmed);
+        Context.Counters.Drop(write.State == WriteState.Refused ? MessageDrop.Rejected : MessageDrop.Unconfirmed);
         if (write.State == WriteState.Unknown || (write.Message.Qos > 0 && !session.Writer.IsVersion5))
         {
             session.Connection.Close(code, $"a message is not stored: {reason}");

@@ -2,7 +2,6 @@ using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.State;
-using ActorBroker.Mqtt.Topics;
 using ActorBroker.Mqtt.Wire;
 
 namespace ActorBroker.Mqtt.Sessions;
@@ -11,6 +10,9 @@ namespace ActorBroker.Mqtt.Sessions;
 /// <remarks>A new record goes straight to the window if that has room. Otherwise, only its offset is kept.</remarks>
 internal sealed class SessionOutbox(ClientSession session)
 {
+    /// <summary>The number of messages that a session may examine in one turn.</summary>
+    private const int MaxWork = 10_000;
+
     private readonly OffsetBacklog backlog = new();
     private Queue<SharedAssignment>? assigned;
     private List<Replay>? replays;
@@ -20,6 +22,7 @@ internal sealed class SessionOutbox(ClientSession session)
     private long[]? resumedAt;
     private long lastReceived;
     private Selection selection;
+    private int work;
 
     public long LastAssignment { get; private set; }
 
@@ -70,15 +73,16 @@ internal sealed class SessionOutbox(ClientSession session)
 
     public RetainedReplay[]? Replays() => replays is [_, ..] ? [.. replays.Select(static replay => replay.Stored)] : null;
 
-    /// <summary>Queues the retained messages of a subscription. A client that keeps repeating it without reading gets them once.</summary>
+    /// <summary>Queues the retained messages of a subscription. A client that keeps repeating it without reading gets fewer.</summary>
     public void ReplayRetained(string filter, long[] until)
     {
-        if (replays?.Count >= Services.Context.Options.MaxSubscriptions)
+        if ((replays ??= []).Count >= 2 * Services.Context.Options.MaxSubscriptions)
         {
-            replays.RemoveAll(replay => replay.Stored.Filter == filter || session.Subscriptions.Find(replay.Stored.Filter) is null);
+            replays = [.. replays.Where(replay => session.Subscriptions.Find(replay.Stored.Filter) is not null)
+                .DistinctBy(static replay => replay.Stored.Filter)];
         }
 
-        (replays ??= []).Add(new(new(filter, until, null)));
+        replays.Add(new(new(filter, until, null)));
     }
 
     public void Assign(SharedAssignment[] assignments)
@@ -102,10 +106,9 @@ internal sealed class SessionOutbox(ClientSession session)
         }
 
         var isFirst = !selection.IsMatch;
-        selection = new(
-            true, Math.Max(selection.Qos, Math.Min(subscription.Qos, message.Qos)), selection.Retain
-                || (subscription.RetainAsPublished && message.Retain),
-            subscription.Id == 0 ? selection.Ids : [.. selection.Ids ?? [], subscription.Id]);
+        var retain = selection.Retain || (subscription.RetainAsPublished && message.Retain);
+        var ids = subscription.Id == 0 ? selection.Ids : [.. selection.Ids ?? [], subscription.Id];
+        selection = new(true, Math.Max(selection.Qos, Math.Min(subscription.Qos, message.Qos)), retain, ids);
         return isFirst;
     }
 
@@ -134,9 +137,19 @@ internal sealed class SessionOutbox(ClientSession session)
     /// <summary>Fills the window with waiting messages.</summary>
     public void Advance()
     {
-        // Shared and own messages take turns.
-        while (!IsHeld && session.Window.HasRoom(0) && (replays is [var replay, ..] ? TakeRetained(replay) : TakeAssigned() | TakeOwn()))
+        for (work = 0; !IsHeld && session.Window.HasRoom(0); work++)
         {
+            if (work >= MaxWork)
+            {
+                Services.Context.Later(session.Wake);
+                return;
+            }
+
+            // Shared and own messages take turns.
+            if (!(replays is [var replay, ..] ? TakeRetained(replay) : TakeAssigned() | TakeOwn()))
+            {
+                return;
+            }
         }
     }
 
@@ -151,7 +164,7 @@ internal sealed class SessionOutbox(ClientSession session)
     {
         var isExpired = message.ExpirySeconds is not null && message.IsExpired(Services.Context.NowMs);
         var result = isExpired ? false : session.Access.MayRead(message);
-        Counters.Drop(isExpired ? DropReason.Expired : DropReason.Denied, result == false ? 1 : 0);
+        Counters.Drop(isExpired ? MessageDrop.Expired : MessageDrop.Denied, result == false ? 1 : 0);
         return result;
     }
 
@@ -166,15 +179,15 @@ internal sealed class SessionOutbox(ClientSession session)
     private bool TryDeliver(MqttMessage message, Selection chosen, string? group = null)
     {
         var hasRoom = session.Window.HasRoom(chosen.Qos);
-        Deliver(hasRoom && (Admits(message) ?? throw ClientAccess.Unavailable()), message, chosen, group);
+        Deliver(hasRoom && (Admits(message) ?? throw SessionAccess.Unavailable()), message, chosen, group);
         return hasRoom;
     }
 
     private Selection Choose(MqttMessage message)
     {
-        foreach (var subscription in session.Subscriptions.Active)
+        foreach (var matching in session.Subscriptions.Match(message.Topic))
         {
-            if (!TopicFilters.IsShared(subscription.Value.Filter) && TopicFilters.Matches(subscription.Value.Filter, message.Topic))
+            foreach (var subscription in matching)
             {
                 Select(subscription.Value, message);
             }
@@ -214,7 +227,7 @@ internal sealed class SessionOutbox(ClientSession session)
 
         if (message is null)
         {
-            Counters.Drop(DropReason.Retention);
+            Counters.Drop(MessageDrop.Retention);
         }
         else if (!TryDeliver(
             message, SelectionOf(subscription, message, subscription.RetainAsPublished && message.Retain), subscription.Filter))
@@ -230,6 +243,7 @@ internal sealed class SessionOutbox(ClientSession session)
     private bool TakeRetained(Replay replay)
     {
         var (stored, tail) = (replay.Stored, Services.Store.Tail);
+        work += replay.Messages is null && stored.Filter.AsSpan().ContainsAny('+', '#') ? Services.Retained.Count : 0;
         replay.Messages ??= new(
             from message in Services.Retained.Match(stored.Filter)
             let at = message.Position

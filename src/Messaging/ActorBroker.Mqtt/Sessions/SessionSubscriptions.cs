@@ -13,6 +13,7 @@ internal sealed class SessionSubscriptions(ClientSession session)
     private const int MaxFilterBytes = 1 << 20;
 
     private readonly Dictionary<string, ActiveSubscription> active = [];
+    private FilterIndex<ActiveSubscription>? own;
     private int filterBytes;
 
     public Dictionary<string, ActiveSubscription>.ValueCollection Active => active.Values;
@@ -23,6 +24,21 @@ internal sealed class SessionSubscriptions(ClientSession session)
     private SessionServices Services => session.Services;
 
     public MqttSubscription? Find(string filter) => active.GetValueOrDefault(filter)?.Value;
+
+    /// <summary>Returns the session's own subscriptions that match a topic, for a record that was not routed to it just now.</summary>
+    public List<HashSet<ActiveSubscription>> Match(string topic)
+    {
+        if (own is null)
+        {
+            own = new();
+            foreach (var (filter, subscription) in active.Where(static one => !TopicFilters.IsShared(one.Key)))
+            {
+                own.Add(filter, subscription);
+            }
+        }
+
+        return own.Match(topic);
+    }
 
     /// <summary>Adopts the stored subscriptions that the client may still have, and returns whether those are all.</summary>
     public bool Restore(MqttSubscription[] stored)
@@ -88,6 +104,8 @@ internal sealed class SessionSubscriptions(ClientSession session)
         }
     }
 
+    private static int CostOf(string filter) => Encoding.UTF8.GetByteCount(filter) + TopicFilters.DepthCostOf(filter);
+
     private async Task AcknowledgeAsync(PacketType type, FilterPacket packet, List<PublishRefusal?> refusals)
     {
         await session.Journal.FlushAsync();
@@ -106,7 +124,7 @@ internal sealed class SessionSubscriptions(ClientSession session)
         var refusal = TopicFilters.PatternOf(filter) is not { } pattern || TopicFilters.LevelsOf(pattern) > options.MaxTopicLevels
             ? new(ReasonCode.TopicFilterInvalid, "the filter is invalid, or has more levels than mqtt.max-topic-levels")
             : previous is null
-                && (active.Count >= options.MaxSubscriptions || filterBytes + Encoding.UTF8.GetByteCount(filter) > MaxFilterBytes)
+                && (active.Count >= options.MaxSubscriptions || filterBytes + CostOf(filter) > MaxFilterBytes)
                 ? new(ReasonCode.QuotaExceeded, "the session is at mqtt.max-subscriptions")
                 : session.Access.CheckSubscribe(filter);
         if (refusal is not null)
@@ -130,7 +148,8 @@ internal sealed class SessionSubscriptions(ClientSession session)
         }
 
         Services.Subscriptions.Remove(filter, subscription);
-        filterBytes -= Encoding.UTF8.GetByteCount(filter);
+        own?.Remove(filter, subscription);
+        filterBytes -= CostOf(filter);
         Touch(filter);
         return null;
     }
@@ -152,7 +171,7 @@ internal sealed class SessionSubscriptions(ClientSession session)
         }
 
         active[value.Filter] = subscription = new(session.Outbox, value);
-        filterBytes += Encoding.UTF8.GetByteCount(value.Filter);
+        filterBytes += CostOf(value.Filter);
         if (TopicFilters.IsShared(value.Filter))
         {
             HasShared = true;
@@ -160,6 +179,7 @@ internal sealed class SessionSubscriptions(ClientSession session)
         else
         {
             Services.Subscriptions.Add(value.Filter, subscription);
+            own?.Add(value.Filter, subscription);
         }
     }
 }

@@ -10,7 +10,7 @@ namespace ActorBroker.Mqtt.State;
 [JsonSerializable(typeof(NodeMessage))]
 [JsonSerializable(typeof(StoredSession))]
 [JsonSerializable(typeof(StoredProgress))]
-[JsonSerializable(typeof(StoredGroup))]
+[JsonSerializable(typeof(StoredSharedGroup))]
 [JsonSerializable(typeof(StoredWill))]
 [JsonSerializable(typeof(LogStream[]))]
 [JsonSerializable(typeof(RetainedMark[]))]

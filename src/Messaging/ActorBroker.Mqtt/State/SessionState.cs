@@ -45,7 +45,7 @@ internal sealed record RetainedReplay(string Filter, long[] Until, StreamOffset?
 internal sealed record SharedAssignment(long Number, StreamOffset At, MqttSubscription Subscription);
 
 /// <summary>A will, or a retained message.</summary>
-internal sealed record StoredMessage(string Topic, string KafkaTopic, byte[] Payload, byte Qos, bool Retain, byte[] ClientId)
+internal sealed record SavedMessage(string Topic, string KafkaTopic, byte[] Payload, byte Qos, bool Retain, byte[] ClientId)
 {
     public byte[]? Properties { get; init; }
 
@@ -55,7 +55,7 @@ internal sealed record StoredMessage(string Topic, string KafkaTopic, byte[] Pay
 
     public StreamOffset At { get; init; }
 
-    public static StoredMessage Of(MqttMessage message) =>
+    public static SavedMessage Of(MqttMessage message) =>
         new(message.Topic, message.KafkaTopic, message.Payload.ToArray(), message.Qos, message.Retain, message.ClientId.ToArray())
         {
             Properties = message.Properties.IsEmpty ? null : message.Properties.ToArray(),
@@ -83,7 +83,7 @@ internal sealed record SessionTerms(string Principal, string Address, int Versio
     public const uint Never = uint.MaxValue;
     public const string Anonymous = "User:ANONYMOUS";
 
-    public StoredMessage? Will { get; init; }
+    public SavedMessage? Will { get; init; }
 
     public uint WillDelaySeconds { get; init; }
 }

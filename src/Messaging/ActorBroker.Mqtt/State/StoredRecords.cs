@@ -32,10 +32,10 @@ internal sealed record StoredProgress(SessionProgress Progress, BacklogRange[]? 
 
 /// <param name="Next">The offsets below which every message was assigned, by stream.</param>
 /// <param name="Returned">The messages that members have not delivered.</param>
-internal sealed record StoredGroup(long[]? Next, BacklogRange[]? Backlog, StreamOffset[]? Returned);
+internal sealed record StoredSharedGroup(long[]? Next, BacklogRange[]? Backlog, StreamOffset[]? Returned);
 
 /// <summary>A will that must be published.</summary>
-internal sealed record StoredWill(StoredMessage Message, WriteIntent? Intent);
+internal sealed record StoredWill(SavedMessage Message, WriteIntent? Intent);
 
 /// <summary>An offset up to which the retained topic is complete. It names its stream, whose number another topic defines.</summary>
 internal sealed record RetainedMark(string Topic, int Partition, string Origin, long Start, long Offset);

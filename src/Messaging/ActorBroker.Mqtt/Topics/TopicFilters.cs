@@ -20,6 +20,9 @@ internal static class TopicFilters
 
     public static int LevelsOf(ReadOnlySpan<char> text) => text.Count('/') + 1;
 
+    /// <summary>Returns the bytes that a deep topic or filter counts towards a limit, for the memory of its further levels.</summary>
+    public static int DepthCostOf(ReadOnlySpan<char> text) => 80 * Math.Max(0, LevelsOf(text) - 8);
+
     public static bool IsShared(string filter) => filter.StartsWith(SharedPrefix, StringComparison.Ordinal);
 
     /// <summary>Returns the part of a subscription's filter that matches topics; null if the filter is invalid.</summary>

@@ -6,7 +6,7 @@ internal sealed class TopicTree<T>
 {
     private readonly Branch root = new();
 
-    public bool IsEmpty => root.Children is null;
+    public bool IsEmpty => !root.HasChildren;
 
     public T? Find(string key)
     {
@@ -29,7 +29,7 @@ internal sealed class TopicTree<T>
         var branch = root;
         foreach (var level in key.AsSpan().Split('/'))
         {
-            branch = branch.Child(key.AsSpan(level)) ?? ((branch.Children ??= new(StringComparer.Ordinal))[key[level]] = new());
+            branch = branch.Child(key.AsSpan(level)) ?? branch.Add(key[level]);
         }
 
         branch.Value = value;
@@ -61,10 +61,9 @@ internal sealed class TopicTree<T>
             Remove(child, key[(end + 1)..]);
         }
 
-        if (child is { Value: null, Children: null })
+        if (child is { Value: null, HasChildren: false })
         {
-            parent.Children!.GetAlternateLookup<ReadOnlySpan<char>>().Remove(level);
-            parent.Children = parent.Children.Count == 0 ? null : parent.Children;
+            parent.Remove(level);
         }
     }
 
@@ -105,9 +104,9 @@ internal sealed class TopicTree<T>
         {
             Follow(parent.Child(level), filter);
         }
-        else if (parent.Children is { } children)
+        else if (parent.HasChildren)
         {
-            foreach (var (name, child) in children)
+            foreach (var (name, child) in parent.Children)
             {
                 Follow(isRoot && name is ['$', ..] ? null : child, filter);
             }
@@ -134,13 +133,38 @@ internal sealed class TopicTree<T>
         }
     }
 
+    /// <summary>Most branches have at most one child, which needs no dictionary.</summary>
     private sealed class Branch
     {
+        private KeyValuePair<string, Branch> only;
+        private Dictionary<string, Branch>? many;
+
         public T? Value { get; set; }
 
-        public Dictionary<string, Branch>? Children { get; set; }
+        public bool HasChildren => only.Key is not null || many?.Count > 0;
 
-        public Branch? Child(ReadOnlySpan<char> level) =>
-            Children is not null && Children.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(level, out var child) ? child : null;
+        public IEnumerable<KeyValuePair<string, Branch>> Children => many ?? (IEnumerable<KeyValuePair<string, Branch>>)[only];
+
+        public Branch? Child(ReadOnlySpan<char> level) => many is null
+            ? (level.SequenceEqual(only.Key) ? only.Value : null)
+            : (many.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(level, out var child) ? child : null);
+
+        public Branch Add(string level)
+        {
+            var child = new Branch();
+            if (HasChildren)
+            {
+                (many ??= new([only], StringComparer.Ordinal))[level] = child;
+            }
+
+            only = many is null ? new(level, child) : default;
+            return child;
+        }
+
+        public void Remove(ReadOnlySpan<char> level)
+        {
+            many?.GetAlternateLookup<ReadOnlySpan<char>>().Remove(level);
+            (only, many) = (default, many?.Count > 0 ? many : null);
+        }
     }
 }

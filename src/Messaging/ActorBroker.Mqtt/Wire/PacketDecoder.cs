@@ -8,6 +8,8 @@ internal static class PacketDecoder
     /// <summary>The length of the protocol's name and level at the start of CONNECT.</summary>
     public const int ProtocolBytes = 7;
 
+    private const int MaxFilters = 20_000;
+
     /// <summary>Returns whether a CONNECT packet, which may be incomplete, is of version 5.</summary>
     public static bool IsVersion5(ReadOnlySpan<byte> body) => body.StartsWith("\0\u0004MQTT\u0005"u8);
 
@@ -99,7 +101,9 @@ internal static class PacketDecoder
         List<FilterRequest> filters = [];
         while (!reader.IsAtEnd)
         {
-            var filter = reader.ReadString();
+            var filter = filters.Count < MaxFilters
+                ? reader.ReadString()
+                : throw new MqttException(ReasonCode.QuotaExceeded, $"a packet has more than {MaxFilters} filters");
             var options = type == PacketType.Subscribe ? reader.ReadByte() : 0;
             if (options >= (isVersion5 ? 64 : 3)
                 || (!isVersion5 && !TopicFilters.IsShared(filter) && TopicFilters.PatternOf(filter) is null))

@@ -11,11 +11,19 @@ internal sealed record ServerTerms(
 /// <summary>The fields of a PUBLISH packet that differ between subscribers.</summary>
 internal readonly record struct PublishHeader(byte Qos, bool Retain, bool IsDuplicate, ushort PacketId, int[]? SubscriptionIds);
 
+/// <summary>An output that can send bytes without copying them, so that all subscribers share a large payload.</summary>
+internal interface ISharingOutput
+{
+    /// <param name="bytes">They must never change.</param>
+    void Share(ReadOnlyMemory<byte> bytes);
+}
+
 /// <summary>Encodes the server's packets for one connection, in its version and within its limits.</summary>
 internal sealed class PacketWriter(IBufferWriter<byte> output)
 {
     private const int MaxReasonLength = 300;
     private const int MaxAliasedBytes = 1024;
+    private const int MinSharedBytes = 16 << 10;
 
     private Dictionary<string, int>? aliases;
     private long maxPacketBytes = long.MaxValue;
@@ -37,7 +45,7 @@ internal sealed class PacketWriter(IBufferWriter<byte> output)
 
     public void Accept(bool isSessionPresent, ServerTerms terms)
     {
-        var properties = new FieldWriter(stackalloc byte[120]);
+        var properties = new PacketBuffer(stackalloc byte[120]);
         properties.WriteId(PropertyId.ReceiveMaximum);
         properties.WriteUInt16(terms.ReceiveMaximum);
         properties.WriteId(PropertyId.MaximumPacketSize);
@@ -123,13 +131,13 @@ internal sealed class PacketWriter(IBufferWriter<byte> output)
     /// <param name="forwarded">Encoded properties of the publisher.</param>
     public int Publish(
         in PublishHeader header, string topicText, ReadOnlySpan<byte> topic, ReadOnlySpan<byte> forwarded, uint? expiry,
-        ReadOnlySpan<byte> payload)
+        ReadOnlyMemory<byte> payload)
     {
         var ids = header.SubscriptionIds ?? [];
         var propertyBytes = forwarded.Length + (expiry is null ? 0 : 5);
         foreach (var id in ids)
         {
-            propertyBytes += 1 + FieldWriter.SizeOfVarInt(id);
+            propertyBytes += 1 + PacketBuffer.SizeOfVarInt(id);
         }
 
         var fixedBytes = (header.Qos > 0 ? 4L : 2L) + payload.Length;
@@ -155,7 +163,9 @@ internal sealed class PacketWriter(IBufferWriter<byte> output)
             return 0;
         }
 
-        var writer = Start(PacketType.Publish, (header.IsDuplicate ? 8 : 0) | (header.Qos << 1) | (header.Retain ? 1 : 0), (int)bodyBytes);
+        var sharing = payload.Length >= MinSharedBytes ? output as ISharingOutput : null;
+        var flags = (header.IsDuplicate ? 8 : 0) | (header.Qos << 1) | (header.Retain ? 1 : 0);
+        var writer = Start(PacketType.Publish, flags, (int)bodyBytes, sharing is null ? 0 : payload.Length);
         writer.WriteBinary(topic);
         if (header.Qos > 0)
         {
@@ -169,12 +179,13 @@ internal sealed class PacketWriter(IBufferWriter<byte> output)
             WriteOwnProperties(ref writer, expiry, alias, ids);
         }
 
-        writer.WriteBytes(payload);
+        writer.WriteBytes(sharing is null ? payload.Span : []);
         output.Advance(writer.Length);
-        return writer.Length;
+        sharing?.Share(payload);
+        return writer.Length + (sharing is null ? 0 : payload.Length);
     }
 
-    private static void WriteOwnProperties(ref FieldWriter writer, uint? expiry, int alias, int[] subscriptionIds)
+    private static void WriteOwnProperties(ref PacketBuffer writer, uint? expiry, int alias, int[] subscriptionIds)
     {
         if (expiry is { } seconds)
         {
@@ -207,14 +218,14 @@ internal sealed class PacketWriter(IBufferWriter<byte> output)
     }
 
     private long BodyBytes(long otherBytes, int propertyBytes) =>
-        otherBytes + (IsVersion5 ? FieldWriter.SizeOfVarInt(propertyBytes) + propertyBytes : 0);
+        otherBytes + (IsVersion5 ? PacketBuffer.SizeOfVarInt(propertyBytes) + propertyBytes : 0);
 
     private bool Fits(long bodyBytes) =>
-        bodyBytes <= FixedHeader.MaxBodyBytes && 1 + FieldWriter.SizeOfVarInt((int)bodyBytes) + bodyBytes <= maxPacketBytes;
+        bodyBytes <= FixedHeader.MaxBodyBytes && 1 + PacketBuffer.SizeOfVarInt((int)bodyBytes) + bodyBytes <= maxPacketBytes;
 
-    private FieldWriter Start(PacketType type, int flags, int bodyBytes)
+    private PacketBuffer Start(PacketType type, int flags, int bodyBytes, int sharedBytes = 0)
     {
-        var writer = new FieldWriter(output.GetSpan(5 + bodyBytes));
+        var writer = new PacketBuffer(output.GetSpan(5 + bodyBytes - sharedBytes));
         LargestBytes = Math.Max(LargestBytes, bodyBytes);
         writer.WriteByte(((int)type << 4) | flags);
         writer.WriteVarInt(bodyBytes);

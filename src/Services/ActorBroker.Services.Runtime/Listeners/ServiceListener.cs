@@ -16,6 +16,7 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
     private readonly Lock gate = new();
     private int open;
     private int rejecting;
+    private long withoutDescriptor;
 
     /// <summary>Gets the number of connections within the limit, including those in their TLS handshake.</summary>
     public int Open => Volatile.Read(ref open);
@@ -23,13 +24,29 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
     /// <summary>Takes ownership of a socket, and returns without waiting for its client.</summary>
     public void Accept(Socket socket, ServiceEndpoint endpoint)
     {
-        if (DescriptorBudget.Reaches(socket.SafeHandle, DescriptorBudget.Current.ClientCeiling) || !TryAdmit(out var isOverLimit))
+        if (!HasDescriptor(socket) || !TryAdmit(out var isOverLimit))
         {
             socket.Dispose();
             return;
         }
 
         _ = Task.Run(() => ServeAsync(socket, endpoint, isOverLimit));
+    }
+
+    private bool HasDescriptor(Socket socket)
+    {
+        if (!DescriptorBudget.Reaches(socket.SafeHandle, DescriptorBudget.Current.ClientCeiling))
+        {
+            return true;
+        }
+
+        // Clients that keep retrying must not flood the log.
+        if (Interlocked.Increment(ref withoutDescriptor) is var count && long.IsPow2(count))
+        {
+            ServiceTrace.OutOfDescriptors(logger, count, DescriptorBudget.Current.Limit);
+        }
+
+        return false;
     }
 
     private bool TryAdmit(out bool isOverLimit)
@@ -52,6 +69,9 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
         try
         {
             socket.NoDelay = true;
+
+            // A client that has turned its protocol's heartbeats off, and then loses power, would stay connected forever.
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             var plain = new AcceptedConnection(new NetworkStream(socket, ownsSocket: true), socket, endpoint, isOverLimit);
             if (await EncryptAsync(plain).ConfigureAwait(false) is { } connection)
             {

@@ -23,7 +23,7 @@ internal sealed class Amqp10FuzzSession
     private readonly Random random;
     private readonly Amqp10FrameSource source;
     private readonly AmqpFrameSource damage;
-    private readonly ConnectionMailbox mailbox;
+    private readonly SerialMailbox mailbox;
     private readonly Amqp10Connection connection;
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Dictionary<string, ClientLink> links = [];

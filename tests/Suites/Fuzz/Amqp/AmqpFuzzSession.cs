@@ -14,7 +14,7 @@ internal sealed class AmqpFuzzSession
 
     private readonly Random random;
     private readonly AmqpFrameSource source;
-    private readonly ConnectionMailbox mailbox;
+    private readonly SerialMailbox mailbox;
     private readonly AmqpConnection connection;
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly bool[] isOpen = new bool[Channels + 1];

@@ -82,7 +82,7 @@ internal sealed class MqttFuzz(Random random)
         var output = new ArrayBufferWriter<byte>();
         var size = new PacketWriter(output) { IsVersion5 = true }.Publish(
             new(message.Qos, message.Retain, false, 1, null), message.Topic, message.TopicBytes.Span, message.Properties.Span,
-            message.ExpirySeconds, message.Payload.Span);
+            message.ExpirySeconds, message.Payload);
         try
         {
             Require(

@@ -91,6 +91,8 @@ internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
     public Task<long> FindEndAsync(TopicPartition partition, bool isStable) =>
         Call(SimulatedNode.Promise<long>(), () => cluster.Partitions[partition.Partition].Records.Count);
 
+    public Task<long> FindStartAsync(TopicPartition partition) => Call(SimulatedNode.Promise<long>(), static () => 0L);
+
     public TopicFacts? Describe(string topic) => new(Guid.Empty, "origin", cluster.Partitions.Length, new Dictionary<int, long>());
 
     public Task CreateAsync(string topic) => throw new InvalidOperationException("The topic exists.");
@@ -101,7 +103,9 @@ internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
         TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages) =>
         Call(SimulatedNode.Promise<PublishRefusal?>(), () => messages.Any(static one => one.Payload.Span.StartsWith("bad"u8))
             ? new(ReasonCode.PayloadFormatInvalid, "the topic refuses it")
-            : cluster.Partitions[partition.Partition].TryAppend(producerId, sequence, messages) ? null : throw new IOException("fenced"));
+            : cluster.Partitions[partition.Partition].TryAppend(producerId, sequence, messages)
+                ? null
+                : throw new StaleProducerException("fenced"));
 
     public Task FenceAsync(TopicPartition partition, long producerId) => Call(SimulatedNode.Promise<bool>(), () =>
     {

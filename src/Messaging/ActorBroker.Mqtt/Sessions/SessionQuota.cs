@@ -1,7 +1,7 @@
 namespace ActorBroker.Mqtt.Sessions;
 
 /// <summary>Applies a user's produce or fetch quota to one connection.</summary>
-internal sealed class ClientQuota(ClientSession session, bool isProduce)
+internal sealed class SessionQuota(ClientSession session, bool isProduce)
 {
     private const int MinRecordedBytes = 1024;
 

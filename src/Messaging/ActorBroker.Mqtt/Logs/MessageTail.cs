@@ -4,7 +4,7 @@ namespace ActorBroker.Mqtt.Logs;
 
 /// <summary>Reads each new record of all streams once for this node.</summary>
 /// <param name="apply">Gets each block before the stream's position moves past it.</param>
-internal sealed class LogTail(EngineContext context, IMessageLogs logs, Action<LogStream, LogBlock> apply)
+internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Action<LogStream, LogBlock> apply)
 {
     private const int SyncTimeoutMs = 10_000;
     private const int RetryMs = 200;
@@ -31,6 +31,9 @@ internal sealed class LogTail(EngineContext context, IMessageLogs logs, Action<L
 
     /// <summary>Returns the offset of the next record of a stream.</summary>
     public long PositionOf(int stream) => stream < positions.Length ? positions[stream] : 0;
+
+    /// <summary>Returns the offset at which this node starts, or has started, to read a stream.</summary>
+    public long StartOf(LogStream stream) => Math.Max(stream.Start, findStart?.Invoke(stream) ?? 0);
 
     /// <summary>Returns all positions. The array must not be changed.</summary>
     public long[] Snapshot() => snapshot ??= [.. positions];
@@ -63,7 +66,7 @@ internal sealed class LogTail(EngineContext context, IMessageLogs logs, Action<L
         if (findStart is not null)
         {
             var added = streams.Skip(positions.Length).ToList();
-            (positions, snapshot) = ([.. positions, .. added.Select(stream => Math.Max(stream.Start, findStart(stream) ?? 0))], null);
+            (positions, snapshot) = ([.. positions, .. added.Select(StartOf)], null);
             added.ForEach(stream => context.Run(ReadAsync(stream.Number)));
         }
     }

@@ -6,7 +6,7 @@ using ActorBroker.Mqtt.Wire;
 namespace ActorBroker.Mqtt.Logs;
 
 /// <summary>Appends the messages of many clients to one partition, in order. Those that wait share the next batch.</summary>
-internal sealed class PartitionWriter(EngineContext context, MessageStore store, TopicPartition partition)
+internal sealed class PublishWriter(EngineContext context, MessageStore store, TopicPartition partition)
 {
     private const int MaxBatchBytes = 512 * 1024;
     private const int RecordOverhead = 64;
@@ -35,18 +35,23 @@ internal sealed class PartitionWriter(EngineContext context, MessageStore store,
         }
     }
 
-    private Task<long> GetProducerAsync() => producer is null or { IsFaulted: true } ? producer =
-        store.Logs.NewProducerIdAsync() : producer;
+    private Task<long> GetProducerAsync() =>
+        producer is null or { IsFaulted: true } ? producer = store.Logs.NewProducerIdAsync() : producer;
 
     private async Task RunAsync()
     {
         isRunning = true;
         await Task.Yield();
-        for (var maxRecords = MaxBatchRecords; queue.Count > 0;)
+        for (var (maxRecords, wasStale) = (MaxBatchRecords, false); queue.Count > 0;)
         {
             try
             {
                 maxRecords = await WriteAsync(await GetProducerAsync(), maxRecords);
+            }
+            catch (StaleProducerException) when (sequence > 0 || !wasStale)
+            {
+                // Another node has resolved an intent of this producer. Only the messages with an intent depend on its id.
+                (producer, sequence, wasStale) = (null, 0, true);
             }
             catch (IOException error)
             {
@@ -82,7 +87,7 @@ internal sealed class PartitionWriter(EngineContext context, MessageStore store,
             return maxRecords;
         }
 
-        if (await store.Logs.AppendAsync(partition, producerId, sequence, messages) is not { } refusal)
+        if (await AppendAsync(producerId, messages) is not { } refusal)
         {
             sequence = (sequence + messages.Count) & int.MaxValue;
             Complete(messages.Count, WriteState.Stored, null);
@@ -92,6 +97,23 @@ internal sealed class PartitionWriter(EngineContext context, MessageStore store,
         // Halving the batch finds the message that the topic refuses, so that the others are stored.
         Complete(messages.Count == 1 ? 1 : 0, WriteState.Refused, refusal);
         return Math.Max(1, messages.Count / 2);
+    }
+
+    private async Task<PublishRefusal?> AppendAsync(long producerId, List<MqttMessage> messages)
+    {
+        try
+        {
+            return await store.Logs.AppendAsync(partition, producerId, sequence, messages);
+        }
+        catch (IOException error) when (error is not StaleProducerException)
+        {
+            foreach (var write in queue.Take(messages.Count))
+            {
+                write.MayBeStored = true;
+            }
+
+            throw;
+        }
     }
 
     private void Complete(int count, WriteState state, PublishRefusal? failure)

@@ -8,7 +8,7 @@ using ActorBroker.Mqtt.Wire;
 namespace ActorBroker.Mqtt.Sessions;
 
 /// <summary>Decides what one client may do: by Kafka's ACLs on the Kafka topic, and by mqtt.permissions on the MQTT topic.</summary>
-internal sealed class ClientAccess(SessionServices services, IClientIdentity identity, string clientId)
+internal sealed class SessionAccess(SessionServices services, IClientIdentity identity, string clientId)
 {
     private const int CacheMs = 1000;
 

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace ActorBroker.Mqtt.Wire;
 
 /// <summary>Writes MQTT's data types to a buffer that is large enough.</summary>
-internal ref struct FieldWriter(Span<byte> buffer)
+internal ref struct PacketBuffer(Span<byte> buffer)
 {
     private readonly Span<byte> buffer = buffer;
 

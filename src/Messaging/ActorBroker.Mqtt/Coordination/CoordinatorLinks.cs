@@ -32,7 +32,7 @@ internal sealed class NodeLink(INodeChannel channel, NodeHello hello)
 }
 
 /// <summary>The nodes that the coordinator is connected to, and the decision that one is lost.</summary>
-internal sealed class NodeLinks(EngineContext context, IMqttCluster cluster)
+internal sealed class CoordinatorLinks(EngineContext context, IMqttCluster cluster)
 {
     /// <summary>The time in which a live node reconnects, for example to a new coordinator.</summary>
     public const int ReconnectMs = 2000;

@@ -6,7 +6,7 @@ using ActorBroker.Mqtt.Topics;
 namespace ActorBroker.Mqtt.Coordination;
 
 /// <summary>All sessions of the cluster, and their life cycle. Every change must be a decision of the <see cref="StateWriter"/>.</summary>
-internal sealed class SessionTable(CoordinatorParts parts, SubscriptionIndex index, WillPublisher wills)
+internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex index, WillPublisher wills)
 {
     private readonly Dictionary<string, CoordinatedSession> sessions = [];
     private readonly Dictionary<(int Node, long Run), HashSet<CoordinatedSession>> held = [];
@@ -58,9 +58,9 @@ internal sealed class SessionTable(CoordinatorParts parts, SubscriptionIndex ind
             Array.ForEach(definition.Subscriptions ?? [], subscription => index.Add(session, subscription, LoadGroup));
         }
 
-        StoredGroup? LoadGroup(string filter) =>
+        StoredSharedGroup? LoadGroup(string filter) =>
             StateChanges.Decode(
-                context, topic, filter, stored.GetValueOrDefault(StateKeys.Group + filter), json.StoredGroup, static _ => true);
+                context, topic, filter, stored.GetValueOrDefault(StateKeys.Group + filter), json.StoredSharedGroup, static _ => true);
 
         static bool IsValid(StoredSession session) => session.Terms?.Principal is not null
             && Array.TrueForAll(
@@ -142,7 +142,7 @@ internal sealed class SessionTable(CoordinatorParts parts, SubscriptionIndex ind
         }
 
         Return(inFlight[true].Select(static one => (one.Group, one.At)));
-        parts.Context.Counters.Drop(DropReason.SessionEnded, session.Backlog.Count + inFlight[false].Count(static one => !one.IsReleased));
+        parts.Context.Counters.Drop(MessageDrop.SessionEnded, session.Backlog.Count + inFlight[false].Count(static one => !one.IsReleased));
         session.IsEnded = true;
         Track(session, session.Stored);
         sessions.Remove(session.ClientId);
@@ -198,7 +198,7 @@ internal sealed class SessionTable(CoordinatorParts parts, SubscriptionIndex ind
         {
             if (index.FindGroup(same.Key) is not { } group)
             {
-                parts.Context.Counters.Drop(DropReason.SessionEnded, same.Count());
+                parts.Context.Counters.Drop(MessageDrop.SessionEnded, same.Count());
                 continue;
             }
 
