@@ -49,6 +49,9 @@ internal sealed class ClientSession
 
     public SessionSubscriptions Subscriptions { get; }
 
+    /// <summary>Gets or sets whether the connection has had a subscription. Most devices only publish.</summary>
+    public bool HasSubscribed { get; set; }
+
     public bool IsPersistent => Terms.ExpirySeconds > 0;
 
     /// <summary>Gets whether deliveries are stored. Those of a shared subscription matter to its other members.</summary>
@@ -75,9 +78,12 @@ internal sealed class ClientSession
 
     public void Deliver()
     {
-        Window.AwaitsRoom = false;
-        Window.Advance();
-        Outbox.Advance();
+        if (HasSubscribed || isResumed)
+        {
+            Window.AwaitsRoom = false;
+            Window.Advance();
+            Outbox.Advance();
+        }
     }
 
     /// <summary>Stores the end of a closed connection. The inbox must be idle, so that the will follows the last messages.</summary>

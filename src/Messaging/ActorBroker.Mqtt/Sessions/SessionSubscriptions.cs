@@ -63,7 +63,7 @@ internal sealed class SessionSubscriptions(ClientSession session)
         }
 
         // Until the ends are known, every match waits in the backlog, whose reader then skips the earlier ones.
-        session.Outbox.IsHeld = true;
+        (session.HasSubscribed, session.Outbox.IsHeld) = (true, true);
         var read = Services.Store.Tail.Snapshot();
         var results =
             packet.Filters.ConvertAll(request => (IsNew: Find(request.Filter) is null, Refusal: Subscribe(request, packet, read)));
