@@ -115,12 +115,20 @@ internal sealed class MqttCommand
         }
     }
 
+    private static string[] RowOf(string field, JsonNode? value) => field switch
+    {
+        "connectedMs" or "disconnectedMs" when value is not null =>
+            [field[..^2], $"{DateTimeOffset.FromUnixTimeMilliseconds(value.GetValue<long>()):u}"],
+        "expirySeconds" when value is null => [field, "never"],
+        _ => [field, Cell(value)],
+    };
+
     private async Task DescribeAsync(Call call)
     {
         var result = await SendAsync(call, "clients/describe", new() { ["clientId"] = CommonOptions.Required(call.Parsed, client) });
         if (!call.Parsed.GetValue(json))
         {
-            context.Table(["FIELD", "VALUE"], result["client"]!.AsObject().Select(static field => new[] { field.Key, Cell(field.Value) }));
+            context.Table(["FIELD", "VALUE"], result["client"]!.AsObject().Select(static field => RowOf(field.Key, field.Value)));
             context.Line();
         }
 

@@ -72,6 +72,6 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
 
         services.Metrics.LoginFailed();
         var client = new ConnectionInfo(0, listener, new IPEndPoint(AddressQuotas.Plain(from), 0), CancellationToken.None);
-        NetworkTrace.LoginFailed(services.Logger, client, $"{failure} (over HTTP)");
+        NetworkTrace.LoginFailed(services.Logger, client, $"{failure} (over HTTP, AMQP or MQTT)");
     }
 }

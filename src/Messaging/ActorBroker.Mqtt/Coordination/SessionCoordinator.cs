@@ -125,7 +125,7 @@ internal sealed class SessionCoordinator
         var ready = EngineContext.NewSignal();
         wills.Load(stored, ready.Task);
         stored.Clear();
-        context.Run((registry = new(parts, index, streams, FindUsedOffsets(streams.Length))).RunAsync());
+        context.Run((registry = new(parts, index, Sessions, streams, FindUsedOffsets(streams.Length))).RunAsync());
         context.Run(index.StoreCheckpointsAsync());
         await context.UntilAsync(() => registry.Streams is not null || Writer.IsStopped);
 

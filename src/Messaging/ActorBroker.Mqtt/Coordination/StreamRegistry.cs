@@ -8,9 +8,11 @@ namespace ActorBroker.Mqtt.Coordination;
 /// <summary>Creates the Kafka topics of the nodes' rules, and numbers their partitions for the whole cluster.</summary>
 /// <remarks>When a partition's offsets change their meaning, its stream is closed, so that no stored offset is misread.</remarks>
 /// <param name="used">The highest offsets in the stored state, by stream.</param>
-internal sealed class StreamRegistry(CoordinatorParts parts, SubscriptionIndex index, LogStream[] stored, long[] used)
+internal sealed class StreamRegistry(
+    CoordinatorParts parts, SubscriptionIndex index, ClusterSessions sessions, LogStream[] stored, long[] used)
 {
     private const int PollMs = 1000;
+    private const int MaxEarlierRecords = 100_000;
     private const int TrimMs = 10_000;
     private const int FirstCheckMs = 3000;
     private const int ReplacedCheckMs = 10_000;
@@ -118,7 +120,7 @@ internal sealed class StreamRegistry(CoordinatorParts parts, SubscriptionIndex i
     /// <summary>Adds the streams of a partition that must be closed, and a new one without a number.</summary>
     private async Task CompareAsync(TopicPartition partition, TopicFacts facts, LogStream[] open, bool isWanted, List<LogStream> changes)
     {
-        long? start = open is [] ? await Logs.FindEndAsync(partition, isStable: true) : 0;
+        long? start = open is [] ? await FindFirstAsync(partition) : 0;
         if (Array.Find(open, stream => stream.Partition == partition.Partition) is { } stream)
         {
             // A power cut, an unclean election or a mirror's truncation can move the end of a log backwards.
@@ -141,6 +143,15 @@ internal sealed class StreamRegistry(CoordinatorParts parts, SubscriptionIndex i
         {
             changes.Add(new(-1, partition.Topic, partition.Partition, facts.Id, facts.Origin, start.Value));
         }
+    }
+
+    /// <summary>Retained messages may be produced before the first client. Later, older records would reach its subscriptions.</summary>
+    private async Task<long> FindFirstAsync(TopicPartition partition)
+    {
+        var end = await Logs.FindEndAsync(partition, isStable: true);
+        return end > 0 && sessions.Count == 0 && !Array.Exists(decided, stream => stream.Topic == partition.Topic)
+            ? Math.Max(end - MaxEarlierRecords, await Logs.FindStartAsync(partition))
+            : end;
     }
 
     private void Apply(List<LogStream> changes)

@@ -46,4 +46,7 @@ internal static partial class MqttTrace
 
     [LoggerMessage(7810, LogLevel.Warning, "Removed the subscription {Filter} of MQTT client {Client}, which is not permitted any more")]
     public static partial void SubscriptionRevoked(ILogger logger, string filter, string client);
+
+    [LoggerMessage(7811, LogLevel.Information, "Refused the WebSocket request from {Address}: {Reason}")]
+    public static partial void HandshakeRefused(ILogger logger, string address, string reason);
 }

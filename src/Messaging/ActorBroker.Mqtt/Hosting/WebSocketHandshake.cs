@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Model;
+using ActorBroker.Mqtt.Core;
 using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Mqtt.Hosting;
@@ -29,6 +30,12 @@ internal static class WebSocketHandshake
 
             var (isAccepted, response) =
                 Respond(Encoding.Latin1.GetString(request, 0, length), connection.Context.Options.Mqtt.WebSocketOrigins);
+            if (!isAccepted && length > 0)
+            {
+                var logger = connection.Context.Loggers.CreateLogger(MqttTrace.Category);
+                MqttTrace.HandshakeRefused(logger, $"{connection.RemoteEndPoint}", response.Split("\r\n")[^1].TrimEnd());
+            }
+
             await connection.Stream.WriteAsync(Encoding.ASCII.GetBytes(response), timeout.Token).ConfigureAwait(false);
             return isAccepted ? WebSocket.CreateFromStream(connection.Stream, new() { IsServer = true }) : null;
         }
@@ -57,7 +64,8 @@ internal static class WebSocketHandshake
         if (origins is not [] && !origins.Contains("*")
             && headers["Origin"].Any(origin => !origins.Contains(origin, StringComparer.OrdinalIgnoreCase)))
         {
-            return Refuse("403 Forbidden", "The page's origin is not in mqtt.websocket-origins.");
+            var shown = string.Concat(headers["Origin"].Last().Where(char.IsAscii));
+            return Refuse("403 Forbidden", $"The origin {MqttTrace.Quote(shown)} is not in mqtt.websocket-origins.");
         }
 
         if (headers.Contains("Sec-WebSocket-Protocol") && !headers["Sec-WebSocket-Protocol"].Contains("mqtt"))

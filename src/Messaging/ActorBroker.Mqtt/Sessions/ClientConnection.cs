@@ -16,6 +16,7 @@ internal sealed class ClientConnection
     private const int EvictionMs = 1000;
 
     private readonly IClientPort port;
+    private string clientId = "";
     private long heardMs;
     private bool hasConnect;
     private bool isAccepted;
@@ -198,7 +199,7 @@ internal sealed class ClientConnection
         }
         else
         {
-            MqttTrace.ConnectionFailed(Context.Logger, MqttTrace.Quote(Session?.ClientId ?? ""), error);
+            MqttTrace.ConnectionFailed(Context.Logger, MqttTrace.Quote(clientId), error);
             Close(ReasonCode.UnspecifiedError, "the server has failed; its log has the details");
         }
     }
@@ -238,7 +239,7 @@ internal sealed class ClientConnection
 
         if (code != ReasonCode.ServerShuttingDown)
         {
-            MqttTrace.ConnectionClosed(Context.Logger, MqttTrace.Quote(Session?.ClientId ?? ""), port.Address, reason);
+            MqttTrace.ConnectionClosed(Context.Logger, MqttTrace.Quote(clientId), port.Address, reason);
         }
     }
 
@@ -342,6 +343,7 @@ internal sealed class ClientConnection
     private async Task ConnectAsync(ConnectPacket packet)
     {
         var (terms, arrivedMs) = (new ConnectTerms(packet, Writer.IsVersion5, Context.Options, $"auto-{Number:x}"), Context.UptimeMs);
+        clientId = terms.ClientId;
         Writer.Adopt(packet.Properties, Context.Options.MaxTopicAliases);
         terms.Check();
         var access = new SessionAccess(Services, await port.AuthenticateAsync(packet.UserName, packet.Password), terms.ClientId);

@@ -32,6 +32,7 @@ internal sealed class SessionInbox(ClientSession session)
 
     /// <summary>The number of the first write that the client must repeat.</summary>
     private long firstFailed = long.MaxValue;
+    private bool wasRefused;
     private bool hasLogged;
 
     public bool IsIdle => pending.Count == 0;
@@ -268,7 +269,10 @@ internal sealed class SessionInbox(ClientSession session)
     private void Report(ClientWrite write)
     {
         var (code, reason) = write.Failure!;
-        Context.Counters.Drop(write.State == WriteState.Refused ? MessageDrop.Rejected : MessageDrop.Unconfirmed);
+
+        // The messages behind a refused one are abandoned for the same reason.
+        wasRefused = write.State == WriteState.Refused || (wasRefused && write.Number > firstFailed && !write.MayBeStored);
+        Context.Counters.Drop(wasRefused ? MessageDrop.Rejected : MessageDrop.Unconfirmed);
         if (write.State == WriteState.Unknown || (write.Message.Qos > 0 && !session.Writer.IsVersion5))
         {
             session.Connection.Close(code, $"a message is not stored: {reason}");

@@ -36,6 +36,30 @@ public sealed class IsolationTests : RawTest
     }
 
     [Fact]
+    public async Task A_record_from_before_the_first_client_is_retained_but_not_delivered_as_new()
+    {
+        await StartAsync(1, static options => options.Topic("mqtt", 1, 1));
+        await using var producer = new KafkaProducer(new() { BootstrapServers = Kafka.BootstrapServers });
+        await producer.ProduceAsync(new("mqtt", "config/a", "kept") { Headers = [new("mqtt.retain", "true"u8.ToArray())] });
+        await producer.ProduceAsync(new("mqtt", "config/b", "old"));
+
+        Assert.Equal("kept", await (await SubscriberAsync("config/#")).DrainTextAsync());
+    }
+
+    [Fact]
+    public async Task The_messages_behind_a_denied_one_do_not_count_as_a_fault_of_the_cluster()
+    {
+        await StartAsync("permissions=deny publish secret");
+        var device = await ConnectAsync(new(4));
+
+        await device.SendAsync(new Message("secret").Encode(4, 1), new Message(Topic).Encode(4, 2));
+
+        await device.ExpectClosedAsync();
+        await Cluster.ExpectDroppedAsync("rejected", 2);
+        Assert.Equal(0, Cluster.Metric("dropped", "unconfirmed"));
+    }
+
+    [Fact]
     public async Task A_deep_topic_counts_towards_the_size_of_the_retained_messages()
     {
         await StartAsync("max-retained-size=4096");
