@@ -215,22 +215,16 @@ internal sealed class SessionClaims(CoordinatorParts parts, ClusterSessions sess
 
     private void Grant(NodeLink link, CoordinatedSession session)
     {
-        var (stored, backlog) = (session.Stored, session.Backlog);
-        var reply = new SessionClaimed(
-            stored.Holder!.Connection, stored.IsResumed, stored.Subscriptions, session.Progress, backlog.IsEmpty
-                ? null
-                : [.. backlog.Ranges],
-            stored.IsResumed ? index.EndsOf(session) : null);
-        if (wills.FindPending(session.ClientId) is not { } will)
-        {
-            Writer.Reply(link.Channel, reply);
-            return;
-        }
-
-        // The will of the previous connection must not follow the messages of this one.
-        var isSent = false;
+        var (stored, progress, will, isSent) = (session.Stored, session.Progress, wills.FindPending(session.ClientId), false);
         Writer.OnceStored(() =>
         {
+            if (will is null)
+            {
+                Send();
+                return;
+            }
+
+            // The will of the previous connection must not follow the messages of this one.
             parts.Context.Run(SendAfterAsync(will));
             parts.Context.Run(SendAfterAsync(parts.Context.DelayAsync(WillWaitMs)));
         });
@@ -238,10 +232,21 @@ internal sealed class SessionClaims(CoordinatorParts parts, ClusterSessions sess
         async Task SendAfterAsync(Task wait)
         {
             await wait;
+            Send();
+        }
+
+        // The backlog is taken as late as possible, because the node must search all later records for each session.
+        void Send()
+        {
             if (!isSent)
             {
+                var (connection, backlog) = (stored.Holder!.Connection, session.Backlog);
                 isSent = true;
-                link.Channel.Send(reply);
+                link.Channel.Send(session.Holder != stored.Holder
+                    ? new ClaimRefused(connection, (byte)ReasonCode.ServerBusy, TakenOver)
+                    : new SessionClaimed(
+                        connection, stored.IsResumed, stored.Subscriptions, progress, backlog.IsEmpty ? null : [.. backlog.Ranges],
+                        stored.IsResumed ? index.EndsOf(session) : null));
             }
         }
     }

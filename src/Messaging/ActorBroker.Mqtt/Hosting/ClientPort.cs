@@ -153,13 +153,13 @@ internal sealed class ClientPort : IClientPort, ISharingOutput
             var (index, payload) = sendingShared;
             if (!payload.IsEmpty)
             {
-                await stream.WriteAsync(sending.AsMemory(0, index)).ConfigureAwait(false);
+                await stream.WritePacketsAsync(sending.AsMemory(0, index)).ConfigureAwait(false);
                 await stream.WriteAsync(payload).ConfigureAwait(false);
             }
 
             if (sending.AsMemory(index..(sendingLength - payload.Length)) is { IsEmpty: false } rest)
             {
-                await stream.WriteAsync(rest).ConfigureAwait(false);
+                await stream.WritePacketsAsync(rest).ConfigureAwait(false);
             }
         }
         catch (Exception)

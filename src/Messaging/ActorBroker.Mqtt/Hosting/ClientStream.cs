@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.WebSockets;
+using ActorBroker.Mqtt.Wire;
 using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Mqtt.Hosting;
@@ -26,6 +27,9 @@ internal sealed class ClientStream(ServiceConnection connection, WebSocket? sock
         bytes.Length > SliceBytes && (socket is not null || connection.IsEncrypted) ? WriteSlicesAsync(bytes)
         : socket is null ? connection.Stream.WriteAsync(bytes)
         : socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, CancellationToken.None);
+
+    /// <summary>Writes packets, of which the last may be incomplete. Paho's C client needs a WebSocket message for each.</summary>
+    public ValueTask WritePacketsAsync(ReadOnlyMemory<byte> bytes) => socket is null ? WriteAsync(bytes) : WriteEachAsync(bytes);
 
     /// <summary>Tells the client that nothing follows, at every layer.</summary>
     public async Task ShutDownAsync()
@@ -55,6 +59,16 @@ internal sealed class ClientStream(ServiceConnection connection, WebSocket? sock
         }
         while (result is { MessageType: WebSocketMessageType.Binary, Count: 0 });
         return result.MessageType == WebSocketMessageType.Binary ? result.Count : 0;
+    }
+
+    private async ValueTask WriteEachAsync(ReadOnlyMemory<byte> bytes)
+    {
+        while (FixedHeader.TryRead(bytes.Span, isVersion5: false, out var header))
+        {
+            var length = Math.Min(header.PacketBytes, bytes.Length);
+            await WriteAsync(bytes[..length]).ConfigureAwait(false);
+            bytes = bytes[length..];
+        }
     }
 
     private async ValueTask WriteSlicesAsync(ReadOnlyMemory<byte> bytes)

@@ -125,8 +125,14 @@ internal sealed class BlockCache(EngineContext context, IMessageLogs logs, Messa
 
     private void Add(CachedStream stream, LogBlock block)
     {
+        // No block lies within another, so the last one that starts before an offset reaches furthest.
         var first = stream.IndexAfter(block.Start - 1);
-        stream.Blocks.RemoveRange(first, stream.IndexAfter(block.End - 1) - first);
+        if (stream.IndexAfter(block.Start) is > 0 and var after && stream.Blocks[after - 1].End >= block.End)
+        {
+            return;
+        }
+
+        stream.Blocks.RemoveRange(first, stream.Blocks.Skip(first).TakeWhile(later => later.End <= block.End).Count());
         stream.Blocks.Insert(first, block);
         var added = Math.Max(context.Options.CacheBytes / MaxBlocks, block.Messages.Sum(static one => (long)one.Size + MessageOverhead));
         for (weight += added; weight > context.Options.CacheBytes && byAge.TryDequeue(out var oldest); weight -= oldest.Weight)

@@ -7,6 +7,8 @@ namespace ActorBroker.Mqtt.Logs;
 internal sealed class MessageStore
 {
     private const int RetryMs = 200;
+    private const int MaxMerged = 4;
+    private const int PeeksPerTurn = 256;
 
     /// <summary>The number of unwanted records after which a search lets others proceed.</summary>
     private const int MaxExamined = 5000;
@@ -50,22 +52,34 @@ internal sealed class MessageStore
         return block is not null;
     }
 
-    /// <summary>Returns the oldest wanted message of a backlog that is in memory, and removes the unwanted records before it.</summary>
+    /// <summary>Returns a backlog's next wanted message if it is in memory, and removes the unwanted records before it.</summary>
     /// <inheritdoc cref="BlockCache.TryGet"/>
     public MqttMessage? Peek(OffsetBacklog backlog, Predicate<MqttMessage> isWanted, Action wake)
     {
-        MqttMessage? oldest = null;
-        for (var stream = 0; backlog.FirstFrom(stream) is { } range; stream = range.Stream + 1)
+        // A closed stream precedes its successor.
+        foreach (var closed in Tail.Closed)
         {
-            var head = Peek(backlog, range.Stream, isWanted, wake);
-
-            // A closed stream precedes its successor.
-            if (Tail.Streams.ElementAtOrDefault(range.Stream)?.End is not null && backlog.FirstFrom(range.Stream)?.Stream == range.Stream)
+            if (Peek(backlog, closed, isWanted, wake) is var last && backlog.FirstFrom(closed)?.Stream == closed)
             {
-                return head ?? oldest;
+                return last;
+            }
+        }
+
+        // Only a few streams are merged at a time, so that their blocks stay in the cache. The others get their turn later.
+        var (oldest, start, compared) = (default(MqttMessage), backlog.Turn + (++backlog.Peeks % PeeksPerTurn == 0 ? 1 : 0), 0);
+        for (var (stream, hasWrapped) = (start, false); compared < MaxMerged; stream++)
+        {
+            var next = backlog.FirstFrom(stream)?.Stream;
+            (next, hasWrapped) = next is null && !hasWrapped ? (backlog.FirstFrom(0)?.Stream, true) : (next, hasWrapped);
+            if (next is null || (hasWrapped && next >= start))
+            {
+                break;
             }
 
+            var head = Peek(backlog, stream = next.Value, isWanted, wake);
+            backlog.Turn = oldest is null && head is not null ? stream : backlog.Turn;
             oldest = oldest is null || head?.TimestampMs < oldest.TimestampMs ? head : oldest;
+            compared += oldest is null ? 0 : 1;
         }
 
         return oldest;

@@ -20,6 +20,9 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
     /// <summary>Gets the registered streams, by number.</summary>
     public IReadOnlyList<LogStream> Streams { get; private set; } = [];
 
+    /// <summary>Gets the numbers of the closed streams.</summary>
+    public int[] Closed { get; private set; } = [];
+
     public bool IsStarted => findStart is not null;
 
     /// <summary>Gets a description of the reads that have been failing for a while.</summary>
@@ -60,7 +63,7 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
             return;
         }
 
-        Streams = streams;
+        (Streams, Closed) = (streams, [.. streams.Where(static stream => stream.End is not null).Select(static stream => stream.Number)]);
         open = streams.Where(static stream => stream.End is null).GroupBy(static stream => stream.Topic)
             .ToDictionary(static same => same.Key, static same => same.OrderBy(static stream => stream.Partition).ToArray());
         if (findStart is not null)

@@ -23,6 +23,12 @@ internal sealed class OffsetBacklog
     /// <summary>Gets the number of messages, which is an estimate after ranges have been merged.</summary>
     public long Count { get; private set; }
 
+    /// <summary>Gets or sets the stream at which the reader continues.</summary>
+    public int Turn { get; set; }
+
+    /// <summary>Gets or sets how often the reader has looked for a message.</summary>
+    public int Peeks { get; set; }
+
     public void Add(StreamOffset position) => Add(new BacklogRange(position.Stream, position.Offset, position.Offset + 1, 1));
 
     /// <summary>Adds the part of a range that follows its stream's last range, so that a replay adds nothing twice.</summary>

@@ -9,14 +9,13 @@ namespace ActorBroker.Mqtt.Sessions;
 /// <summary>A session on the node of its connection, from a successful claim until its end is stored.</summary>
 internal sealed class ClientSession
 {
-    private readonly long connectedMs;
     private bool isResumed;
     private bool isEnded;
 
     public ClientSession(ClientConnection connection, SessionAccess access, ClaimSession claim)
     {
         (Connection, Access, ClientId, ClientIdBytes) = (connection, access, claim.ClientId, Encoding.UTF8.GetBytes(claim.ClientId));
-        (Terms, WillTopic, connectedMs) = (claim.Terms with { Will = null }, claim.Terms.Will?.Topic, Services.Context.NowMs);
+        (Terms, WillTopic, ConnectedMs) = (claim.Terms with { Will = null }, claim.Terms.Will?.Topic, Services.Context.NowMs);
         (Journal, Inbox, Outbox, Window, Subscriptions) =
             (new(this, claim.Connection), new(this), new(this), new(this, Terms.Window), new(this));
     }
@@ -36,6 +35,8 @@ internal sealed class ClientSession
     public byte[] ClientIdBytes { get; }
 
     public SessionTerms Terms { get; }
+
+    public long ConnectedMs { get; }
 
     public string? WillTopic { get; }
 
@@ -100,7 +101,7 @@ internal sealed class ClientSession
     }
 
     public MqttClientInfo Describe() => new(
-        ClientId, Terms.Principal, Terms.Address, Services.Context.NodeId, Terms.Version, Terms.ExpirySeconds, connectedMs,
+        ClientId, Terms.Principal, Terms.Address, Services.Context.NodeId, Terms.Version, Terms.ExpirySeconds, ConnectedMs,
         Subscriptions.Active.Count, Outbox.Queued, Window.InFlight)
     {
         Transport = Connection.Transport,

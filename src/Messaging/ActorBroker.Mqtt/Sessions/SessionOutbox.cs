@@ -13,6 +13,8 @@ internal sealed class SessionOutbox(ClientSession session)
     /// <summary>The number of messages that a session may examine in one turn.</summary>
     private const int MaxWork = 10_000;
 
+    private const int MaxLagMs = 60_000;
+
     private readonly OffsetBacklog backlog = new();
     private Queue<SharedAssignment>? assigned;
     private List<Replay>? replays;
@@ -117,7 +119,7 @@ internal sealed class SessionOutbox(ClientSession session)
     {
         var chosen = selection;
         selection = default;
-        if (message.Position.IsBefore(resumedAt))
+        if (message.Position.IsBefore(resumedAt) || IsOutdated(message, chosen))
         {
             return;
         }
@@ -155,6 +157,14 @@ internal sealed class SessionOutbox(ClientSession session)
 
     private static Selection SelectionOf(MqttSubscription subscription, MqttMessage message, bool retain) =>
         new(true, Math.Min(subscription.Qos, message.Qos), retain, subscription.Id == 0 ? null : [subscription.Id]);
+
+    /// <summary>
+    /// The previous connection may have had a QoS 0 message. A node that is behind recognizes a device's by its time, and otherwise ignores
+    /// timestamps, which a replay can carry over.
+    /// </summary>
+    private bool IsOutdated(MqttMessage message, Selection chosen) => chosen.Qos == 0 && resumedAt is not null
+        && (message.Position.IsBefore(resumedAt) || (message.TimestampMs < session.ConnectedMs && !message.ClientId.IsEmpty
+            && Services.Context.NowMs - session.ConnectedMs < MaxLagMs));
 
     private bool IsLocal(MqttSubscription subscription, MqttMessage message) =>
         subscription.NoLocal && message.ClientId.Span.SequenceEqual(session.ClientIdBytes);
@@ -195,7 +205,7 @@ internal sealed class SessionOutbox(ClientSession session)
 
         var chosen = selection;
         selection = default;
-        return chosen.Qos == 0 && message.Position.IsBefore(resumedAt) ? default : chosen;
+        return IsOutdated(message, chosen) ? default : chosen;
     }
 
     private bool TakeOwn()

@@ -29,7 +29,7 @@ internal sealed class SimulationRun
             CacheBytes = time.Pick([1024, 1 << 20]),
             RequestTimeoutMs = time.Pick([3000, 30_000]),
         };
-        cluster = new(time, options, time.Random.Next(1, 4)) { Trace = trace is null ? null : text => trace($"{time.Ms,6} {text}") };
+        cluster = new(time, options, time.Pick([1, 2, 3, 9])) { Trace = trace is null ? null : text => trace($"{time.Ms,6} {text}") };
         faultRate = time.Pick([0, 0.02, 0.05, 0.1]);
         devices =
         [
