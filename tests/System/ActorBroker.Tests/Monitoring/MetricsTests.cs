@@ -90,8 +90,8 @@ public sealed partial class MetricsTests(MonitoredNode monitored) : IClassFixtur
         // Nor does it run backups. BackupScheduleTests reads those metrics.
         var backups = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "operations", "bucket-backups.md"));
         known.UnionWith(Metric().Matches(backups).Select(static name => name.Value));
-        // Nor has it a SQL query, an unhealthy service or a queue.
-        known.UnionWith(((string[])["sql.md", "http.md", "queues.md"])
+        // Nor has it a SQL query, an unhealthy service, a queue or an MQTT client.
+        known.UnionWith(((string[])["sql.md", "http.md", "queues.md", "mqtt.md"])
             .SelectMany(static page => Metric().Matches(File.ReadAllText(Path.Combine(Checkout.Root, "docs", "operations", page))))
             .Select(static name => name.Value));
         var files = new[] { "grafana", "prometheus" }.SelectMany(static folder => Directory.GetFiles(Path.Combine(Checkout.Root, "deploy", folder), "*", SearchOption.AllDirectories)).ToList();
