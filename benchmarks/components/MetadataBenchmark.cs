@@ -44,7 +44,7 @@ internal static class MetadataBenchmark
         return 0;
     }
 
-    private static double Tell(ActorSystem system, LogManager logs, ClusterImage before, ClusterImage after, ImmutableArray<MetadataEvent> events, out int messages)
+    public static double Tell(ActorSystem system, LogManager logs, ClusterImage before, ClusterImage after, ImmutableArray<MetadataEvent> events, out int messages)
     {
         var region = system.ActorOf(Props.Create(static () => new Region()));
         var cluster = new ClusterState("bench", before);

@@ -19,6 +19,7 @@ return args switch
     ["metadata", ..] => MetadataBenchmark.Run(),
     ["planner", ..] => PlannerBenchmark.Run(),
     ["records", ..] => RecordsBenchmark.Run(),
+    ["scale", .. var rest] => ScaleBenchmark.Run(rest),
     ["codecs", .. var rest] => CodecsBenchmark.Run(rest),
     ["replication", .. var rest] => ReplicationBenchmark.Run(rest.FirstOrDefault()),
     ["storage", .. var rest] => StorageBenchmark.Run(rest.FirstOrDefault()),
@@ -28,6 +29,6 @@ return args switch
 
 static int Usage()
 {
-    Console.Error.WriteLine("usage: Benchmarks actors | authorizer | clients [latency] | cluster | singleton | fetch-waits | hosted-consumer | links [tls] | metadata | metrics | planner | records | codecs [managed] [NAME] | storage [DIR] | replication [DIR] | testing [growth | seeds | log]");
+    Console.Error.WriteLine("usage: Benchmarks actors | authorizer | clients [latency] | cluster | singleton | fetch-waits | hosted-consumer | links [tls] | metadata | metrics | planner | records | scale [PARTITIONS [BROKERS...]] | codecs [managed] [NAME] | storage [DIR] | replication [DIR] | testing [growth | seeds | log]");
     return 2;
 }
