@@ -68,7 +68,9 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         var (group, isNew) = (FindGroup(filter), !groups.ContainsKey(filter));
         if (group is null)
         {
-            group = new(parts, filter, load?.Invoke(filter) ?? new(subscription.Since, null, null));
+            // An earlier group with this filter may have delivered the records that the next coordinator matches again.
+            var since = positions.Select((offset, stream) => Math.Max(offset, subscription.Since?.ElementAtOrDefault(stream) ?? 0));
+            group = new(parts, filter, load?.Invoke(filter) ?? new([.. since], null, null));
             entries.Add(group.Pattern, groups[filter] = new(null, group));
         }
 

@@ -38,6 +38,9 @@ internal sealed class SimulatedDevice(SimulatedCluster cluster, DeviceProfile pr
     /// <summary>Gets the wills of the accepted connections, and whether each has sent DISCONNECT.</summary>
     public OrderedDictionary<string, (long AcceptedMs, bool IsWithdrawn)> Wills { get; } = [];
 
+    /// <summary>Gets when the device has given up waiting for CONNACK. Such an attempt can still take over a later connection.</summary>
+    public List<long> AbandonedMs { get; } = [];
+
     private SimulatedTime Time => cluster.Time;
 
     public void Tick()
@@ -79,6 +82,11 @@ internal sealed class SimulatedDevice(SimulatedCluster cluster, DeviceProfile pr
     /// <param name="isNoticed">Whether the node learns of it. If not, the next connection is a takeover.</param>
     public void Drop(bool isNoticed)
     {
+        if (socket is not null && !IsConnected)
+        {
+            AbandonedMs.Add(Time.Ms);
+        }
+
         socket?.Break(isNoticed);
         Forget();
     }

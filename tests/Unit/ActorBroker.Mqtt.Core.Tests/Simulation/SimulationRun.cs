@@ -226,7 +226,8 @@ internal sealed class SimulationRun
 
             foreach (var (will, (acceptedMs, isWithdrawn)) in device.Wills.Where(one => copies.Contains(one.Key)))
             {
-                Assert.False(isWithdrawn && faultRate == 0, $"{will} was published after DISCONNECT");
+                var isContested = device.AbandonedMs.Exists(atMs => acceptedMs - atMs is >= 0 and < 1000);
+                Assert.False(isWithdrawn && faultRate == 0 && !isContested, $"{will} was published after DISCONNECT");
                 var waitedMs =
                     copies[will].First().Message.TimestampMs - (time.GetUtcNow().ToUnixTimeMilliseconds() - time.Ms + acceptedMs);
                 Assert.True(faultRate > 0 || !device.Profile.IsPersistent
