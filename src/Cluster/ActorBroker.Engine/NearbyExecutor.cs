@@ -1,13 +1,15 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
+using ActorBroker.Platform;
 using Akka.Configuration;
 using Akka.Dispatch;
 
 namespace ActorBroker.Engine;
 
 /// <summary>
-/// Runs actors on the thread that gathers turns (<see cref="NearbyTurns"/>) where there is one, and in .NET's thread pool otherwise. Only a few turns stand in the pool's
-/// queue at a time: when ten thousand replicas have work at once, heartbeats and requests wait behind those few, not behind all.
-/// Every run passes through a <see cref="Bulkhead"/>.
+/// Runs actors on the thread that gathers turns (<see cref="NearbyTurns"/>) where there is one, and in .NET's thread pool otherwise.
+/// A pool thread runs the queued actors for a millisecond as one <see cref="IoBatch"/>, and then yields: when ten thousand replicas
+/// have work at once, heartbeats and requests do not wait behind all of them. Every run passes through a <see cref="Bulkhead"/>.
 /// </summary>
 public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
 {
@@ -15,41 +17,51 @@ public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prere
 
     private sealed class Service(string id) : ExecutorService(id), IThreadPoolWorkItem
     {
-        /// <summary>Turns that run are not counted: one that waits for a disk keeps no other from its thread.</summary>
-        private static readonly int MostQueued = 2 * Environment.ProcessorCount;
+        private static readonly long BatchTicks = Stopwatch.Frequency / 1000;
 
         private readonly ConcurrentQueue<IRunnable> turns = new();
-        private int waiting;
+        private int isWorkerRequested;
 
         public override void Execute(IRunnable run)
         {
-            if (NearbyTurns.TryOwe(run))
+            if (!NearbyTurns.TryOwe(run))
             {
-                return;
-            }
-
-            turns.Enqueue(run);
-            if (Interlocked.Increment(ref waiting) <= MostQueued)
-            {
-                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                turns.Enqueue(run);
+                RequestWorker();
             }
         }
 
         void IThreadPoolWorkItem.Execute()
         {
-            if (Interlocked.Decrement(ref waiting) >= MostQueued)
+            Interlocked.Exchange(ref isWorkerRequested, 0);
+            using var batch = IoBatch.Begin();
+            var deadline = Stopwatch.GetTimestamp() + BatchTicks;
+            while (turns.TryDequeue(out var turn))
             {
-                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-            }
+                // This run may block on a disk, so the others must not depend on this thread.
+                if (!turns.IsEmpty)
+                {
+                    RequestWorker();
+                }
 
-            if (turns.TryDequeue(out var turn))
-            {
                 Bulkhead.Of(turn).Run(turn);
+                if (Stopwatch.GetTimestamp() >= deadline)
+                {
+                    return;
+                }
             }
         }
 
         public override void Shutdown()
         {
+        }
+
+        private void RequestWorker()
+        {
+            if (Interlocked.Exchange(ref isWorkerRequested, 1) == 0)
+            {
+                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            }
         }
     }
 }

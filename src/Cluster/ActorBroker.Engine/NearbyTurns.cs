@@ -13,7 +13,7 @@ namespace ActorBroker.Engine;
 public sealed class NearbyTurns : ILinkRound
 {
     /// <summary>Further runs go to the thread pool, which spreads them over the CPUs.</summary>
-    private const int MaxRuns = 16;
+    private const int MaxRuns = 32;
 
     /// <summary>After a slow run, the thread uses the pool for this multiple of the run's duration.</summary>
     private const int BackoffFactor = 20;

@@ -41,6 +41,21 @@ public sealed class NearbyExecutorTests
     }
 
     [Fact]
+    public async Task A_blocked_run_in_the_pool_does_not_block_the_runs_queued_after_it()
+    {
+        using var others = new CountdownEvent(100);
+        var blocked = new TaskCompletionSource<bool>();
+
+        executor.Execute(new ActionRunnable(() => blocked.SetResult(others.Wait(TimeSpan.FromSeconds(30)))));
+        for (var i = 0; i < others.InitialCount; i++)
+        {
+            executor.Execute(new ActionRunnable(() => others.Signal()));
+        }
+
+        Assert.True(await blocked.Task);
+    }
+
+    [Fact]
     public void A_blocked_run_does_not_block_the_runs_collected_after_it()
     {
         using var secondRan = new ManualResetEventSlim();

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Replicas.Partitions;
@@ -32,6 +33,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
 
     private WaitingFetch? waiting;
     private Timer? deadline;
+    private Resumption? resumption;
     private CancellationTokenRegistration stopping;
     private int state = Evaluating;
     private int minBytes;
@@ -118,7 +120,12 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
             switch (Volatile.Read(ref state))
             {
                 case Parked when Interlocked.CompareExchange(ref state, Evaluating, Parked) == Parked:
-                    ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
+                    // The other partitions of a batch may become readable too, and then share the response.
+                    if (!IoBatch.TryDefer(resumption ??= new Resumption(this)))
+                    {
+                        Resume();
+                    }
+
                     return;
                 case Evaluating when Interlocked.CompareExchange(ref state, Woken, Evaluating) == Evaluating:
                 case Woken:
@@ -127,6 +134,8 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
             }
         }
     }
+
+    private void Resume() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
 
     private void Evaluate()
     {
@@ -292,5 +301,10 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         }
 
         return new FetchResponse { SessionId = FetchSessionCache.NoSession };
+    }
+
+    private sealed class Resumption(FetchOperation operation) : IThreadPoolWorkItem
+    {
+        public void Execute() => operation.Resume();
     }
 }

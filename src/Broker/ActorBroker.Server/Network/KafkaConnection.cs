@@ -37,7 +37,7 @@ internal sealed class KafkaConnection
     private const int ReceivesInARow = 64;
 
     /// <summary>Records of a request so small are written by the thread that received it: that costs it less than waking another one. More would keep it from the next request.</summary>
-    private const int MaxBytesWrittenHere = 32 * 1024;
+    private const int MaxBytesWrittenHere = 64 * 1024;
 
     private readonly ConnectionServices services;
     private readonly IByteTransport transport;

@@ -11,7 +11,7 @@ internal sealed class ResponseSender(IByteTransport transport)
     /// <summary>Parts of at least this size are not copied together with others. Fewer bytes are, also those of a file: sendfile would be a call of its own, and part what is before and behind them into two more.</summary>
     private const int DirectBytes = 8 * 1024;
 
-    private const int GatherBytes = 16 * 1024;
+    private const int GatherBytes = 64 * 1024;
 
     private readonly List<FrameSegment> segments = [];
     private byte[] gathered = [];
