@@ -34,7 +34,12 @@ public sealed class SimReplica
         (this.world, this.node, Partition, Log, Memory) = (world, node, partition, log, memory);
         HighWatermark = new(Math.Clamp(log.HighWatermark, log.Start, log.End));
         reportedFlushed = log.Flushed;
-        var settings = SimLeader.Settings with { CandidateTimeoutMs = world.CandidateTimeoutMs, IsDemoted = node.Health.IsDemoted };
+        var settings = SimLeader.Settings with
+        {
+            CandidateTimeoutMs = world.CandidateTimeoutMs,
+            IsDemoted = node.Health.IsDemoted,
+            DefersHighWatermarks = node.Id.Value % 3 != 0,
+        };
         leader = new SimLeader(world, node, this, settings);
         candidate = new SimCandidate(world, node, this, settings);
         follower = new SimFollower(world, node, this);

@@ -245,6 +245,7 @@ internal sealed class NodeParts
             ReadBytes = options.PushMaxBytes,
             CandidateTimeoutMs = options.CandidateTimeoutMs,
             IsDemoted = metadata.Cluster.IsDemoted,
+            DefersHighWatermarks = options.ReplicaSelector == ReplicaSelector.Leader,
         };
         return new ReplicationSettings(new ReplicationStreams(start.Links!.Network), metadata.Controller, leader)
         {

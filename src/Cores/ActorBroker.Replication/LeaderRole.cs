@@ -28,11 +28,18 @@ public abstract class LeaderRole(LeaderSettings settings)
 
     /// <summary>Reads that wait until they may be sent.</summary>
     private readonly List<LeaderEffect> deferred = [];
+
+    /// <summary>The session and the log start with which each follower was last sent appended records.</summary>
+    private readonly Dictionary<NodeId, (long Session, Offset LogStart)> lastTails = [];
+    private readonly bool defersHighWatermarks = settings.DefersHighWatermarks;
+    private bool hasAppendedSinceTick;
     private bool isTicking;
 
     public LeaderCore Core { get; } = new(settings);
 
     protected abstract MonotonicTime Now { get; }
+
+    private bool NeedsTicks => Core.IsLeading && (!Core.IsQuiet || (defersHighWatermarks && unsentOffsets.Count > 0));
 
     /// <summary>Leads from now on, or hears news of the partition that it leads.</summary>
     public void Lead(PartitionState state)
@@ -54,6 +61,7 @@ public abstract class LeaderRole(LeaderSettings settings)
         Core.Step(default(Resign), Now, effects);
         CarryOut();
         unsentOffsets.Clear();
+        lastTails.Clear();
         deferred.Clear();
     }
 
@@ -117,9 +125,14 @@ public abstract class LeaderRole(LeaderSettings settings)
             LookAtCongestion();
             Core.Step(default(Tick), Now, effects);
             CarryOut();
+            if (defersHighWatermarks && !hasAppendedSinceTick)
+            {
+                SendOffsets();
+            }
         }
 
-        if (!Core.IsLeading || Core.IsQuiet)
+        hasAppendedSinceTick = false;
+        if (!NeedsTicks)
         {
             StopTicking();
         }
@@ -147,6 +160,7 @@ public abstract class LeaderRole(LeaderSettings settings)
     /// <returns>Whether <see cref="SendTail"/> will want it.</returns>
     protected bool TakeAppended(in Appended appended)
     {
+        hasAppendedSinceTick = true;
         LookAtCongestion();
         Core.Step(appended, Now, effects);
         foreach (var effect in effects)
@@ -168,7 +182,7 @@ public abstract class LeaderRole(LeaderSettings settings)
         }
 
         effects.Clear();
-        if (!isTicking && Core is { IsLeading: true, IsQuiet: false })
+        if (!isTicking && NeedsTicks)
         {
             isTicking = true;
             SetTicking(true);
@@ -223,6 +237,7 @@ public abstract class LeaderRole(LeaderSettings settings)
             case LeaderEffectKind.PushTail:
                 // Records take the offsets along.
                 unsentOffsets.Remove(effect.Node);
+                lastTails[effect.Node] = (effect.Push.Stream.Session, effect.Push.LogStartOffset);
                 SendTail(effect.Node, effect.Push);
                 break;
             case LeaderEffectKind.ReadAndPush:
@@ -279,7 +294,13 @@ public abstract class LeaderRole(LeaderSettings settings)
         }
 
         unsentOffsets[effect.Node] = effect.Push;
-        RequestSendOffsets();
+
+        // A new session and a new log start are urgent: elections and DeleteRecords wait for them.
+        if (!defersHighWatermarks || !lastTails.TryGetValue(effect.Node, out var tail)
+            || tail != (effect.Push.Stream.Session, effect.Push.LogStartOffset))
+        {
+            RequestSendOffsets();
+        }
     }
 
     private void LookAtCongestion()

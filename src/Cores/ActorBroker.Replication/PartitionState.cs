@@ -81,6 +81,12 @@ public sealed record LeaderSettings
     /// <summary>After how long without an acknowledgement a follower is asked for one.</summary>
     public long NudgeMs { get; init; } = 500;
 
+    /// <summary>
+    /// Gets whether a high watermark that only confirms appended records waits for the next records, until the partition has been idle
+    /// for a whole tick. It must be false if consumers read from followers.
+    /// </summary>
+    internal bool DefersHighWatermarks { get; init; }
+
     /// <summary>After how long without an acknowledgement a stream begins again.</summary>
     public long StallMs { get; init; } = 10_000;
 

@@ -39,6 +39,41 @@ public sealed class LeaderRoleTests
     }
 
     [Fact]
+    public void A_deferred_high_watermark_is_sent_alone_only_after_a_tick_without_appends()
+    {
+        var deferring = new RecordingLeader(defers: true);
+        deferring.Stream();
+        deferring.Take();
+        for (var offset = 0; offset < 3; offset++)
+        {
+            deferring.Append();
+            deferring.Acknowledge();
+            deferring.OnTick();
+            Assert.Equal([$"tail {offset}", $"high watermark {offset + 1}"], deferring.Take());
+            Assert.True(deferring.IsTicking);
+        }
+
+        deferring.OnTick();
+
+        Assert.Equal(["offsets 3"], deferring.Take());
+        Assert.False(deferring.IsTicking);
+    }
+
+    [Fact]
+    public void A_new_log_start_is_not_deferred()
+    {
+        var deferring = new RecordingLeader(defers: true);
+        deferring.Stream();
+        deferring.Append();
+        deferring.Acknowledge();
+        deferring.Take();
+
+        deferring.OnLogStartMoved(new Offset(1));
+
+        Assert.Equal(["wants to send offsets"], deferring.Take());
+    }
+
+    [Fact]
     public void A_read_that_has_to_wait_is_tried_again_with_the_next_tick()
     {
         leader.Append();
@@ -120,8 +155,8 @@ public sealed class LeaderRoleTests
         private readonly TestLog log = new();
         private FetchState asked;
 
-        public RecordingLeader()
-            : base(new LeaderSettings()) => Lead(State);
+        public RecordingLeader(bool defers = false)
+            : base(new LeaderSettings { DefersHighWatermarks = defers }) => Lead(State);
 
         public FeedResult Feeds { get; set; } = FeedResult.Sent;
 
