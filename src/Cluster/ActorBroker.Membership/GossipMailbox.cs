@@ -16,6 +16,10 @@ internal sealed class GossipMailbox(Settings settings, Config config)
         akka.actor.mailbox.unbounded-queue-based.mailbox-type = "ActorBroker.Membership.GossipMailbox, ActorBroker.Membership"
         """;
 
+    private readonly GossipPacing pacing = new(TimeProvider.System);
+
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>
-        owner?.Path.Elements is ["system", "cluster", "core", "daemon" or "publisher"] ? new GossipQueue() : new UnboundedMessageQueue();
+        owner?.Path.Elements is ["system", "cluster", "core", "daemon" or "publisher"]
+            ? new GossipQueue(pacing)
+            : new UnboundedMessageQueue();
 }

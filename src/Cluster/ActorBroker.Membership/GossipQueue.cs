@@ -1,4 +1,3 @@
-using System.Reflection;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
@@ -9,14 +8,8 @@ namespace ActorBroker.Membership;
 /// A message queue in which newer gossip replaces queued gossip. Members send most of their gossip to a node that has
 /// not seen the latest version, so a slow node that processes all of it falls ever further behind and delays failover.
 /// </summary>
-internal sealed class GossipQueue : IMessageQueue, IUnboundedMessageQueueSemantics
+internal sealed class GossipQueue(GossipPacing pacing) : IMessageQueue, IUnboundedMessageQueueSemantics
 {
-    // These types are internal to Akka.Cluster. If an upgrade renames them, nothing is replaced and the tests fail.
-    private static readonly PropertyInfo? From = Find("GossipEnvelope", "From");
-    private static readonly PropertyInfo? NewState = Find("InternalClusterAction+PublishChanges", "NewState");
-    private static readonly PropertyInfo? LatestGossip = Find("MembershipState", "LatestGossip");
-    private static readonly PropertyInfo? Version = Find("Gossip", "Version");
-
     private readonly Lock gate = new();
     private readonly LinkedList<Envelope> messages = [];
     private readonly Dictionary<object, LinkedListNode<Envelope>> gossipBySender = [];
@@ -36,9 +29,18 @@ internal sealed class GossipQueue : IMessageQueue, IUnboundedMessageQueueSemanti
 
     public void Enqueue(IActorRef receiver, Envelope envelope)
     {
+        if (PublishedGossip(envelope) is { } gossip)
+        {
+            pacing.Observe(gossip);
+        }
+        else if (!pacing.IsNeeded(envelope.Message))
+        {
+            return;
+        }
+
         lock (gate)
         {
-            if (Read(From, envelope.Message) is { } sender)
+            if (ClusterInternals.From.Read(envelope.Message) is { } sender)
             {
                 // Gossip carries the sender's whole state, and the protocol tolerates its loss.
                 if (gossipBySender.TryGetValue(sender, out var queued))
@@ -74,7 +76,7 @@ internal sealed class GossipQueue : IMessageQueue, IUnboundedMessageQueueSemanti
 
             envelope = first.Value;
             messages.RemoveFirst();
-            if (Read(From, envelope.Message) is { } sender)
+            if (ClusterInternals.From.Read(envelope.Message) is { } sender)
             {
                 gossipBySender.Remove(sender);
             }
@@ -91,11 +93,8 @@ internal sealed class GossipQueue : IMessageQueue, IUnboundedMessageQueueSemanti
         }
     }
 
-    private static PropertyInfo? Find(string type, string property) =>
-        typeof(Akka.Cluster.Cluster).Assembly.GetType($"Akka.Cluster.{type}")?.GetProperty(property);
+    private static object? PublishedGossip(Envelope envelope) =>
+        ClusterInternals.LatestGossip.Read(ClusterInternals.NewState.Read(envelope.Message));
 
-    private static object? Read(PropertyInfo? property, object? target) =>
-        property?.DeclaringType?.IsInstanceOfType(target) == true ? property.GetValue(target) : null;
-
-    private static object? PublishedVersion(Envelope envelope) => Read(Version, Read(LatestGossip, Read(NewState, envelope.Message)));
+    private static object? PublishedVersion(Envelope envelope) => ClusterInternals.Version.Read(PublishedGossip(envelope));
 }

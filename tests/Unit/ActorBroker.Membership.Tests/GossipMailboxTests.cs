@@ -3,6 +3,7 @@ using System.Reflection;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Dispatch.MessageQueues;
+using Microsoft.Extensions.Time.Testing;
 using AkkaCluster = Akka.Cluster.Cluster;
 
 namespace ActorBroker.Membership.Tests;
@@ -11,7 +12,33 @@ public sealed class GossipMailboxTests
 {
     private const BindingFlags AnyInstance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
-    private readonly GossipQueue queue = new();
+    private readonly FakeTimeProvider time = new();
+    private readonly GossipQueue queue;
+
+    public GossipMailboxTests() => queue = new(new GossipPacing(time));
+
+    [Theory]
+    [InlineData("GossipTick")]
+    [InlineData("LeaderActionsTick")]
+    public void TicksSlowDownOnlyWhileAllMembersAreUpReachableAndInAgreement(string name)
+    {
+        var tick = TypeOf($"InternalClusterAction+{name}").GetProperty("Instance")!.GetValue(null)!;
+        Assert.Equal(30, TicksInThreeSeconds());
+        foreach (var unsettled in new[] { State(seen: 1), State(MemberStatus.Leaving), State(isReachable: false) })
+        {
+            Deliver([State()]);
+            Assert.InRange(TicksInThreeSeconds(), 11, 12);
+            Assert.Equal(3, TicksInThreeSeconds());
+            Deliver([unsettled]);
+            Assert.Equal(30, TicksInThreeSeconds());
+        }
+
+        int TicksInThreeSeconds() => Enumerable.Range(0, 30).Sum(_ =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(100));
+            return Deliver([tick]).Count;
+        });
+    }
 
     [Fact]
     public void OnlyTheLatestGossipOfEachSenderStaysQueued()
@@ -67,6 +94,18 @@ public sealed class GossipMailboxTests
 
     private static object Publish(int version) =>
         New("InternalClusterAction+PublishChanges", New("MembershipState", Gossip(version), Node(0)));
+
+    private static object State(MemberStatus second = MemberStatus.Up, int seen = 2, bool isReachable = true)
+    {
+        var members = ImmutableSortedSet.Create(MemberOf(1, MemberStatus.Up), MemberOf(2, second));
+        var reachability = TypeOf("Reachability").GetField("Empty")!.GetValue(null)!;
+        reachability = isReachable ? reachability : TypeOf("Reachability").GetMethod("Unreachable")!.Invoke(reachability, [Node(1), Node(2)]);
+        var overview = New("GossipOverview", Enumerable.Range(1, seen).Select(Node).ToImmutableHashSet(), reachability);
+        return New("InternalClusterAction+PublishChanges", New("MembershipState", New("Gossip", members, overview), Node(1)));
+
+        static Member MemberOf(int uid, MemberStatus status) =>
+            (Member)New("Member", Node(uid), uid, status, ImmutableHashSet<string>.Empty, Akka.Util.AppVersion.Zero);
+    }
 
     private List<object> Deliver(object[] sent)
     {
