@@ -9,9 +9,21 @@ namespace ActorBroker.Metadata;
 /// </summary>
 internal sealed class BrokerHealth
 {
+    /// <summary>
+    /// In a larger cluster, a broker is told only its own condition and those of the unhealthy brokers. Otherwise the heartbeats would
+    /// cost the square of the cluster's size.
+    /// </summary>
+    public const int MaxListedBrokers = 32;
+
+    private const int MaxDigestAgeMs = 1_000;
+
     private readonly ImmutableSortedDictionary<NodeId, Entry> brokers;
 
-    private BrokerHealth(ImmutableSortedDictionary<NodeId, Entry> brokers) => this.brokers = brokers;
+    /// <summary>The summary that the brokers of a large cluster share, and the time for which it was made.</summary>
+    private readonly (HealthSummary Summary, MonotonicTime At)? digest;
+
+    private BrokerHealth(ImmutableSortedDictionary<NodeId, Entry> brokers, (HealthSummary, MonotonicTime)? digest = null) =>
+        (this.brokers, this.digest) = (brokers, digest);
 
     public static BrokerHealth None { get; } = new(ImmutableSortedDictionary<NodeId, Entry>.Empty);
 
@@ -24,24 +36,45 @@ internal sealed class BrokerHealth
     /// <param name="report">Null for the heartbeat of an earlier release.</param>
     public BrokerHealth With(NodeId id, HealthReport? report, ClusterImage image, ControllerOptions options, MonotonicTime now)
     {
-        if (report is null)
+        var entry = new Entry(report, now, report is null ? new DiskHistory() : NextDisk(id, report, image, options, now));
+        var next = new BrokerHealth(brokers.SetItem(id, entry));
+        if (next.brokers.Count <= MaxListedBrokers)
         {
-            return new(brokers.SetItem(id, new Entry(null, now, new DiskHistory())));
+            return next;
         }
 
-        var disk = DiskOf(id) ?? (report.WasDemoted ? DiskHistory.Demoted(now) : new DiskHistory());
-        disk = disk.With(report.SyncLatencyMs, PeerLatencyMs(id, image, options, now), options.Health, options.Flapping, now);
-        return new(brokers.SetItem(id, new Entry(report, now, disk)));
+        var isCurrent = digest is var (_, at) && now - at < MaxDigestAgeMs
+            && !entry.IsNotable(now, options) && brokers.GetValueOrDefault(id)?.IsNotable(now, options) != true;
+        return new(next.brokers, isCurrent ? digest : (next.Summarize(image, options, now, one => one.IsNotable(now, options)), now));
     }
 
-    public HealthSummary Summarize(ClusterImage image, ControllerOptions options, MonotonicTime now)
+    /// <summary>Returns the response to the report that a broker has just made.</summary>
+    public HealthSummary Summarize(NodeId recipient, ClusterImage image, ControllerOptions options, MonotonicTime now)
+    {
+        if (digest is not var (shared, at))
+        {
+            return Summarize(image, options, now, static _ => true);
+        }
+
+        var conditions = shared.Brokers.Where(broker => broker.Node != recipient).Append(brokers[recipient].Describe(recipient));
+        return new(shared.ClusterTimeMs + (now - at), [.. conditions.OfType<BrokerCondition>().OrderBy(static broker => broker.Node)]);
+    }
+
+    private HealthSummary Summarize(ClusterImage image, ControllerOptions options, MonotonicTime now, Func<Entry, bool> isListed)
     {
         var current = Current(options, now).ToList();
         var readingsMs = current.Select(broker => broker.Value.Report?.WallClockMs + (now - broker.Value.At)).OfType<long>().ToList();
         var acceptsOne = image.Brokers.Count == 1 || readingsMs.Count < current.Count;
+        var listed = current.Where(broker => isListed(broker.Value)).Select(static broker => broker.Value.Describe(broker.Key));
         return new HealthSummary(
-            ClockAgreement.Find(readingsMs, options.Health.MaxClockOffsetMs, acceptsOne),
-            [.. current.Select(static broker => broker.Value.Describe(broker.Key)).OfType<BrokerCondition>()]);
+            ClockAgreement.Find(readingsMs, options.Health.MaxClockOffsetMs, acceptsOne), [.. listed.OfType<BrokerCondition>()]);
+    }
+
+    private DiskHistory NextDisk(NodeId id, HealthReport report, ClusterImage image, ControllerOptions options, MonotonicTime now)
+    {
+        var disk = DiskOf(id) ?? (report.WasDemoted ? DiskHistory.Demoted(now) : new DiskHistory());
+        var peersMs = DiskHistory.IsSlow(report.SyncLatencyMs, options.Health) ? PeerLatencyMs(id, image, options, now) : null;
+        return disk.With(report.SyncLatencyMs, peersMs, options.Health, options.Flapping, now);
     }
 
     /// <summary>Returns the upper median of the other active brokers' latencies, or null unless half of them have reported one.</summary>
@@ -62,6 +95,11 @@ internal sealed class BrokerHealth
 
     private sealed record Entry(HealthReport? Report, MonotonicTime At, DiskHistory Disk)
     {
+        /// <summary>Returns whether the other brokers must be told of this one. That includes the end of a demotion.</summary>
+        public bool IsNotable(MonotonicTime now, ControllerOptions options) =>
+            Disk.IsDemoted || Disk.Condition != DiskCondition.Healthy || Report?.Clock is not (null or ClockCondition.Confirmed)
+            || (Disk.RestoredAt is { } restored && now - restored < options.BrokerSessionTimeoutMs);
+
         public BrokerCondition? Describe(NodeId id) => Report is null
             ? null
             : new BrokerCondition(id, Disk.LatencyMs, Disk.Condition, Disk.IsDemoted, Report.ClockOffsetMs, Report.Clock);

@@ -16,6 +16,9 @@ public sealed record ControllerState(ClusterImage Image, BrokerSessions Sessions
     internal BalancerInputs Balancer { get; init; } = BalancerInputs.None;
 
     internal BrokerHealth Health { get; init; } = BrokerHealth.None;
+
+    /// <summary>Gets the index that an earlier decision has built, which may be outdated.</summary>
+    internal ReplicaIndex? Replicas { get; init; }
 }
 
 /// <summary>What a command leads to. Nothing of it is true before the events are committed: who cannot commit them goes on with the state that it had.</summary>

@@ -41,13 +41,16 @@ internal sealed record DiskHistory
     /// <summary>Returns the history of a broker that an earlier controller had demoted.</summary>
     public static DiskHistory Demoted(MonotonicTime now) => new() { IsDemoted = true, Demotions = 1, LastOutlierAt = now };
 
+    public static bool IsSlow(int latencyMs, HealthOptions options) =>
+        options.SlowSyncThresholdMs > 0 && latencyMs >= Math.Min(options.SlowSyncThresholdMs, options.HungSyncThresholdMs);
+
     /// <summary>Returns the highest recent latency. Shared storage stalls and recovers on all nodes, but not in the same instant.</summary>
     public int RecentPeakMs(MonotonicTime now) => now - PeakAt <= WindowMs ? PeakMs : LatencyMs;
 
     /// <param name="peerLatencyMs">The typical latency of the other brokers; null if too few have reported.</param>
     public DiskHistory With(int latencyMs, int? peerLatencyMs, HealthOptions options, FlappingRule flapping, MonotonicTime now)
     {
-        var isSlow = options.SlowSyncThresholdMs > 0 && latencyMs >= Math.Min(options.SlowSyncThresholdMs, options.HungSyncThresholdMs);
+        var isSlow = IsSlow(latencyMs, options);
         var isHung = isSlow && latencyMs >= options.HungSyncThresholdMs;
         var isOutlier = isSlow && (peerLatencyMs is { } peers ? latencyMs >= (long)peers * MinFactor : IsDemoted);
         var slowSince = isSlow ? SlowSince ?? now : (MonotonicTime?)null;

@@ -18,14 +18,13 @@ internal sealed class BrokerRing(IReadOnlyList<BrokerLoad> brokers)
         // The followers' distance from the leader changes with every round, so that a failed broker's load spreads widely.
         var (round, leader) = Math.DivRem(position, active.Length);
         var followers = active.Length - 1;
-        var candidates = Enumerable.Range(round, followers)
-            .Select(step => active[(leader + 1 + (step % followers)) % active.Length]).ToList();
         List<BrokerLoad> chosen = [active[leader]];
-        while (chosen.Count < factor && candidates.Count > 0)
+        var candidates = Enumerable.Range(round, followers).Select(step => active[(leader + 1 + (step % followers)) % active.Length])
+            .Where(broker => !chosen.Exists(one => one.Id == broker.Id));
+        while (chosen.Count < Math.Min(factor, active.Length))
         {
-            var next = Math.Max(0, candidates.FindIndex(broker => broker.Rack is null || !chosen.Exists(one => one.Rack == broker.Rack)));
-            chosen.Add(candidates[next]);
-            candidates.RemoveAt(next);
+            chosen.Add(candidates.FirstOrDefault(broker => broker.Rack is null || !chosen.Exists(one => one.Rack == broker.Rack))
+                ?? candidates.First());
         }
 
         chosen.AddRange(Enumerable.Range(position, factor - chosen.Count).Select(step => reserve[step % reserve.Length]));

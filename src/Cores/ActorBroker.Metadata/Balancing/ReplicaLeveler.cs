@@ -161,6 +161,12 @@ internal sealed class ReplicaLeveler
     /// <summary>Exchanges replicas that are too large to move singly. Only each broker's largest replicas are tried.</summary>
     private bool SwapAll()
     {
+        // Exchanging empty replicas of one topic changes nothing, and every new topic would compare all pairs of brokers.
+        if (layout.Topics.Length == 1 && Array.TrueForAll(layout.Partitions, static partition => partition.Weight == 0))
+        {
+            return false;
+        }
+
         Collect(layout.Partitions);
         var changed = false;
         var ranked = layout.Open.Where(broker => held[broker.Index].Count > 0).OrderBy(static broker => broker.Fullness).ToList();

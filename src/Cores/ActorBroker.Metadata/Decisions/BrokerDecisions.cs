@@ -117,7 +117,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         {
             draft.Add(new BrokerChanged(command.Id, command.Epoch, Fenced: false));
             draft.Steadiness = draft.Steadiness.NoteBack(command.Id, draft.Now);
-            partitions.ElectMissingLeaders(draft);
+            partitions.ElectMissingLeaders(draft, command.Id);
         }
         else if (command.IsFull)
         {
@@ -155,7 +155,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
     /// <summary>Moves the broker's leaders away; true when none is left and the others know of it.</summary>
     private bool TryShutDown(Draft draft, BrokerImage broker)
     {
-        var leads = PartitionRules.Where(draft.Image, partition => partition.Leader == broker.Id).Count > 0;
+        var leads = draft.PartitionsOf(broker.Id, partition => partition.Leader == broker.Id).Count > 0;
         if (!broker.Fenced && !broker.InControlledShutdown && leads)
         {
             draft.Add(new BrokerChanged(broker.Id, broker.Epoch, InControlledShutdown: true));

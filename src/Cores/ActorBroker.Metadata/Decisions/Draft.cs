@@ -8,6 +8,7 @@ namespace ActorBroker.Metadata.Decisions;
 internal sealed class Draft(ControllerState before, MonotonicTime now)
 {
     private readonly ImmutableArray<MetadataEvent>.Builder events = ImmutableArray.CreateBuilder<MetadataEvent>();
+    private ReplicaIndex? replicas = before.Replicas;
 
     public MonotonicTime Now => now;
 
@@ -42,9 +43,14 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
             }
 
             events.Add(change);
-            Image = Image.Apply(change);
+            var after = Image.Apply(change);
+            (replicas, Image) = (replicas?.After(Image, change, after), after);
         }
     }
+
+    /// <inheritdoc cref="ReplicaIndex.Where"/>
+    public List<(TopicImage Topic, PartitionImage Partition)> PartitionsOf(NodeId broker, Func<PartitionImage, bool> condition) =>
+        (replicas = ReplicaIndex.Of(Image, replicas)).Where(broker, condition);
 
     public void AddRange(IEnumerable<MetadataEvent> changes)
     {
@@ -60,5 +66,5 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
 
     public Decision Answer(ControllerReply reply) => new(
         events.DrainToImmutable(), ThrottleTimeMs > 0 ? reply with { ThrottleTimeMs = ThrottleTimeMs } : reply,
-        new ControllerState(Image, Sessions, Steadiness) { Mutations = Mutations, Balancer = Balancer, Health = Health });
+        new ControllerState(Image, Sessions, Steadiness) { Mutations = Mutations, Balancer = Balancer, Health = Health, Replicas = replicas });
 }

@@ -69,7 +69,7 @@ internal sealed class ElectionDecisions(ControllerOptions options, PartitionRule
     /// <summary>Elects a broker wherever it is the preferred leader and in sync.</summary>
     public void ReturnLeaders(Draft draft, NodeId id)
     {
-        var due = PartitionRules.Where(draft.Image, partition =>
+        var due = draft.PartitionsOf(id, partition =>
             partition.Replicas[0] == id && partition.Leader != id && partition.Isr.Contains(id) && !partition.IsReassigning);
         foreach (var (topic, partition) in due.Take(draft.Steadiness.IsSteady(id, draft.Now) ? options.MaxMovesOfRound : 0))
         {
@@ -81,10 +81,9 @@ internal sealed class ElectionDecisions(ControllerOptions options, PartitionRule
     public ControllerReply DecideBalance(Draft draft)
     {
         var moved = 0;
-        var preferred = PartitionRules.Where(draft.Image, static _ => true).ToLookup(static found => found.Partition.Replicas[0]);
         foreach (var broker in draft.Image.Brokers.Values.Where(broker => broker.IsActive && draft.Steadiness.IsSteady(broker.Id, draft.Now)).OrderBy(broker => broker.Id))
         {
-            var preferring = preferred[broker.Id].ToList();
+            var preferring = draft.PartitionsOf(broker.Id, partition => partition.Replicas[0] == broker.Id);
             var elsewhere = preferring.Where(found => found.Partition.Leader != broker.Id).ToList();
             if (elsewhere.Count * 100L <= (long)preferring.Count * options.LeaderImbalancePerBrokerPercentage)
             {

@@ -23,13 +23,13 @@ internal sealed class HealthDecisions(ControllerOptions options, PartitionRules 
             elections.ReturnLeaders(draft, id);
         }
 
-        return heartbeat.Health is null ? null : draft.Health.Summarize(draft.Image, options, draft.Now);
+        return heartbeat.Health is null ? null : draft.Health.Summarize(id, draft.Image, options, draft.Now);
     }
 
     /// <summary>Moves the broker's leaders and removes it from the ISRs, wherever enough healthy replicas are in sync.</summary>
     private void Demote(Draft draft, NodeId id, bool isHung)
     {
-        foreach (var (topic, partition) in PartitionRules.Where(draft.Image, partition => partition.Isr.Contains(id)))
+        foreach (var (topic, partition) in draft.PartitionsOf(id, partition => partition.Isr.Contains(id)))
         {
             var healthy = partition.Isr.Count(other => draft.Image.IsActive(other) && !draft.Health.IsDemoted(other));
             if (healthy == 0)

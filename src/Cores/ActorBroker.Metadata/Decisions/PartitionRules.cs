@@ -63,7 +63,7 @@ internal sealed class PartitionRules(ControllerOptions options)
     /// <summary>Takes a broker that is not active any more out of the ISRs, which also moves its leaders.</summary>
     public void RemoveFromIsrs(Draft draft, NodeId id, RecordLoss loss)
     {
-        foreach (var (topic, partition) in Where(draft.Image, partition => IsCandidate(partition, id)))
+        foreach (var (topic, partition) in draft.PartitionsOf(id, partition => IsCandidate(partition, id)))
         {
             Withdraw(draft, topic, partition, id, loss, mayStayInIsr: false);
         }
@@ -75,7 +75,7 @@ internal sealed class PartitionRules(ControllerOptions options)
     /// </summary>
     public void OnFenced(Draft draft, NodeId id)
     {
-        foreach (var (topic, partition) in Where(draft.Image, partition => partition.Isr.Contains(id)))
+        foreach (var (topic, partition) in draft.PartitionsOf(id, partition => partition.Isr.Contains(id)))
         {
             Withdraw(draft, topic, partition, id, RecordLoss.None, mayStayInIsr: (partition.Isr.Length - 1) * 2 < partition.Replicas.Length);
         }
@@ -85,7 +85,7 @@ internal sealed class PartitionRules(ControllerOptions options)
     /// <param name="restart">Null if the broker was not registered before.</param>
     public void OnRestarted(Draft draft, NodeId id, RestartLoss? restart)
     {
-        foreach (var (topic, partition) in Where(draft.Image, partition => IsCandidate(partition, id)))
+        foreach (var (topic, partition) in draft.PartitionsOf(id, partition => IsCandidate(partition, id)))
         {
             var isConfiguredToSync = TopicConfig(draft.Image, topic.Name, FlushModeConfig) == GroupCommit;
             var loss = restart?.Of(new TopicPartition(topic.Name, partition.Index), isConfiguredToSync) ?? RecordLoss.None;
@@ -116,7 +116,7 @@ internal sealed class PartitionRules(ControllerOptions options)
     /// </summary>
     public void MoveToWhereRoomIs(Draft draft, NodeId full)
     {
-        foreach (var (topic, partition) in Where(draft.Image, partition => partition.Leader == full
+        foreach (var (topic, partition) in draft.PartitionsOf(full, partition => partition.Leader == full
             && partition.Isr.Any(id =>
                 id != full && draft.Image.IsActive(id) && draft.Sessions.HasRoom(id) && !draft.Health.IsDemoted(id))))
         {
@@ -131,10 +131,10 @@ internal sealed class PartitionRules(ControllerOptions options)
         }
     }
 
-    /// <summary>Elects leaders where there is none, after a broker came.</summary>
-    public void ElectMissingLeaders(Draft draft)
+    /// <summary>Elects leaders for the partitions of a returning broker that have none.</summary>
+    public void ElectMissingLeaders(Draft draft, NodeId id)
     {
-        foreach (var (topic, partition) in Where(draft.Image, partition => partition.Leader == NodeId.None))
+        foreach (var (topic, partition) in draft.PartitionsOf(id, static partition => partition.Leader == NodeId.None))
         {
             draft.Add(Change(draft, topic, partition).Build());
         }

@@ -88,7 +88,7 @@ internal sealed class TopicDecisions(ControllerOptions options)
             return new Verdict(MetadataError.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.");
         }
 
-        if (topic.Name.AsSpan().ContainsAny('.', '_') && image.Topics.Keys.FirstOrDefault(name => TopicName.Collides(name, topic.Name)) is { } other)
+        if (TopicCollisions.Find(image, topic.Name) is { } other)
         {
             return new Verdict(MetadataError.InvalidTopicName, $"Topic '{topic.Name}' collides with existing topic: {other}");
         }
