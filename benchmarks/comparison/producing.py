@@ -40,19 +40,19 @@ def _free_memory() -> int:
     return os.sysconf("SC_AVPHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
 
 
-def _run_slices(cluster: ComparedCluster, bootstrap: str, shapes: tuple[Shape, ...], seconds: float) -> Figures:
+def run_slices(cluster: ComparedCluster, bootstrap: str, shapes: tuple[Shape, ...], seconds: float) -> Figures:
     warm_memory(min(int(WARM_BYTES_PER_SECOND * seconds * (1 + LEAD_IN_SHARE)), _free_memory() // 2))
     run_slice(cluster, bootstrap, shapes[0], seconds * LEAD_IN_SHARE)  # The lead-in restarts retention and writeback after the pause.
     return {key: value for shape in shapes for key, value in run_slice(cluster, bootstrap, shape, seconds).items()}
 
 
 def throughput(cluster: ComparedCluster, options: Namespace) -> Figures:
-    figures = _run_slices(cluster, cluster.bootstrap, SHAPES, options.seconds)
+    figures = run_slices(cluster, cluster.bootstrap, SHAPES, options.seconds)
     return figures | {"RSS per node after load MiB": cluster.resident() / cluster.nodes}
 
 
 def tls_throughput(cluster: ComparedCluster, options: Namespace) -> Figures:
-    return _run_slices(cluster, cluster.tls_bootstrap, (LARGE,), options.seconds) if cluster.tls_bootstrap else {}
+    return run_slices(cluster, cluster.tls_bootstrap, (LARGE,), options.seconds) if cluster.tls_bootstrap else {}
 
 
 def light_load(cluster: ComparedCluster, options: Namespace) -> Figures:

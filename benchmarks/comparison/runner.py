@@ -46,7 +46,7 @@ class Runner:
         self._started = time.monotonic()
 
     def run(self, stages: list[Stage], names: list[str]) -> None:
-        """Replaces the named sections, and rewrites the page after every step."""
+        """Replaces the named sections, and publishes them after every step."""
         empty = environment.empty_section(self._options)
         self._sections.update({name: copy.deepcopy(empty) for name in names})
         selected = [(stage, [step for step in stage.steps if step.section in names]) for stage in stages]
@@ -59,11 +59,15 @@ class Runner:
                 for index, step in enumerate(steps):
                     self._stop(set(self._clusters) - {system for later in steps[index:] for system in later.systems})
                     self._run_step(stage, step)
-                    results.save(self._options.into, self._sections)
-                    page.write(self._options.into, self._sections)
+                    self.publish()
             finally:
                 self._stop(set(self._clusters))
-        self._log("the page is written")
+        self._log("all steps have run")
+
+    def publish(self) -> None:
+        """Saves the results so far, and rewrites the page."""
+        results.save(self._options.into, self._sections)
+        page.write(self._options.into, self._sections)
 
     def close(self) -> None:
         """Deletes the nodes' data. Deleting tens of thousands of files between the stages would delay and disturb them."""
