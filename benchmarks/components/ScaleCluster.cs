@@ -89,7 +89,10 @@ internal sealed class ScaleCluster
         new(id, Image.Brokers[id].Epoch, Image.Version, WantFence: false, WantShutdown: false, [])
         {
             Features = Feature.Ranges,
-            Health = new HealthReport(syncLatencyMs, WallClockMs: 1_800_000_000_000 + (Now - MonotonicTime.Zero)),
+            Health = new HealthReport(syncLatencyMs, WallClockMs: 1_800_000_000_000 + (Now - MonotonicTime.Zero))
+            {
+                Clock = ClockCondition.Confirmed,
+            },
         };
 
     /// <summary>Returns the leaders' proposals that add a broker to every ISR from which it is missing, one for each partition.</summary>

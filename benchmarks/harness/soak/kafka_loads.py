@@ -12,7 +12,7 @@ from .target import SHORT_LIVED, TIMEOUT, Target, require
 
 transactional_load = importlib.import_module("transactional_load")  # The module is untyped.
 # These clients do not follow a new leader or coordinator, so they must fail and start again.
-transactional_load.COME_AGAIN -= {6, 16}
+transactional_load.COME_AGAIN.difference_update({6, 16})
 
 PROGRAM = os.environ.get("ACTORBROKER") or str(Path(root, "artifacts", "actorbroker", "actorbroker"))
 TOPICS: dict[str, dict[str, str | int]] = {

@@ -43,7 +43,8 @@ class Target:
         """A `url` that starts with a slash goes to any node's HTTP port."""
         url = f"http://127.0.0.1:{self.port(HTTP)}{url}" if url.startswith("/") else url
         data = None if body is None else json.dumps(body).encode()
-        with self._opener.open(urllib.request.Request(url, data, {"Content-Type": content_type}, method=method), timeout=TIMEOUT) as response:
+        request = urllib.request.Request(url, data, {"Content-Type": content_type}, method=method)
+        with self._opener.open(request, timeout=TIMEOUT) as response:
             return bytes(response.read())
 
     def call(self, method: str, url: str, body: object = None, content_type: str = "application/json") -> Any:

@@ -34,26 +34,35 @@ public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prere
         void IThreadPoolWorkItem.Execute()
         {
             Interlocked.Exchange(ref isWorkerRequested, 0);
-            using var batch = IoBatch.Begin();
             var deadline = Stopwatch.GetTimestamp() + BatchTicks;
-            while (turns.TryDequeue(out var turn))
+            var turn = Take();
+            while (turn is not null)
             {
-                // This run may block on a disk, so the others must not depend on this thread.
-                if (!turns.IsEmpty)
+                // A run that blocks on one disk must not hold back the deferred I/O of another.
+                var bulkhead = Bulkhead.Of(turn);
+                using var batch = IoBatch.Begin();
+                do
                 {
-                    RequestWorker();
+                    bulkhead.Run(turn);
+                    turn = Stopwatch.GetTimestamp() < deadline ? Take() : null;
                 }
-
-                Bulkhead.Of(turn).Run(turn);
-                if (Stopwatch.GetTimestamp() >= deadline)
-                {
-                    return;
-                }
+                while (turn is not null && Bulkhead.Of(turn) == bulkhead);
             }
         }
 
         public override void Shutdown()
         {
+        }
+
+        /// <summary>The run may block, so the remaining ones must not depend on this thread.</summary>
+        private IRunnable? Take()
+        {
+            if (turns.TryDequeue(out var turn) && !turns.IsEmpty)
+            {
+                RequestWorker();
+            }
+
+            return turn;
         }
 
         private void RequestWorker()

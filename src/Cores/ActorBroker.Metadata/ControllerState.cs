@@ -17,6 +17,9 @@ public sealed record ControllerState(ClusterImage Image, BrokerSessions Sessions
 
     internal BrokerHealth Health { get; init; } = BrokerHealth.None;
 
+    /// <summary>Gets whether this controller has held the unclean elections that its configuration file allows.</summary>
+    internal bool HasElectedUncleanly { get; init; }
+
     /// <summary>Gets the index that an earlier decision has built, which may be outdated.</summary>
     internal ReplicaIndex? Replicas { get; init; }
 }

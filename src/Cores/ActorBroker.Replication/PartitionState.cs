@@ -83,7 +83,7 @@ public sealed record LeaderSettings
 
     /// <summary>
     /// Gets whether a high watermark that only confirms appended records waits for the next records, until the partition has been idle
-    /// for a whole tick. It must be false if consumers read from followers.
+    /// for a whole tick. It must be false if leaders redirect consumers to followers.
     /// </summary>
     internal bool DefersHighWatermarks { get; init; }
 

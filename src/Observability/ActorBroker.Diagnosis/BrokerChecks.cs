@@ -13,7 +13,7 @@ internal static class BrokerChecks
 
     private static readonly TimeSpan ConfirmationBackoff = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Queries any broker, because the controller sends the health of all brokers to each of them.</summary>
+    /// <summary>Queries any broker, because the controller sends the health of all unhealthy brokers to each of them.</summary>
     public static async Task<IReadOnlyList<BrokerCondition>> ReadAsync(KafkaAdmin admin, CancellationToken cancellation)
     {
         var described = await admin.DescribeConfigsAsync(

@@ -78,13 +78,31 @@ public sealed class LargeClusterTests
     }
 
     [Fact]
+    public void A_new_controller_holds_the_unclean_elections_that_its_default_allows()
+    {
+        var earlier = TestController.With(2);
+        earlier.Fence(1);
+        earlier.Fence(2);
+        earlier.Beat(1);
+        earlier.Do<ExpireSessionsReply>(new ExpireSessions());
+        Assert.Equal(NodeId.None, earlier.Partition().Leader);
+        var controller = new TestController(
+            Clusters.Options with { TopicConfigDefault = static name => name == "unclean.leader.election.enable" ? "true" : null });
+        controller.Succeed(earlier.Image);
+
+        controller.Do<ExpireSessionsReply>(new ExpireSessions());
+
+        Assert.Equal(1, controller.Partition().Leader.Value);
+    }
+
+    [Fact]
     public void A_lost_broker_leaves_the_partitions_that_it_got_after_the_last_loss()
     {
         var controller = TestController.With(4);
         controller.Create("moved", [[1, 2]]);
         controller.Fence(4);
         controller.Create("new", [[3, 1, 2]]);
-        controller.Do<BalanceLeadersReply>(new BalanceLeaders());
+        controller.Register(4);
         Assert.True(controller.Reassign("moved", 1, 2, 3).IsOk);
         controller.ProposeIsr([.. controller.Partition("moved").Isr.Select(static id => id.Value), 3], topic: "moved");
         Assert.Contains(new NodeId(3), controller.Partition("moved").Isr);

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ActorBroker.Model.Configs;
 
 /// <summary>
-/// A read-only broker entry of DescribeConfigs with the health of all brokers. It is returned only when requested by name. Each item
+/// A read-only broker entry of DescribeConfigs with the known health of brokers. It is returned only when requested by name. Each item
 /// has the form <c>broker:syncLatencyMs:disk:isDemoted:clockOffsetMs:clock</c>, for example <c>2:400:Slow:True:-3:Confirmed</c>.
 /// </summary>
 internal static class NodeHealthEntry

@@ -215,6 +215,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
             Decide(draft, new UnregisterBroker(id));
         }
 
+        partitions.ElectUncleanlyOnce(draft);
         return new ExpireSessionsReply([.. expired]);
     }
 

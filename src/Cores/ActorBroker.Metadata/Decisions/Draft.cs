@@ -26,6 +26,9 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
 
     public BrokerHealth Health { get; set; } = before.Health;
 
+    /// <inheritdoc cref="ControllerState.HasElectedUncleanly"/>
+    public bool HasElectedUncleanly { get; set; } = before.HasElectedUncleanly;
+
     /// <inheritdoc cref="ControllerReply.ThrottleTimeMs"/>
     public int ThrottleTimeMs { get; set; }
 
@@ -66,5 +69,8 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
 
     public Decision Answer(ControllerReply reply) => new(
         events.DrainToImmutable(), ThrottleTimeMs > 0 ? reply with { ThrottleTimeMs = ThrottleTimeMs } : reply,
-        new ControllerState(Image, Sessions, Steadiness) { Mutations = Mutations, Balancer = Balancer, Health = Health, Replicas = replicas });
+        new ControllerState(Image, Sessions, Steadiness)
+        {
+            Mutations = Mutations, Balancer = Balancer, Health = Health, Replicas = replicas, HasElectedUncleanly = HasElectedUncleanly,
+        });
 }

@@ -81,10 +81,17 @@ internal sealed class ElectionDecisions(ControllerOptions options, PartitionRule
     public ControllerReply DecideBalance(Draft draft)
     {
         var moved = 0;
+        var misplaced = PartitionRules.Where(draft.Image, static partition => partition.Leader != partition.Replicas[0])
+            .ToLookup(static found => found.Partition.Replicas[0]);
         foreach (var broker in draft.Image.Brokers.Values.Where(broker => broker.IsActive && draft.Steadiness.IsSteady(broker.Id, draft.Now)).OrderBy(broker => broker.Id))
         {
+            var elsewhere = misplaced[broker.Id].ToList();
+            if (elsewhere.Count == 0 || moved >= options.MaxMovesOfRound)
+            {
+                continue;
+            }
+
             var preferring = draft.PartitionsOf(broker.Id, partition => partition.Replicas[0] == broker.Id);
-            var elsewhere = preferring.Where(found => found.Partition.Leader != broker.Id).ToList();
             if (elsewhere.Count * 100L <= (long)preferring.Count * options.LeaderImbalancePerBrokerPercentage)
             {
                 continue;

@@ -131,6 +131,21 @@ internal sealed class PartitionRules(ControllerOptions options)
         }
     }
 
+    /// <summary>A new controller's default may allow unclean elections that its predecessor's did not, and no event announces that.</summary>
+    public void ElectUncleanlyOnce(Draft draft)
+    {
+        if (draft.HasElectedUncleanly)
+        {
+            return;
+        }
+
+        draft.HasElectedUncleanly = true;
+        foreach (var (topic, partition) in Where(draft.Image, static partition => partition.Leader == NodeId.None))
+        {
+            draft.Add(ElectionOf(draft.Image, topic.Name) == LeaderElection.Unclean ? Change(draft, topic, partition).Build() : null);
+        }
+    }
+
     /// <summary>Elects leaders for the partitions of a returning broker that have none.</summary>
     public void ElectMissingLeaders(Draft draft, NodeId id)
     {
