@@ -1,4 +1,4 @@
-"""The performance goals, each with the section of docs/internals/profiles.md that explains a miss."""
+"""The performance goals, each with the section that explains a miss."""
 import re
 from typing import NamedTuple
 
@@ -8,8 +8,13 @@ from .results import OURS, Rounds, median, ratio
 class Goal(NamedTuple):
     pattern: str  # Matches the names of the measures.
     bound: float
-    profile: str
+    profile: str  # An anchor in docs/internals/profiles.md, or a link into benchmarks/README.md.
     is_relative: bool = True  # The bound applies to the ratio to Kafka.
+
+    @property
+    def link(self) -> str:
+        """Relative to the benchmarks folder."""
+        return self.profile if "#" in self.profile else f"../docs/internals/profiles.md#{self.profile}"
 
     def is_met(self, key: str, rounds: Rounds) -> bool | None:
         """Returns None if a required figure is missing."""
@@ -23,9 +28,17 @@ def absolute(pattern: str, bound: float, profile: str) -> Goal:
     return Goal(pattern, bound, profile, is_relative=False)
 
 
+EQUAL, TRAFFIC, IDLE = (f"README.md#{anchor}" for anchor in ("equal-durability", "application-traffic", "start-and-idle"))
+
 # The first match in a section applies.
 GOALS = {
-    "node": [Goal("^produce.*MB/s", 3, "producing"), Goal("^produce.*CPU", 0.28, "producing")],
+    "equal": [
+        Goal("^both.*64K.*CPU", 0.18, EQUAL), Goal("^both.*CPU", 0.1, EQUAL),
+        Goal("^neither.*64K.*MB/s", 2.5, EQUAL), Goal("^neither.*MB/s", 4, EQUAL),
+        Goal("^neither.*64K.*CPU", 0.25, EQUAL), Goal("^neither.*CPU", 0.18, EQUAL)],
+    "traffic": [Goal("% load, CPU", 0.25, TRAFFIC), Goal("end-to-end p", 1, TRAFFIC)],
+    "node": [Goal("^produce.*64K.*CPU", 0.33, EQUAL), Goal("^produce.*CPU", 0.28, EQUAL)],
+    "idle": [Goal("^start", 0.22, IDLE), Goal("RSS", 0.27, IDLE)],
     "cluster": [Goal("64K.*MB/s", 2.5, "replicated-writes"), Goal("MB/s", 3, "replicated-writes"), Goal("CPU", 0.25, "replicated-writes")],
     "requests": [Goal("^one node.*p50", 0.7, "small-requests-to-one-node"), Goal("^RF3.*p50", 0.7, "small-requests-to-three-nodes")],
     "end-to-end": [Goal("p99", 0.3, "end-to-end-latency")],
@@ -54,7 +67,7 @@ GOALS = {
 
 
 def is_higher_better(key: str) -> bool:
-    return bool(re.search(r"([MG]B|requests)/s$|^(producing|fetching), ", key))
+    return bool(re.search(r"([MG]B|requests|records|messages)/s$|^(producing|fetching), ", key))
 
 
 def find(section: str, key: str) -> Goal | None:

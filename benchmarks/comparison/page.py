@@ -1,4 +1,4 @@
-"""Writes docs/performance.md with its plots, and benchmarks/goals.md."""
+"""Writes docs/performance.md with its plots, docs/performance/results.md and benchmarks/goals.md."""
 import re
 import statistics
 import textwrap
@@ -8,9 +8,11 @@ from pathlib import Path
 from beside_kafka import figure
 
 from . import goals, plots, text
-from .results import OURS, THEIRS, Rounds, Section, median, ratio
+from .results import OURS, Rounds, Section, median, peer, ratio
 
 REPOSITORY = Path(__file__).resolve().parents[2]
+LOSS = 1 / 1.05  # A smaller difference is noise.
+MAX_ADDED_LOSSES = 3
 
 
 def anchor(title: str) -> str:
@@ -37,32 +39,66 @@ def _table(rows: list[dict[str, str]]) -> str:
     return "\n".join([header, "|" + "---|" * len(columns), *body])
 
 
-def _row(key: str, rounds: Rounds) -> dict[str, str]:
+def _advantage(key: str, rounds: Rounds) -> float | None:
+    """Returns how many times better ActorBroker is, or None if the systems cannot be compared."""
     value = ratio(rounds)
-    return {"measure": _label(key), THEIRS: _cell(rounds.get(THEIRS)), OURS: _cell(rounds.get(OURS)),
-            "ratio": "" if value is None else figure(value)}
+    return None if not value or value < 0 else value if goals.is_higher_better(key) else 1 / value
 
 
-def _headlines(sections: dict[str, Section]) -> Iterator[dict[str, str]]:
-    for name, key, label in text.HEADLINES:
-        if name in sections and (value := ratio(sections[name].figures.get(key, {}))):
-            yield {"measure": f"[{label}](#{anchor(text.SECTIONS[name][0])})", "ActorBroker relative to Kafka": f"{value:.2g} ×",
-                   "better": OURS if (value > 1) == goals.is_higher_better(key) else THEIRS}
+def _row(key: str, rounds: Rounds, other: str) -> dict[str, str]:
+    value, advantage = ratio(rounds), _advantage(key, rounds)
+    return {"measure": _label(key), other: _cell(rounds.get(other)), OURS: _cell(rounds.get(OURS)),
+            "ratio": "" if value is None else f"**{figure(value)}, worse**" if advantage and advantage < LOSS else figure(value)}
 
 
 def _goal_rows(name: str, section: Section) -> Iterator[dict[str, str]]:
     for key, rounds in section.figures.items():
         if goal := goals.find(name, key):
             value, unit = (ratio(rounds), " ×") if goal.is_relative else (median(rounds, OURS), "")
-            verdicts = {True: "yes", False: f"**no** ([profile](../docs/internals/profiles.md#{goal.profile}))", None: "not measured"}
+            verdicts = {True: "yes", False: f"**no** ([profile]({goal.link}))", None: "not measured"}
             yield {"measure": _label(key), "result": "" if value is None else figure(value) + unit,
                    "goal": f"{'≥' if goals.is_higher_better(key) else '≤'} {goal.bound:g}{unit}", "met": verdicts[goal.is_met(key, rounds)]}
 
 
-def _bars(section: Section) -> Iterator[plots.Bar]:
-    for key, rounds in section.figures.items():
-        if (value := ratio(rounds)) and value > 0:
-            yield plots.Bar(_label(key), value if goals.is_higher_better(key) else 1 / value)
+def _bars(sections: dict[str, Section]) -> dict[tuple[str, str], plots.Bar]:
+    return {(name, key): plots.Bar(_label(key), advantage, " / ".join(figure(median(rounds, one) or 0) for one in (OURS, peer(rounds))))
+            for name, section in sections.items() for key, rounds in section.figures.items() if (advantage := _advantage(key, rounds))}
+
+
+def _summary(docs: Path, group: text.Group, sections: dict[str, Section]) -> Iterator[str]:
+    """Plots the group's headlines, and also its largest losses, so that the choice of headlines cannot hide them."""
+    bars = _bars({name: section for name, section in sections.items() if name in group.sections})
+    plot = docs / "performance" / f"{anchor(group.title)}.svg"
+    if not bars:
+        plot.unlink(missing_ok=True)
+        return
+    losses = sorted((measure for measure, bar in bars.items() if bar.advantage < LOSS), key=lambda measure: bars[measure].advantage)
+    shown = [bars[name, key]._replace(label=label) for name, key, label in group.headlines if (name, key) in bars]
+    shown += [bars[name, key]._replace(label=f"{text.SECTIONS[name][0]}: {bars[name, key].label}")
+              for name, key in losses[:MAX_ADDED_LOSSES] if not any(headline[:2] == (name, key) for headline in group.headlines)]
+    plot.write_text(plots.draw(shown, group.peer), encoding="utf-8")
+    wins = sum(bar.advantage > 1 / LOSS for bar in bars.values())
+    details = f"performance/results.md#{anchor(group.title)}"
+    yield f"## {group.title}"
+    yield _fill(f"{group.description} Of {len(bars)} [measures]({details}), ActorBroker is better in {wins} and worse in {len(losses)}.")
+    yield f"![{group.title}: ActorBroker relative to {group.peer}](performance/{plot.name})"
+
+
+def _details(group: text.Group, sections: dict[str, Section]) -> Iterator[str]:
+    if names := [name for name in group.sections if name in sections]:
+        yield f"## {group.title}"
+    for name in names:
+        section, (title, description) = sections[name], text.SECTIONS[name]
+        yield from (f"### {title}", description)
+        if section.errors:
+            yield f"**Incomplete:** {'; '.join(dict.fromkeys(section.errors))}. Run `benchmarks/report --only {name}`."
+        if section.figures:
+            other = peer(max(section.figures.values(), key=len))
+            yield _table([_row(key, rounds, other) for key, rounds in section.figures.items()])
+
+
+def _fill(paragraph: str) -> str:
+    return textwrap.fill(paragraph, 120, break_long_words=False, break_on_hyphens=False)
 
 
 def _conditions(sections: dict[str, Section]) -> Iterator[str]:
@@ -75,30 +111,17 @@ def _conditions(sections: dict[str, Section]) -> Iterator[str]:
         versions = " and ".join(sorted({sections[name].kafka for name in names} - {""}))
         against = f"against Kafka {versions}" if versions else "without Kafka"
         stolen = max(sections[name].stolen for name in names)
-        yield textwrap.fill(f"{subject} were measured on {date} at commit {commit}, {against}. {machine} CPU steal time was at most "
-                            f"{stolen * 100:.1f} % in any step. {method}", 120, break_on_hyphens=False)
+        yield _fill(f"{subject} were measured on {date} at commit {commit}, {against}. {machine} CPU steal time was at most "
+                    f"{stolen * 100:.1f} % in any step. {method}")
 
 
 def write(docs: Path, sections: dict[str, Section]) -> None:
     sections = {name: sections[name] for name in text.SECTIONS if name in sections}
-    blocks = [text.INTRODUCTION]
-    if headlines := list(_headlines(sections)):
-        blocks.append(_table(headlines))
-    blocks += [text.COMMAND, *_conditions(sections), text.METHOD]
-    for name, section in sections.items():
-        title, description = text.SECTIONS[name]
-        blocks += [f"## {title}", description]
-        if section.errors:
-            blocks.append(f"**Incomplete:** {'; '.join(dict.fromkeys(section.errors))}. Run `benchmarks/report --only {name}`.")
-        if section.figures:
-            blocks.append(_table([_row(key, rounds) for key, rounds in section.figures.items()]))
-        plot = docs / "performance" / f"{name}.svg"
-        if bars := list(_bars(section)):
-            plot.write_text(plots.draw(bars), encoding="utf-8")
-            blocks.append(f"![{title}: ActorBroker relative to Kafka](performance/{name}.svg)")
-        else:
-            plot.unlink(missing_ok=True)
-    (docs / "performance.md").write_text("\n\n".join(blocks) + "\n", encoding="utf-8")
+    blocks = [text.INTRODUCTION, *(block for group in text.GROUPS for block in _summary(docs, group, sections))]
+    if incomplete := [name for name, section in sections.items() if section.errors]:
+        blocks.append(f"**Incomplete sections:** {', '.join(incomplete)}.")
+    _write(docs / "performance.md", [*blocks, text.COMMAND, *_conditions(sections), text.METHOD])
+    _write(docs / "performance" / "results.md", [text.RESULTS, *(block for group in text.GROUPS for block in _details(group, sections))])
     _write_goals(_goals_path(docs), sections)
 
 
@@ -112,10 +135,18 @@ def _write_goals(path: Path, sections: dict[str, Section]) -> None:
     for name, section in sections.items():
         if rows := list(_goal_rows(name, section)):
             blocks += [f"## {text.SECTIONS[name][0]} (`--only {name}`)", _table(rows)]
+    _write(path, blocks)
+
+
+def _write(path: Path, blocks: list[str]) -> None:
     path.write_text("\n\n".join(blocks) + "\n", encoding="utf-8")
 
 
-def missing_profiles(docs: Path, profiles: Path) -> set[str]:
-    """Returns the anchors that the missed goals link to and that the profiles do not have."""
-    linked = re.findall(r"profiles\.md#([\w-]+)", _goals_path(docs).read_text(encoding="utf-8"))
-    return set(linked) - {anchor(title) for title in re.findall(r"(?m)^#+ (.*)", profiles.read_text(encoding="utf-8"))}
+def missing_profiles(docs: Path) -> set[str]:
+    """Returns the links of missed goals whose sections do not exist."""
+    def anchors(path: str) -> set[str]:
+        titles = re.findall(r"(?m)^#+ (.*)", (REPOSITORY / "benchmarks" / path).read_text(encoding="utf-8"))
+        return {anchor(title) for title in titles}
+
+    links = re.findall(r"\[profile\]\((.*?)#(.*?)\)", _goals_path(docs).read_text(encoding="utf-8"))
+    return {f"{path}#{section}" for path, section in links if section not in anchors(path)}

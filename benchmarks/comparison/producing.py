@@ -7,6 +7,7 @@ from typing import NamedTuple
 import wire
 from beside_kafka import warm_memory
 
+from . import durability
 from .clusters import LOAD_TOPIC, ComparedCluster
 from .results import Figures
 
@@ -49,6 +50,16 @@ def run_slices(cluster: ComparedCluster, bootstrap: str, shapes: tuple[Shape, ..
 def throughput(cluster: ComparedCluster, options: Namespace) -> Figures:
     figures = run_slices(cluster, cluster.bootstrap, SHAPES, options.seconds)
     return figures | {"RSS per node after load MiB": cluster.resident() / cluster.nodes}
+
+
+def equal_durability(cluster: ComparedCluster, options: Namespace) -> Figures:
+    figures: Figures = {}
+    for mode in (durability.BOTH_SYNC, durability.NEITHER_SYNCS):
+        with durability.applied(cluster, mode, [LOAD_TOPIC]):
+            measured = run_slices(cluster, cluster.bootstrap, SHAPES, 1.5 * options.seconds)
+        figures |= {key.replace("produce RF3 acks=all", f"{mode},"): value for key, value in measured.items()}
+        cluster.settle()
+    return figures
 
 
 def tls_throughput(cluster: ComparedCluster, options: Namespace) -> Figures:

@@ -31,8 +31,12 @@ def median(rounds: Rounds, system: str) -> float | None:
     return statistics.median(rounds[system]) if rounds.get(system) else None
 
 
+def peer(rounds: Rounds) -> str:
+    return next((system for system in rounds if system != OURS), THEIRS)
+
+
 def ratio(rounds: Rounds) -> float | None:
-    ours, theirs = median(rounds, OURS), median(rounds, THEIRS)
+    ours, theirs = median(rounds, OURS), median(rounds, peer(rounds))
     return ours / theirs if ours is not None and theirs else None
 
 

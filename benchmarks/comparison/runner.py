@@ -8,9 +8,9 @@ import time
 import traceback
 from argparse import Namespace
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, redirect_stdout
 
-from . import environment, page, results
+from . import environment, other_brokers, page, results
 from .clusters import ComparedCluster, rest_disk
 from .plan import Stage, Step
 from .results import OURS, THEIRS, Section
@@ -53,6 +53,9 @@ class Runner:
         for _, steps in selected:
             for step in steps:
                 self._sections[step.section].errors.append(UNFINISHED)
+        others = [name for name in other_brokers.COMPARISONS if name in names]
+        for name in others:
+            self._sections[name].errors.append(UNFINISHED)
         for stage, steps in selected:
             self._unavailable.clear()
             try:
@@ -62,6 +65,9 @@ class Runner:
                     self.publish()
             finally:
                 self._stop(set(self._clusters))
+        for name in others:
+            self._compare_with_other_broker(name)
+            self.publish()
         self._log("all steps have run")
 
     def publish(self) -> None:
@@ -86,18 +92,28 @@ class Runner:
                 systems.remove(system)
         if step.needs_rested_disk:
             rest_disk(self._options)
-        stolen, total = environment.cpu_ticks()
-        for round_number in range(1, 2 if step.once else self._options.rounds + 1):
-            for system in list(systems):
-                self._log(f"{step.section}: {step.measure.__name__}, {stage.nodes} node(s), round {round_number}, {system}")
-                try:
-                    self._run_turn(step, system)
-                except Exception as error:  # noqa: BLE001
-                    self._report(section, system, error)
-                    if isinstance(error, TurnTimeout | TimeoutError) or not self._clusters[system].is_complete:
-                        systems.remove(system)
-        stolen_after, total_after = environment.cpu_ticks()
-        section.stolen = max(section.stolen, round((stolen_after - stolen) / max(1, total_after - total), 3))
+        with environment.noting_steal_time(section):
+            for round_number in range(1, 2 if step.once else self._options.rounds + 1):
+                for system in list(systems):
+                    self._log(f"{step.section}: {step.measure.__name__}, {stage.nodes} node(s), round {round_number}, {system}")
+                    try:
+                        self._run_turn(step, system)
+                    except Exception as error:  # noqa: BLE001
+                        self._report(section, system, error)
+                        if isinstance(error, TurnTimeout | TimeoutError) or not self._clusters[system].is_complete:
+                            systems.remove(system)
+        section.errors.remove(UNFINISHED)
+
+    def _compare_with_other_broker(self, name: str) -> None:
+        section = self._sections[name]
+        self._log(f"{name}: starting and warming up")
+        try:
+            with environment.noting_steal_time(section), redirect_stdout(sys.stderr):
+                for system, figures in other_brokers.COMPARISONS[name](self._options):
+                    self._log(f"{name}: measured {system}")
+                    section.add(system, figures)
+        except Exception as error:  # noqa: BLE001
+            self._report(section, name, error)
         section.errors.remove(UNFINISHED)
 
     def _prepare(self, stage: Stage, step: Step, system: str) -> None:

@@ -30,7 +30,10 @@ SHAPES = {MESSAGING: Shape(), TRANSACTIONS: Shape(window=4096)}  # A batch waits
 class Traffic:
     """The steps of one load at one durability. All rounds of `maximum` run before `latency`, so that both systems get the same rates."""
 
-    def __init__(self, load: str, mode: str, shape: Shape | None = None, percentages: tuple[int, ...] = PERCENTAGES) -> None:
+    def __init__(self, load: str, mode: str, shape: Shape | None = None, percentages: tuple[int, ...] = PERCENTAGES,
+                 *, describes_load: bool = True) -> None:
+        """With `describes_load`, the figures include the generator's CPU time, batch sizes and request rates."""
+        self._describes_load = describes_load
         self._load, self._mode, self._shape, self._percentages = load, mode, shape or SHAPES[load], percentages
         self._topics = [INPUT_TOPIC, OUTPUT_TOPIC] if load == TRANSACTIONS else [INPUT_TOPIC]
         self._reference_maxima: list[float] = []
@@ -51,10 +54,10 @@ class Traffic:
 
     def maximum(self, cluster: ComparedCluster, options: Namespace) -> Figures:
         with self._prepared(cluster, options):
-            measured, = self._run(cluster, [None], options.seconds * SLICE_FACTOR)
+            measured, = self._run(cluster, [None], options.seconds * SLICE_FACTOR / 2)
         if not cluster.is_ours or options.theirs == "none":
             self._reference_maxima.append(measured.tally.records / measured.seconds)
-        return self._named("maximum", _costs(measured) | _traffic(measured))
+        return self._named("maximum", _costs(measured) | self._details(measured))
 
     def latency(self, cluster: ComparedCluster, options: Namespace) -> Figures:
         if not self._reference_maxima:
@@ -64,8 +67,12 @@ class Traffic:
             slices = self._run(cluster, rates, options.seconds * SLICE_FACTOR)
         figures: Figures = {}
         for percentage, measured in zip(self._percentages, slices, strict=True):
-            figures |= self._named(f"{percentage} % load", _costs(measured) | _latencies(measured) | _traffic(measured))
+            costs = {key: value for key, value in _costs(measured).items() if self._describes_load or key != "records/s"}
+            figures |= self._named(f"{percentage} % load", costs | _latencies(measured) | self._details(measured))
         return figures
+
+    def _details(self, measured: Slice) -> Figures:
+        return _traffic(measured) if self._describes_load else {}
 
     def _run(self, cluster: ComparedCluster, rates: list[float | None], seconds: float) -> list[Slice]:
         output = OUTPUT_TOPIC if self._load == TRANSACTIONS else None
@@ -94,9 +101,7 @@ class Traffic:
 
 def _costs(measured: Slice) -> Figures:
     records = measured.tally.records
-    return {"records/s": records / measured.seconds, "CPU microseconds a record": measured.broker_cpu / records * 1e6,
-            "generator CPU microseconds a record": measured.generator_cpu / records * 1e6,
-            "generator cores": measured.generator_cpu / measured.seconds}
+    return {"records/s": records / measured.seconds, "CPU microseconds a record": measured.broker_cpu / records * 1e6}
 
 
 def _latencies(measured: Slice) -> Figures:
@@ -110,7 +115,9 @@ def _traffic(measured: Slice) -> Figures:
     batches = tally.batch_sizes.total()
     counts = {"produce requests": tally.produce_requests, "fetch requests": tally.fetch_requests, "offset commits": tally.offset_commits,
               "transactions": len(tally.transactions), "retries": tally.retries}
-    return {"smallest batch bytes": min(tally.batch_sizes), "largest batch bytes": max(tally.batch_sizes),
+    return {"generator CPU microseconds a record": measured.generator_cpu / tally.records * 1e6,
+            "generator cores": measured.generator_cpu / measured.seconds,
+            "smallest batch bytes": min(tally.batch_sizes), "largest batch bytes": max(tally.batch_sizes),
             "mean batch bytes": sum(size * count for size, count in tally.batch_sizes.items()) / batches,
             "mean partitions a request": batches / tally.produce_requests} | {f"{name}/s": count / measured.seconds
                                                                               for name, count in counts.items()}

@@ -1,0 +1,76 @@
+"""Starts ActorBroker or RabbitMQ with AMQP 0-9-1, and drives a durable queue with RabbitMQ's PerfTest."""
+import contextlib
+import importlib
+import os
+import re
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+ROOT = Path(__file__).resolve().parents[2]
+RABBITMQ = str(Path(os.environ.get("PEERS", ROOT.parent / "shared" / "peers")) / "rabbitmq" / "run")
+sys.path += [str(ROOT / "tests" / "Harness"), "/usr/lib/python3/dist-packages"]
+pika = importlib.import_module("pika")
+launchers = importlib.import_module("launcher")
+ports = importlib.import_module("free_port")
+
+OURS, THEIRS = "ActorBroker", "RabbitMQ"
+REPORT = re.compile(r"time [\d.]+ s,.*received: (\d+) msg/s.*? consumer latency: \d+/\d+/\d+/\d+/(\d+)")
+
+
+class Broker:
+    def __init__(self, name: str, directory: str, nodes: int) -> None:
+        self.name, self.nodes = name, nodes
+        port = ports.free_port(10, 20, 21, 101, 201, 300)
+        settings = {"amqp.listener": "127.0.0.1:{port+300}", "topics.defaults.flush.mode": "group-commit", "console.enabled": "false"}
+        self.launcher = launchers.Launcher(directory, port, nodes, settings) if name == OURS else launchers.Launcher(
+            directory, port, nodes, script=RABBITMQ)
+        self.ports = [port + index + (300 if name == OURS else 0) for index in range(nodes)]
+
+    def connect(self, index: int = 0) -> Any:
+        return pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", self.ports[index], connection_attempts=60, retry_delay=0.5))
+
+    def cpu_seconds(self) -> float:
+        return sum(time.clock_gettime(~self.launcher.pid(node) << 3 | 2) for node in range(1, self.nodes + 1))
+
+    def resident_mib(self) -> float:
+        return int(Path(f"/proc/{self.launcher.pid()}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 2**20
+
+    def perf_test(self, *options: object) -> list[str]:
+        uris = ",".join(f"amqp://127.0.0.1:{port}" for port in self.ports)
+        return [RABBITMQ, "perf-test", "--uris", uris, "--quorum-queue", "--confirm", "3000", "--qos", "3000", "--multi-ack-every", "100",
+                *map(str, options)]
+
+    def measure(self, size: int, seconds: int, *options: object) -> tuple[float, float, float]:
+        """Returns the messages per second, the microseconds of CPU time per message and the median p99 in ms, of the last two thirds."""
+        command = self.perf_test("--queue", "load", "--size", size, "--time", seconds, "--producers", self.nodes, "--consumers", self.nodes,
+                                 "--metrics-format", "default", *options)
+        samples = []
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as load:
+            for line in load.stdout or []:
+                if found := REPORT.search(line):
+                    samples.append((int(found[1]), int(found[2]) / 1000, self.cpu_seconds(), time.monotonic()))
+        with self.connect() as connection:
+            connection.channel().queue_delete("load")
+        first, *kept = samples[len(samples) // 3:]
+        rate = statistics.mean(sample[0] for sample in kept)
+        load_share = (kept[-1][2] - first[2]) / (kept[-1][3] - first[3])
+        return rate, load_share / rate * 1e6, statistics.median(sample[1] for sample in kept)
+
+
+@contextlib.contextmanager
+def running(name: str, nodes: int) -> Iterator[Broker]:
+    with tempfile.TemporaryDirectory(prefix="queues.") as directory:
+        broker = Broker(name, directory, nodes)
+        try:
+            broker.launcher.start()
+            for index in range(nodes):
+                broker.connect(index).close()
+            yield broker
+        finally:
+            broker.launcher.stop()
