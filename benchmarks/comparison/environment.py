@@ -39,7 +39,8 @@ def _machine() -> str:
 
 
 def empty_section(options: Namespace) -> Section:
-    method = (f"Rounds: {options.rounds}. Warm-up per node: {options.warm:g} s for Kafka and {options.warm_ours:g} s for ActorBroker. "
+    method = (f"Rounds: {options.rounds}. Warm-up per node: at least {options.warm:g} s for Kafka, "
+              f"and {options.warm_ours:g} s for ActorBroker. "
               f"Failovers of each kind: {max(1, options.failovers // 10)} for Kafka and {options.failovers} for ActorBroker.")
     if options.quick:
         method += " **This was a smoke test (`--quick`), whose figures are not meaningful.**"

@@ -17,6 +17,7 @@ class Section:
     machine: str
     load: float | None = None  # The load average before the run, if it was recorded.
     stolen: float = 0  # The highest share of CPU time that the hypervisor took during a step.
+    compiling: float = 0  # The highest share of Kafka's CPU time that its JIT compiler took during a step after the warm-up.
     kafka: str = ""
     method: str = ""
     errors: list[str] = field(default_factory=list)

@@ -8,9 +8,9 @@ import time
 import traceback
 from argparse import Namespace
 from collections.abc import Iterator
-from contextlib import contextmanager, redirect_stdout
+from contextlib import contextmanager, nullcontext, redirect_stdout
 
-from . import environment, other_brokers, page, results
+from . import environment, jit, other_brokers, page, results
 from .clusters import ComparedCluster, rest_disk
 from .plan import Stage, Step
 from .results import OURS, THEIRS, Section
@@ -92,7 +92,8 @@ class Runner:
                 systems.remove(system)
         if step.needs_rested_disk:
             rest_disk(self._options)
-        with environment.noting_steal_time(section):
+        is_warm = THEIRS in systems and stage.for_load and not step.once
+        with environment.noting_steal_time(section), self._noting_compilation(section) if is_warm else nullcontext():
             for round_number in range(1, 2 if step.once else self._options.rounds + 1):
                 for system in list(systems):
                     self._log(f"{step.section}: {step.measure.__name__}, {stage.nodes} node(s), round {round_number}, {system}")
@@ -103,6 +104,14 @@ class Runner:
                         if isinstance(error, TurnTimeout | TimeoutError) or not self._clusters[system].is_complete:
                             systems.remove(system)
         section.errors.remove(UNFINISHED)
+
+    @contextmanager
+    def _noting_compilation(self, section: Section) -> Iterator[None]:
+        before = jit.CpuTime.of(self._clusters[THEIRS])
+        yield
+        share = jit.CpuTime.of(self._clusters[THEIRS]).since(before).compiler_share
+        section.compiling = max(section.compiling, round(share, 3))
+        self._log(f"the JIT compiler used {share:.0%} of Kafka's CPU time in this step")
 
     def _compare_with_other_broker(self, name: str) -> None:
         section = self._sections[name]

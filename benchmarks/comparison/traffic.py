@@ -2,7 +2,6 @@
 import importlib
 import statistics
 import sys
-import time
 from argparse import Namespace
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
@@ -10,7 +9,7 @@ from contextlib import closing, contextmanager
 import wire
 from application_load import Load, Shape, Slice
 
-from . import durability
+from . import durability, jit
 from .clusters import ComparedCluster, rest_disk
 from .end_to_end import PERCENTAGES
 from .results import Figures
@@ -40,11 +39,11 @@ class Traffic:
 
     def warm_up(self, cluster: ComparedCluster, options: Namespace) -> Figures:
         """Takes half of the cluster's warm-up time, so a plan needs two of these steps."""
-        deadline, errors = time.monotonic() + (options.warm_ours if cluster.is_ours else options.warm) * cluster.nodes / 2, 0
+        seconds, errors = (options.warm_ours if cluster.is_ours else options.warm) * cluster.nodes / 2, 0
         with self._prepared(cluster, options):
-            while (seconds := min(deadline - time.monotonic(), 10)) > 0:
+            for _ in jit.until_warm(cluster, seconds):
                 try:
-                    self._run(cluster, [None], seconds)
+                    self._run(cluster, [None], min(seconds, 10))
                 except (OSError, RuntimeError, LookupError) as error:  # A cold node can be slow enough to lose a leadership.
                     if (errors := errors + 1) > MAX_ERRORS:
                         raise

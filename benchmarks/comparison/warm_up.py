@@ -1,14 +1,13 @@
 """Runs the measured loads until the JIT compilers have optimised their code paths."""
 import itertools
 import sys
-import time
 from argparse import Namespace
 from collections.abc import Callable
 from functools import partial
 
 import wire
 
-from . import end_to_end, producing, reading
+from . import end_to_end, jit, producing, reading
 from .clusters import END_TO_END_TOPIC, LOAD_TOPIC, SHORT_RETENTION, STREAM_TOPIC, ComparedCluster
 
 MAX_ERRORS = 5
@@ -27,8 +26,8 @@ def warm_up(cluster: ComparedCluster, options: Namespace) -> None:
         loads.append(partial(end_to_end.stream, bootstrap, None, each, STREAM_TOPIC))
         if cluster.nodes == 1:
             loads.append(partial(reading.read_backlog, cluster, bootstrap, reading.ensure_backlog(cluster, options)))
-    deadline, errors = time.monotonic() + seconds, 0
-    for load in itertools.takewhile(lambda _: time.monotonic() < deadline, itertools.cycle(loads)):
+    errors = 0
+    for load, _ in zip(itertools.cycle(loads), jit.until_warm(cluster, seconds), strict=False):
         try:
             load()
         except (OSError, RuntimeError, LookupError) as error:  # A cold node can be slow enough to lose a leadership.
