@@ -7,7 +7,7 @@ from functools import partial
 
 import wire
 
-from . import end_to_end, jit, producing, reading
+from . import durability, end_to_end, jit, producing, reading
 from .clusters import END_TO_END_TOPIC, LOAD_TOPIC, SHORT_RETENTION, STREAM_TOPIC, ComparedCluster
 
 MAX_ERRORS = 5
@@ -26,6 +26,8 @@ def warm_up(cluster: ComparedCluster, options: Namespace) -> None:
         loads.append(partial(end_to_end.stream, bootstrap, None, each, STREAM_TOPIC))
         if cluster.nodes == 1:
             loads.append(partial(reading.read_backlog, cluster, bootstrap, reading.ensure_backlog(cluster, options)))
+    if cluster.nodes > 1:
+        loads += [partial(_produce_with, cluster, mode, each) for mode in (durability.BOTH_SYNC, durability.NEITHER_SYNCS)]
     errors = 0
     for load, _ in zip(itertools.cycle(loads), jit.until_warm(cluster, seconds), strict=False):
         try:
@@ -37,3 +39,10 @@ def warm_up(cluster: ComparedCluster, options: Namespace) -> None:
             cluster.settle()
     cluster.settle()
     cluster.is_warm = True
+
+
+def _produce_with(cluster: ComparedCluster, mode: str, seconds: float) -> None:
+    """The first sync and the first change of a topic's settings make the JVM discard and recompile its hot paths."""
+    with durability.applied(cluster, mode, [LOAD_TOPIC]):
+        for shape in producing.SHAPES:
+            producing.run_slice(cluster, cluster.bootstrap, shape, seconds)
