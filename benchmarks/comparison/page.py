@@ -13,6 +13,7 @@ from .results import OURS, Rounds, Section, median, peer, ratio
 REPOSITORY = Path(__file__).resolve().parents[2]
 LOSS = 1 / 1.05  # A smaller difference is noise.
 MAX_ADDED_LOSSES = 3
+MAX_COMPILING = 0.1  # A higher share of Kafka's CPU time gets a warning.
 
 
 def anchor(title: str) -> str:
@@ -92,6 +93,9 @@ def _details(group: text.Group, sections: dict[str, Section]) -> Iterator[str]:
         yield from (f"### {title}", description)
         if section.errors:
             yield f"**Incomplete:** {'; '.join(dict.fromkeys(section.errors))}. Run `benchmarks/report --only {name}`."
+        if section.compiling > MAX_COMPILING:
+            yield _fill(f"Kafka's JIT compiler took up to {section.compiling * 100:.0f} % of its CPU time during these rounds and the "
+                        "pauses between them, so some ratios may favour ActorBroker.")
         if section.figures:
             other = peer(max(section.figures.values(), key=len))
             yield _table([_row(key, rounds, other) for key, rounds in section.figures.items()])

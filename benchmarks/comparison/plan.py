@@ -21,6 +21,7 @@ class Step:
     systems: tuple[str, ...] = (THEIRS, OURS)
     once: bool = False  # Runs one round only.
     needs_warm_up: bool = True
+    is_warm_up: bool = False
     needs_rested_disk: bool = False
     triggers_retention: bool = False
 
@@ -48,7 +49,7 @@ def traffic_steps() -> list[Step]:
     messaging, synced, transactions = (traffic.Traffic(load, mode, describes_load=False) for load, mode in (
         (traffic.MESSAGING, durability.NEITHER_SYNCS), (traffic.MESSAGING, durability.BOTH_SYNC),
         (traffic.TRANSACTIONS, durability.NEITHER_SYNCS)))
-    return [*(Step("traffic", case.warm_up, once=True, needs_warm_up=False) for case in (transactions, messaging)),
+    return [*(Step("traffic", case.warm_up, once=True, needs_warm_up=False, is_warm_up=True) for case in (transactions, messaging)),
             *(Step("traffic", measure, needs_warm_up=False)
               for case in (messaging, synced, transactions) for measure in (case.maximum, case.latency))]
 

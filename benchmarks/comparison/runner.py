@@ -146,7 +146,10 @@ class Runner:
 
     def _run_turn(self, step: Step, system: str) -> None:
         os.sync()
-        with time_limit(210 + 15 * self._options.seconds + (40 * self._options.failovers if step.section == "failover" else 0)):
+        seconds = 210 + 15 * self._options.seconds + (40 * self._options.failovers if step.section == "failover" else 0)
+        if step.is_warm_up:
+            seconds += jit.MAX_EXTENSION * max(self._options.warm, self._options.warm_ours) * self._clusters[system].nodes
+        with time_limit(seconds):
             figures = step.measure(self._clusters[system], self._options)
         self._sections[step.section].add(system, figures)
         if step.triggers_retention and not self._options.quick:
