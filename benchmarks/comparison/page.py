@@ -13,6 +13,7 @@ from .results import OURS, Rounds, Section, median, peer, ratio
 REPOSITORY = Path(__file__).resolve().parents[2]
 LOSS = 1 / 1.05  # A smaller difference is noise.
 MAX_ADDED_LOSSES = 3
+MAX_LABEL_LENGTH = 68
 MAX_COMPILING = 0.1  # A higher share of Kafka's CPU time gets a warning.
 
 
@@ -66,6 +67,12 @@ def _bars(sections: dict[str, Section]) -> dict[tuple[str, str], plots.Bar]:
             for name, section in sections.items() for key, rounds in section.figures.items() if (advantage := _advantage(key, rounds))}
 
 
+def _loss_label(name: str, key: str) -> str:
+    """Names the section too, if the plot has room for it."""
+    label = f"{text.SECTIONS[name][0]}: {_label(key)}"
+    return label if len(label) <= MAX_LABEL_LENGTH else _label(key)
+
+
 def _summary(docs: Path, group: text.Group, sections: dict[str, Section]) -> Iterator[str]:
     """Plots the group's headlines, and also its largest losses, so that the choice of headlines cannot hide them."""
     bars = _bars({name: section for name, section in sections.items() if name in group.sections})
@@ -75,7 +82,7 @@ def _summary(docs: Path, group: text.Group, sections: dict[str, Section]) -> Ite
         return
     losses = sorted((measure for measure, bar in bars.items() if bar.advantage < LOSS), key=lambda measure: bars[measure].advantage)
     shown = [bars[name, key]._replace(label=label) for name, key, label in group.headlines if (name, key) in bars]
-    shown += [bars[name, key]._replace(label=f"{text.SECTIONS[name][0]}: {bars[name, key].label}")
+    shown += [bars[name, key]._replace(label=_loss_label(name, key))
               for name, key in losses[:MAX_ADDED_LOSSES] if not any(headline[:2] == (name, key) for headline in group.headlines)]
     plot.write_text(plots.draw(shown, group.peer), encoding="utf-8")
     wins = sum(bar.advantage > 1 / LOSS for bar in bars.values())
