@@ -188,13 +188,14 @@ public sealed class AmqpTokenAndQuotaTests(TokenNode node) : IClassFixture<Token
         var inbox = await channel.ConsumeAsync(queue, autoAck: true);
         var start = cluster.Kafka.Now;
 
-        var transfer = Task.WhenAll(inbox.TakeAsync(count), Task.Run(async () =>
+        var transfer = Task.Run(async () =>
         {
-            for (var index = 0; index < count; index++)
-            {
-                await channel.BasicPublishAsync("", queue, new byte[100_000]);
-            }
-        }));
+            await TransferAsync(count, 100_000);
+
+            // A burst is paid for afterwards. A read that is already pending may take the first of these, but the second must wait.
+            await TransferAsync(1, 1);
+            await TransferAsync(1, 1);
+        });
         await Eventually.Holds(async () =>
         {
             var isDone = await Task.WhenAny(transfer, Task.Delay(user == "producer" ? 30 : 300)) == transfer;
@@ -209,6 +210,14 @@ public sealed class AmqpTokenAndQuotaTests(TokenNode node) : IClassFixture<Token
         // At the quota's rate, the transfer takes 300 s, less the first burst.
         await transfer;
         Assert.InRange((cluster.Kafka.Now - start).TotalSeconds, 150, double.MaxValue);
+
+        Task TransferAsync(int messages, int bytes) => Task.WhenAll(inbox.TakeAsync(messages), Task.Run(async () =>
+        {
+            for (var index = 0; index < messages; index++)
+            {
+                await channel.BasicPublishAsync("", queue, new byte[bytes]);
+            }
+        }));
     }
 
     private string TokenOf(string user, int hours)
