@@ -21,6 +21,17 @@ public static class Scratch
         return Directory.CreateDirectory(Path.Combine(root, prefix + Path.GetRandomFileName()[..6]));
     }
 
+    /// <summary>Creates a directory for brokers that receive moved replicas, which the balancer refuses if a disk is over 90 % full.</summary>
+    /// <remarks>If the temporary directory's disk is close to that, the directory is in memory. The caller must delete it.</remarks>
+    public static DirectoryInfo CreateWithFreeSpace(string prefix)
+    {
+        const string memory = "/dev/shm";
+        var disk = new DriveInfo(Path.GetTempPath());
+        return disk.AvailableFreeSpace > 0.15 * disk.TotalSize || !Directory.Exists(memory)
+            ? Create(prefix)
+            : Directory.CreateDirectory(Path.Combine(memory, Prefix + prefix + Path.GetRandomFileName()[..6]));
+    }
+
     private static FileStream Begin()
     {
         foreach (var left in Directory.EnumerateDirectories(Path.GetTempPath(), Prefix + "*"))

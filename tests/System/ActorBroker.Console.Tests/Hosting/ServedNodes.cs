@@ -9,7 +9,7 @@ namespace ActorBroker.Console.Tests.Hosting;
 /// <summary>The program in this process, once or as a cluster, with consoles on free ports.</summary>
 public class ServedNodes(int count = 1) : IAsyncLifetime
 {
-    private readonly DirectoryInfo directory = Scratch.Create("console-");
+    private readonly DirectoryInfo directory = count == 1 ? Scratch.Create("console-") : Scratch.CreateWithFreeSpace("console-");
     private readonly SortedDictionary<int, (CancellationTokenSource Stop, Task<int> Ended)> nodes = [];
     private readonly int[] clients = FreePorts.Some(count);
     private readonly int[] consoles = FreePorts.Some(count);
