@@ -75,7 +75,7 @@ COMMAND = """\
 
 METHOD = """\
 - **Warm-up.** Each system starts once per cluster size, and is warmed up with the loads that are then measured. Kafka
-  continues until its JIT compiler takes at most 5 % of its CPU time for 30 s, or for 3.5 times its shortest warm-up.
+  continues until its JIT compiler takes at most 5 % of its CPU time for 30 s, up to 3.5 times its minimum warm-up.
   Application traffic has its own warm-up. The results say where the compiler later took more than 10 %.
 - **Rounds.** The systems alternate, and one idles while the other is measured. Dirty pages are synced between turns,
   and the disk rests for 6 s before the main latency measurements. Application traffic is measured in slices of 20 s.

@@ -42,7 +42,7 @@ def warm_up(cluster: ComparedCluster, options: Namespace) -> None:
 
 
 def _produce_with(cluster: ComparedCluster, mode: str, seconds: float) -> None:
-    """The first sync and the first change of a topic's settings make the JVM discard and recompile its hot paths."""
+    """Exercises the code for syncs and for changes of a topic's settings, which the equal-durability rounds use."""
     with durability.applied(cluster, mode, [LOAD_TOPIC]):
         for shape in producing.SHAPES:
             producing.run_slice(cluster, cluster.bootstrap, shape, seconds)

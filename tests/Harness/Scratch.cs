@@ -21,8 +21,8 @@ public static class Scratch
         return Directory.CreateDirectory(Path.Combine(root, prefix + Path.GetRandomFileName()[..6]));
     }
 
-    /// <summary>Creates a directory for brokers that receive moved replicas, which the balancer refuses if a disk is over 90 % full.</summary>
-    /// <remarks>If the temporary directory's disk is close to that, the directory is in memory. The caller must delete it.</remarks>
+    /// <summary>Creates a directory for tests that move replicas. The balancer refuses disks that are over 90 % full.</summary>
+    /// <remarks>If the temporary directory's disk is nearly that full, the directory is in memory. The caller must delete it.</remarks>
     public static DirectoryInfo CreateWithFreeSpace(string prefix)
     {
         const string memory = "/dev/shm";
