@@ -57,6 +57,29 @@ public sealed class EndTests
         await Assert.ThrowsAsync<ObjectDisposedException>(() => reading.WaitAsync(Eventually.Deadline));
     }
 
+    [Fact]
+    public async Task A_wait_that_starts_while_the_consumer_is_closing_ends()
+    {
+        await using var kafka = await TestKafka.StartAsync(static o => o.Topic("orders"));
+        await using var consumer = new KafkaConsumer(new ConsumerOptions { BootstrapServers = kafka.BootstrapServers, GroupId = "g" });
+        await consumer.SubscribeAsync("orders");
+        await Eventually.Holds(() => consumer.Assignment.Count == 1);
+
+        var closing = consumer.DisposeAsync();
+        var waiting = WaitRepeatedlyAsync();
+        await closing;
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting.WaitAsync(Eventually.Deadline));
+
+        async Task WaitRepeatedlyAsync()
+        {
+            while (true)
+            {
+                await consumer.WaitForRecordsAsync(timeoutMs: 250, CancellationToken.None);
+            }
+        }
+    }
+
     private static async Task StartAndEnd(int brokers)
     {
         var kafka = await TestKafka.StartAsync(o => o.Topic("orders", replicationFactor: (short)brokers).Brokers = brokers);

@@ -159,6 +159,8 @@ public abstract class RecordConsumer : IAsyncDisposable
     /// <summary>Waits until records may have arrived, without consuming any. The wait counts as a poll.</summary>
     internal async Task WaitForRecordsAsync(int timeoutMs, CancellationToken cancellation)
     {
+        // Disposal signals only once. A later wait would never end, because a disposed semaphore ignores timeouts and cancellation.
+        ObjectDisposedException.ThrowIf(Volatile.Read(ref closed) == 1, this);
         Volatile.Write(ref polling, 1);
         try
         {
