@@ -86,7 +86,8 @@ public sealed class PromptFailureDetector : FailureDetector
         {
             lock (gate)
             {
-                return heartbeats > 0;
+                // Akka.NET synthesizes a heartbeat for an unmonitored member, which would revive one that has ended.
+                return heartbeats > 0 || hasEnded;
             }
         }
     }

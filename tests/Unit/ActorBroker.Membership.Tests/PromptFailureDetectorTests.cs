@@ -118,6 +118,17 @@ public sealed class PromptFailureDetectorTests
     }
 
     [Fact]
+    public void A_process_that_ended_before_its_first_heartbeat_stays_unavailable()
+    {
+        detector.NoteEnd();
+
+        // Akka.NET synthesizes a first heartbeat for each member that is not monitored after expected-response-after.
+        Hear(detector.IsMonitoring ? 0 : 1, everyMs: 500);
+
+        Assert.False(detector.IsAvailable);
+    }
+
+    [Fact]
     public void One_that_is_heard_on_had_not_ended()
     {
         Hear(20, everyMs: 200);
