@@ -35,18 +35,24 @@ public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prere
         {
             Interlocked.Exchange(ref isWorkerRequested, 0);
             var deadline = Stopwatch.GetTimestamp() + BatchTicks;
-            var turn = Take();
-            while (turn is not null)
+            if (Take() is not { } turn)
             {
-                // A run that blocks on one disk must not hold back the deferred I/O of another.
-                var bulkhead = Bulkhead.Of(turn);
-                using var batch = IoBatch.Begin();
-                do
+                return;
+            }
+
+            var bulkhead = Bulkhead.Of(turn);
+            using var batch = IoBatch.Begin();
+            bulkhead.Run(turn);
+            while (Stopwatch.GetTimestamp() < deadline && Take() is { } next)
+            {
+                // A run and a batch's deferred I/O can each block on a disk, so those of different disks must not wait for each other.
+                if (Bulkhead.Of(next) != bulkhead)
                 {
-                    bulkhead.Run(turn);
-                    turn = Stopwatch.GetTimestamp() < deadline ? Take() : null;
+                    ThreadPool.UnsafeQueueUserWorkItem(Bulkhead.Guard(next), preferLocal: false);
+                    return;
                 }
-                while (turn is not null && Bulkhead.Of(turn) == bulkhead);
+
+                bulkhead.Run(next);
             }
         }
 

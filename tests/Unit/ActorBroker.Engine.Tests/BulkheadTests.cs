@@ -1,4 +1,6 @@
+using ActorBroker.Platform;
 using Akka.Actor;
+using Akka.Dispatch;
 
 namespace ActorBroker.Engine.Tests;
 
@@ -47,6 +49,31 @@ public sealed class BulkheadTests
         }
 
         await Eventually.Holds(() => Volatile.Read(ref finished) == Actors && MinThreads() <= usualThreads);
+    }
+
+    [Fact]
+    public async Task A_hung_flush_does_not_hold_back_an_actor_of_another_resource()
+    {
+        using var system = ActorSystem.Create("test", Hocon);
+        var (hung, healthy) = (await StartAsync(system, new object()), await StartAsync(system, new object()));
+
+        // Only some rounds queue both runs for the same thread.
+        for (var round = 0; round < 100; round++)
+        {
+            var served = new TaskCompletionSource();
+            var flushed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            var flush = new ActionRunnable(() => flushed.SetResult(served.Task.Wait(Eventually.Deadline)));
+            hung.Tell(() =>
+            {
+                healthy.Tell(() => served.SetResult());
+                if (!IoBatch.TryDefer(flush))
+                {
+                    flush.Run();
+                }
+            });
+
+            Assert.True(await flushed.Task);
+        }
     }
 
     private static int MinThreads()
