@@ -60,6 +60,9 @@ public sealed class LeaderCore
     /// <summary>Whether an append that wants all acknowledgements must be refused (NOT_ENOUGH_REPLICAS).</summary>
     public bool IsUnderMinIsr => led.IsUnderMinIsr;
 
+    /// <summary>Gets whether the ISR would still have its minimum size without this leader.</summary>
+    internal bool IsAboveMinIsr => led.IsAboveMinIsr;
+
     /// <summary>The proposal that is not decided; null when there is none.</summary>
     public IsrProposal? Proposal => inSync.Proposal;
 

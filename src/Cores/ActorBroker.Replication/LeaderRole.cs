@@ -295,8 +295,9 @@ public abstract class LeaderRole(LeaderSettings settings)
 
         unsentOffsets[effect.Node] = effect.Push;
 
-        // A new session and a new log start are urgent: elections and DeleteRecords wait for them.
-        if (!defersHighWatermarks || !lastTails.TryGetValue(effect.Node, out var tail)
+        // A new session and a new log start are urgent: elections and DeleteRecords wait for them. So is a high watermark that a
+        // successor could not raise itself, because its ISR would be below the minimum.
+        if (!defersHighWatermarks || !Core.IsAboveMinIsr || !lastTails.TryGetValue(effect.Node, out var tail)
             || tail != (effect.Push.Stream.Session, effect.Push.LogStartOffset))
         {
             RequestSendOffsets();

@@ -39,6 +39,8 @@ internal sealed class Leadership
 
     public bool IsUnderMinIsr => State.Isr.Length < Math.Min(Rule.MinInSyncReplicas, State.Replicas.Length);
 
+    public bool IsAboveMinIsr => State.Isr.Length > Rule.MinInSyncReplicas;
+
     private BrokerEpoch SelfEpoch { get; set; }
 
     public void Begin(BecomeLeader start)

@@ -60,6 +60,20 @@ public sealed class LeaderRoleTests
     }
 
     [Fact]
+    public void A_high_watermark_is_not_deferred_while_the_isr_is_at_its_minimum()
+    {
+        var deferring = new RecordingLeader(defers: true);
+        deferring.OnDurabilityChanged(new DurabilityRule(2, AfterFlush: false));
+        deferring.Stream();
+        deferring.Take();
+
+        deferring.Append();
+        deferring.Acknowledge();
+
+        Assert.Equal(["tail 0", "high watermark 1", "wants to send offsets"], deferring.Take());
+    }
+
+    [Fact]
     public void A_new_log_start_is_not_deferred()
     {
         var deferring = new RecordingLeader(defers: true);
