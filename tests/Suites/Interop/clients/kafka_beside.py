@@ -2,11 +2,12 @@
 """Each of Kafka's command-line tools (../shared/peers/kafka/tool) is given the same commands against three nodes of ours and three of Apache Kafka, and has to print the same and to end with the same code.
 
 Compared are lines in any order, without what differs from one cluster to the next: ids, times, ports and directories. What differs on purpose stands in docs/reference/kafka-tools.md, from where it is read. Both clusters are started here."""
-import concurrent.futures, glob, json, os, random, re, shlex, shutil, subprocess, sys, tempfile, time
+import concurrent.futures, glob, json, os, re, shlex, shutil, subprocess, sys, tempfile, time
 
 from confluent_kafka import Consumer, Producer
 
 from checks import RECORDS, await_condition, check, expect
+from free_port import free_port
 from launcher import Launcher
 from tools import Tools
 
@@ -99,6 +100,8 @@ class Cluster(Launcher):
             client.close() if isinstance(client, Consumer) else None
         self.tools.stop()
         super().stop()
+        for log in glob.glob(os.path.join(self.dir, "*.log")):
+            shutil.copy(log, os.path.join(ROOT, "artifacts", "interop", f"beside-{self.name}-{os.path.basename(log)}"))
         shutil.rmtree(self.dir, ignore_errors=True)
 
 
@@ -362,7 +365,7 @@ def compare(tool, clusters, both, table, used):
 
 
 def main():
-    port = random.randrange(15000, 25000)
+    port = free_port(*(first + node for first in (0, 10, 101, 111, 201) for node in range(3)))
     launcher = os.path.join(ROOT, "deploy", "local-cluster")
     clusters = [Cluster("ours", launcher, port, SETTINGS + PATIENCE), Cluster("kafka", os.path.join(KAFKA, "cluster"), port + 10, SETTINGS, dict(os.environ, KAFKA_HEAP="-Xms256m -Xmx512m"))]
     table, used = meant(), set()
