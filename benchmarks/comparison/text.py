@@ -78,8 +78,8 @@ METHOD = """\
   continues until its JIT compiler takes at most 5 % of its CPU time for 30 s, up to 3.5 times its minimum warm-up.
   Application traffic has its own warm-up. The results say where the compiler later took more than 10 %.
 - **Rounds.** The systems alternate, and one idles while the other is measured. Dirty pages are synced between turns,
-  and the disk rests for 6 s before the main latency measurements. Application traffic is measured in slices of 20 s.
-  The other slices against Kafka last 2 to 3 s, so their p99 can vary severalfold.
+  and the disk rests for 6 s before the main latency measurements. Application traffic has slices of 20 s for latency
+  and 10 s for its maximum. The other slices against Kafka last 2 to 3 s, so their p99 can vary severalfold.
 - **Memory.** Before a produce throughput is measured, several GiB of free memory are touched. A hypervisor may have
   [reclaimed it](internals/profiles.md#the-virtual-machine), which doubles the cost of a write.
 - **Durability.** To sync, ActorBroker's topics have `flush.mode=group-commit` and Kafka's `flush.messages=1`. Without
@@ -127,12 +127,15 @@ Producers write to eight partitions with three replicas and acks=all, on two con
 in flight each. A request has one batch for each of its connection's partitions: either 64 KiB of 1 KiB records, or
 16 KiB of 100-byte records. In the *16 KiB* load, it has a single batch of 1 KiB records."""),
     "traffic": ("Application traffic", """\
-The load has the shape of the OpenMessaging benchmark, on three nodes. Four idempotent producers write keyed records of
-1 KiB to 100 partitions, with acks=all. A request has an lz4 batch of 1 to 4 KiB for each of 16 partitions.
+The load is modelled on the OpenMessaging benchmark, on three nodes. Four idempotent producers write keyed records of
+1 KiB to 100 partitions, with acks=all. A request has an lz4 batch of 1 to 4 KiB for each of 16 partitions. A real
+producer's batches would grow under back-pressure and raise both maximum rates, most of all that of a Kafka that syncs.
 
 - *messaging*: two consumer groups tail the topic, and commit every 100 ms.
-- *transactions*: four producers copy the topic to a second one, and each commits a transaction with its offsets every
-  100 ms. A group tails the copy with `read_committed`. The latency includes the wait for the next transaction.
+- *transactions*: four producers copy the topic to a second one, and each commits a transaction with its offsets at
+  most every 100 ms. A group tails the copy with `read_committed`. The latency includes the wait for the next
+  transaction. The producers do not merge batches, and have one request in flight per leader. A broker whose
+  transactions exceed 100 ms therefore runs fewer and longer ones, which overstates its latency and lowers its CPU time.
 
 The maximum rate is measured in a closed loop. Both systems then get 25, 50 and 80 % of Kafka's median maximum. Every
 group must receive each batch once, unchanged and in order."""),

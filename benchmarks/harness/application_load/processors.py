@@ -25,7 +25,7 @@ class Processor:
         self._offsets[batch.partition] = next_offset
 
     async def run(self, delay: float, interval: float) -> None:
-        """Starts a transaction every `interval`, so that a faster broker does not get more transactions for the same records."""
+        """Starts a transaction every `interval`, or when the previous one ends if that takes longer."""
         start = time.monotonic() + delay
         while True:
             await asyncio.sleep(start - time.monotonic())
