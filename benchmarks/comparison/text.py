@@ -81,7 +81,8 @@ METHOD = """\
   and the disk rests for 6 s before the main latency measurements. Application traffic has slices of 20 s for latency
   and 10 s for its maximum. The other slices against Kafka last 2 to 3 s, so their p99 can vary severalfold.
 - **Memory.** Before a produce throughput is measured, several GiB of free memory are touched. A hypervisor may have
-  [reclaimed it](internals/profiles.md#the-virtual-machine), which doubles the cost of a write.
+  [reclaimed it](internals/profiles.md#the-virtual-machine), which doubles the cost of a write. Application traffic
+  omits this step.
 - **Durability.** To sync, ActorBroker's topics have `flush.mode=group-commit` and Kafka's `flush.messages=1`. Without
   syncs, they have `flush.mode=os` and Kafka's default.
 - **Settings.** Otherwise both use their defaults, Kafka with the 1 GiB heap of its start script, and ActorBroker's
