@@ -17,11 +17,19 @@ internal sealed class FollowerFeeder(ReplicaContext replica)
     private readonly Dictionary<NodeId, (long Session, FollowerPace Pace)> paces = [];
     private MonotonicTime notBefore;
 
-    public void OnAppended(int bytes)
+    /// <summary>A follower earns credit until it joins the ISR, because it can fall behind again after reaching the log end.</summary>
+    public void OnAppended(int bytes, LeaderCore core)
     {
-        foreach (var (_, paced) in paces)
+        foreach (var (node, paced) in paces)
         {
-            paced.Pace.OnAppended(bytes);
+            if (core.Isr.Contains(node) || !core.IsStreaming(node))
+            {
+                paces.Remove(node);
+            }
+            else
+            {
+                paced.Pace.OnAppended(bytes);
+            }
         }
     }
 
@@ -52,11 +60,6 @@ internal sealed class FollowerFeeder(ReplicaContext replica)
         }
 
         pace?.OnSent(push.Bytes);
-        if (push.End >= replica.Log.View.LogEndOffset)
-        {
-            paces.Remove(effect.Node);
-        }
-
         if (effect.IsCatchUp)
         {
             notBefore = replica.Now + (long)replica.Replication.CatchUp.Charge(push.Bytes).TotalMilliseconds;

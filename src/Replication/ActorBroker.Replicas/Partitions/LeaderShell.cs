@@ -248,7 +248,7 @@ internal sealed class LeaderShell(ReplicaContext replica, AppendQueue appends) :
 
     private void Push(ReadOnlySpan<AppendRequest> requests, ReadOnlySpan<AppendResult> results, in Appended appended)
     {
-        feeder.OnAppended(appended.Bytes);
+        feeder.OnAppended(appended.Bytes, Core);
         if (TakeAppended(appended))
         {
             tail = Gather(requests, results, appended.Bytes);

@@ -40,6 +40,27 @@ public sealed class PacedReplicationTests
     }
 
     [Fact]
+    public async Task A_copy_that_falls_behind_again_before_it_joins_still_outruns_the_producers()
+    {
+        await using var cluster = await StartWithBacklog(minIsr: 1);
+        Advance(cluster[1], PacingCore.IntervalMs);
+        cluster.Assign(1, 3);
+        await AssertHeldBack(cluster);
+        cluster.Fence(3);
+
+        // The leader commits alone, so it is faster than the copy, whose window holds one batch.
+        // The first burst pays for the backlog. The others are too short to make up for lost credit.
+        for (var burst = 0; burst < 30; burst++)
+        {
+            await Produce(cluster, burst == 0 ? 5 * Backlog : 4);
+            await Eventually.Holds(() => cluster[3].Partition.LogEndOffset == cluster[1].Partition.LogEndOffset);
+        }
+
+        Assert.Equal([new NodeId(1)], cluster.State.Isr.AsEnumerable());
+        Advance(cluster[1], 2 * PacingCore.IdleMs);
+    }
+
+    [Fact]
     public async Task A_partition_below_min_isr_is_not_paced()
     {
         await using var cluster = await StartWithBacklog();
@@ -89,10 +110,10 @@ public sealed class PacedReplicationTests
         Assert.InRange(cluster[3].Partition.LogEndOffset.Value, 1, Backlog / 2);
     }
 
-    private static async Task<ReplicaCluster> StartWithBacklog()
+    private static async Task<ReplicaCluster> StartWithBacklog(int minIsr = 2)
     {
         var leader = new Replication.LeaderSettings { LagTimeMaxMs = 60_000, ProbeRetryMs = 50, WindowBytes = Value.Length };
-        var cluster = new ReplicaCluster(3, leader, ("min.insync.replicas", "2"));
+        var cluster = new ReplicaCluster(3, leader, ("min.insync.replicas", $"{minIsr}"));
         cluster.Assign(1, 2);
         await Eventually.Holds(() => cluster[3].Partitions.Find("t", 0) is null);
         await Produce(cluster, Backlog);
