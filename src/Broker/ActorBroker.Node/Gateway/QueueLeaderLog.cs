@@ -69,14 +69,18 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
 
     public Task TrimAsync(long offset) => partition.AdvanceLogStartAsync(new Offset(offset), epoch);
 
-    public async Task<ShareProgressState?> ReadProgressAsync()
+    public async Task CatchUpAsync()
     {
-        // A new leader's high watermark can lag behind confirmed messages, which the first count or purge would miss.
         for (var (end, polls) = (partition.LogEndOffset, 0); partition.HighWatermark < end && polls < MaxCatchUpPolls; polls++)
         {
             await Task.Delay(CatchUpPollMs).ConfigureAwait(false);
         }
+    }
 
+    public async Task<ShareProgressState?> ReadProgressAsync()
+    {
+        // The first count or purge must include every confirmed message.
+        await CatchUpAsync().ConfigureAwait(false);
         var reply = await states.AskAsync(key, new ShareStateRequest.Read(default, epoch)).ConfigureAwait(false);
         if (reply.Error == CoordinatorError.InvalidRequest)
         {

@@ -56,6 +56,9 @@ internal interface ILeaderLog : IDisposable
     /// <summary>Deletes the records below an offset. Failures are ignored.</summary>
     Task TrimAsync(long offset);
 
+    /// <summary>Waits up to about a second for a new leader's high watermark, which can lag behind confirmed messages.</summary>
+    Task CatchUpAsync();
+
     /// <summary>Returns the group's state, and fences the writes of earlier leaders; null if the group has no state.</summary>
     /// <exception cref="IOException">The state is unavailable, or a later leader has read it.</exception>
     Task<ShareProgressState?> ReadProgressAsync();

@@ -41,24 +41,25 @@ internal static class SharePartitionLoader
     }
 
     /// <summary>Where a group begins that has never read the partition.</summary>
-    private static async Task<Offset> FindStartAsync(PartitionOffsets offsets, ShareGroupConfig config, long nowMs)
+    public static async Task<Offset> FindStartAsync(PartitionOffsets offsets, ShareGroupConfig config, long nowMs)
     {
-        var latest = offsets.Latest(config.ToIsolation()).Offset;
         if (config.Start != ShareGroupStart.ByDuration)
         {
-            return config.Start == ShareGroupStart.Earliest ? offsets.Earliest.Offset : latest;
+            return config.Start == ShareGroupStart.Earliest ? offsets.Earliest.Offset : await FindLatestAsync().ConfigureAwait(false);
         }
 
         try
         {
             var startMs = Math.Max(0, nowMs - (long)config.StartAge.TotalMilliseconds);
             var found = (await offsets.ForTimestampAsync(startMs, ReadIsolation.HighWatermark).ConfigureAwait(false)).Offset;
-            return found == Offset.Unknown ? latest : found;
+            return found == Offset.Unknown ? await FindLatestAsync().ConfigureAwait(false) : found;
         }
         catch (IOException)
         {
             return offsets.Earliest.Offset;
         }
+
+        Task<Offset> FindLatestAsync() => offsets.LatestAfterTakeoverAsync(config.ToIsolation());
     }
 
     private static async Task<DuplicateWindow> ReadIdsAsync(Partition partition, ShareGroupConfig config, ShareState state, long nowMs)

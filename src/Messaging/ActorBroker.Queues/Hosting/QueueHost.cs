@@ -86,7 +86,7 @@ internal sealed class QueueHost
     private async Task LoadAsync()
     {
         var loading = log is null || Queue.IsStream ? null : ProgressWriter.LoadAsync(services, Queue, log);
-        await (loading ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (loading ?? log?.CatchUpAsync() ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         mailbox.Post(() =>
         {
             if (stopReason is null && log?.IsServing != false)

@@ -7,6 +7,8 @@ namespace ActorBroker.Replicas.Partitions;
 /// <summary>Finds offsets in a partition's log as it was when this was taken: it stays valid whatever becomes of the replica.</summary>
 public sealed class PartitionOffsets
 {
+    private const int MaxTakeoverPollMs = 100;
+
     private readonly Partition partition;
     private readonly LogView view;
     private readonly LeaderEpoch leaderEpoch;
@@ -48,6 +50,32 @@ public sealed class PartitionOffsets
         : null;
 
     public FoundOffset Latest(ReadIsolation isolation) => new(-1, Partition.End(view, isolation), leaderEpoch);
+
+    /// <summary>
+    /// Returns the latest offset, or an unknown one if the leadership ends first. A new leader waits until the records of earlier
+    /// leaders are committed, and does not skip those that are appended meanwhile.
+    /// </summary>
+    internal async Task<Offset> LatestAfterTakeoverAsync(ReadIsolation isolation)
+    {
+        if (!IsBehindItsEpoch)
+        {
+            return Latest(isolation).Offset;
+        }
+
+        for (var pauseMs = 1; ; pauseMs = Math.Min(2 * pauseMs, MaxTakeoverPollMs))
+        {
+            await Task.Delay(pauseMs).ConfigureAwait(false);
+            if (partition.Offsets is not { } current || current.leaderEpoch != leaderEpoch || !partition.IsServing)
+            {
+                return Offset.Unknown;
+            }
+
+            if (!current.IsBehindItsEpoch)
+            {
+                return Offset.Min(current.Latest(isolation).Offset, view.LeaderEpochs.Entries[^1].StartOffset);
+            }
+        }
+    }
 
     /// <summary>The first local record whose timestamp is not below <paramref name="timestampMs"/>.</summary>
     /// <exception cref="IOException">The log cannot be read.</exception>
