@@ -36,6 +36,9 @@ internal sealed class SqlQueryGroups(ServiceContext context, ILogger logger) : I
     /// <summary>Commits the offsets at which a query starts, unless it has already started.</summary>
     public async Task SeedAsync(string group, SqlLogEntry entry, CancellationToken cancellation)
     {
+        // The ids are read before the check, so the commit cannot apply to a topic that is recreated after it.
+        var ids = entry.StartOffsets.Keys.ToDictionary(static name => name, name => context.FindTopic(name)?.TopicId ?? Guid.Empty);
+
         // Deleting a topic also deletes its committed offsets, so the query then looks as if it had never started.
         var starts = entry.StartOffsets.Where(start => HasOriginalTopic(entry, start.Key)).ToList();
         if (starts.Count == 0 || (await ReadCommittedAsync(group, cancellation)).Count > 0)
@@ -43,19 +46,16 @@ internal sealed class SqlQueryGroups(ServiceContext context, ILogger logger) : I
             return;
         }
 
+        if (starts.Find(start => ids[start.Key] == Guid.Empty).Key is { } missing)
+        {
+            throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"failed to set the start of {missing}: the topic does not exist");
+        }
+
         var offsets = starts
-            .SelectMany(static topic =>
-                topic.Value.Select((offset, index) => (new TopicPartition(topic.Key, index), new OffsetAndMetadata(offset))))
+            .SelectMany(topic => topic.Value.Select(
+                (offset, index) => (new TopicPartition(topic.Key, index), new OffsetAndMetadata(offset) { TopicId = ids[topic.Key] })))
             .ToDictionary();
         var results = await Admin.AlterGroupOffsetsAsync(group, offsets, cancellation);
-
-        // A commit names its topic, so it also applies to one that was created again since the check.
-        var misplaced = results.Where(result => result.Succeeded && !HasOriginalTopic(entry, result.Item.Topic))
-            .ToDictionary(static result => result.Item, static _ => new OffsetAndMetadata(0));
-        if (misplaced.Count > 0)
-        {
-            results = await Admin.AlterGroupOffsetsAsync(group, misplaced, cancellation);
-        }
 
         // A group with members rejects the commit, but its first member has seeded it.
         foreach (var result in results.Where(static result => result.Error != ErrorCode.UnknownMemberId))
