@@ -28,18 +28,24 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
     public bool Start()
     {
         var snapshot = cluster.Snapshot;
-        if (snapshot != checkedSnapshot)
+        var (missing, isNewSnapshot) = (false, snapshot != checkedSnapshot);
+        checkedSnapshot = snapshot;
+
+        // A partition that is paused or full must not keep its position in a recreated topic either.
+        states.ForEach(state =>
         {
-            // A partition that is paused or full must not keep committing its old position.
-            states.ForRecreated(checkedSnapshot = snapshot, Recreate);
-        }
+            missing |= state.BindTopic(snapshot);
+            if (isNewSnapshot && state.IsRecreatedIn(snapshot))
+            {
+                Recreate(PartitionStates.TargetOf(state));
+            }
+        });
 
         if (!hasRecreated && states.IsBufferFull(Math.Min(options.QueuedMaxBytes, BufferLimit)))
         {
-            return false;
+            return missing;
         }
 
-        var missing = false;
         var now = Environment.TickCount64;
 
         // A copy, because a fetch that ends during the selection would leave out some of its leader's partitions.

@@ -15,6 +15,24 @@ public sealed partial class KafkaConsumer
         Wake();
     }
 
+    /// <summary>Assigns further partitions at offsets that are valid only for their topic ids in a cluster.</summary>
+    internal void AddPartitions(IReadOnlyList<KeyValuePair<TopicPartition, OffsetAndMetadata>> starts, string? clusterId)
+    {
+        states.Add(starts.Select(static start => (start.Key, (long?)null)), isHeld: true);
+        foreach (var (partition, start) in starts)
+        {
+            states.With(partition, state =>
+            {
+                state.BindTopic(start.TopicId, clusterId, Cluster.Snapshot);
+                state.MoveTo(start.Offset);
+                state.IsHeld = false;
+                return true;
+            });
+        }
+
+        Wake();
+    }
+
     /// <inheritdoc cref="PartitionState.TopicId"/>
     internal Guid TopicIdOf(TopicPartition partition, long position) =>
         states.With(partition, state => state.Position == position ? state.TopicId : Guid.Empty);

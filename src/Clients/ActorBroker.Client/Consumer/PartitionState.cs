@@ -20,7 +20,7 @@ internal sealed class PartitionState(TopicPartition partition)
 
     public TopicPartition Partition { get; } = partition;
 
-    /// <summary>Gets the id of the topic to which the position belongs; empty before the first fetch.</summary>
+    /// <summary>Gets the id of the topic to which the position belongs; empty until the metadata has it.</summary>
     public Guid TopicId => topicId;
 
     /// <summary>The offset of the next record for the user; <see cref="UnknownPosition"/> until it is found out.</summary>
@@ -141,6 +141,30 @@ internal sealed class PartitionState(TopicPartition partition)
     public bool IsRecreatedIn(ClusterSnapshot snapshot) => snapshot.ClusterId == clusterId && topicId != Guid.Empty
         && snapshot.Topics.GetValueOrDefault(Partition.Topic) is { Error: ErrorCode.None, TopicId: var id }
         && id != topicId && id != Guid.Empty && id != deletedTopicId;
+
+    /// <summary>Ties a new position to the topic in the metadata. Returns whether that metadata has yet to be loaded.</summary>
+    public bool BindTopic(ClusterSnapshot snapshot)
+    {
+        if (topicId != Guid.Empty || Position < 0)
+        {
+            return false;
+        }
+
+        var topic = snapshot.Topics.GetValueOrDefault(Partition.Topic);
+        if (topic is { Error: ErrorCode.None } && topic.TopicId != deletedTopicId)
+        {
+            (topicId, clusterId) = (topic.TopicId, snapshot.ClusterId);
+        }
+
+        return topic is null;
+    }
+
+    /// <summary>Ties the position to the topic in which it was looked up. Another id in the cache counts as the older one.</summary>
+    public void BindTopic(Guid id, string? cluster, ClusterSnapshot cached)
+    {
+        var cachedId = cached.ClusterId == cluster ? cached.Topics.GetValueOrDefault(Partition.Topic)?.TopicId : null;
+        (topicId, clusterId, deletedTopicId) = (id, cluster, id == Guid.Empty || cachedId == id ? Guid.Empty : cachedId ?? Guid.Empty);
+    }
 
     public void AcceptRecreation()
     {

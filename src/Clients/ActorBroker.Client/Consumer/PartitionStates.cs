@@ -234,14 +234,14 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         }
     }
 
-    /// <summary>Runs with each partition whose position belongs to a topic that has since been recreated.</summary>
-    public void ForRecreated(ClusterSnapshot snapshot, Action<FetchTarget> handle)
+    /// <summary>Runs with each partition, under the lock.</summary>
+    public void ForEach(Action<PartitionState> action)
     {
         lock (gate)
         {
-            foreach (var state in states.Values.Where(state => state.IsRecreatedIn(snapshot)))
+            foreach (var state in states.Values)
             {
-                handle(TargetOf(state));
+                action(state);
             }
         }
     }

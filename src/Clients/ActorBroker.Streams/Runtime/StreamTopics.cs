@@ -43,9 +43,13 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
         [.. SourcesOf(part).Where(topic => partition < PartitionCountOf(topic)).Select(topic => new TopicPartition(topic, partition))];
 
     /// <summary>Returns where a task resumes, after any transaction of its previous owner that includes offsets has ended.</summary>
-    public async Task<List<KeyValuePair<TopicPartition, OffsetAndMetadata>>> FindStartsAsync(LocalTask task, CancellationToken cancellation)
+    public async Task<(List<KeyValuePair<TopicPartition, OffsetAndMetadata>> Offsets, string? ClusterId)> FindStartsAsync(
+        LocalTask task, CancellationToken cancellation)
     {
         var topics = await LoadAsync(SourcesOf(task.Subtopology), cancellation).ConfigureAwait(false);
+
+        // The ids are read before the offsets, so that an offset in a deleted topic is not attributed to its successor.
+        var snapshot = Cluster.Snapshot;
         var inputs = topics.Where(topic => task.Id.Partition < topic.Partitions.Count)
             .Select(topic => new TopicPartition(topic.Name, task.Id.Partition)).ToList();
         KafkaException.ThrowIf(inputs.Count == 0 ? ErrorCode.UnknownTopicOrPartition : ErrorCode.None, $"the inputs of task {task.Id}");
@@ -65,7 +69,9 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
             starts[partition] = new OffsetAndMetadata(offset);
         }
 
-        return inputs.ConvertAll(input => KeyValuePair.Create(input, starts[input]));
+        return (inputs.ConvertAll(input => KeyValuePair.Create(input, starts[input] with { TopicId = IdOf(input) })), snapshot.ClusterId);
+
+        Guid IdOf(TopicPartition input) => snapshot.Topics.GetValueOrDefault(input.Topic)?.TopicId ?? Guid.Empty;
     }
 
     /// <summary>Returns ranges that end at the high watermark, since committed records can follow an open transaction.</summary>

@@ -36,6 +36,9 @@ internal sealed class TaskRestoration : IDisposable
     /// <summary>Gets the input offsets that match the restored state.</summary>
     public List<KeyValuePair<TopicPartition, OffsetAndMetadata>> InputOffsets { get; private set; } = [];
 
+    /// <summary>Gets the cluster to which the topic ids of <see cref="InputOffsets"/> belong.</summary>
+    public string? ClusterId { get; private set; }
+
     /// <summary>Applies the fetched records, without waiting for the brokers. Returns whether it made progress.</summary>
     public bool Step()
     {
@@ -98,7 +101,11 @@ internal sealed class TaskRestoration : IDisposable
             try
             {
                 // The input offsets come first, so that the changelog ranges include everything that they cover.
-                InputOffsets = IsActive ? await instance.Topics.FindStartsAsync(Local, cancellation).ConfigureAwait(false) : [];
+                if (IsActive)
+                {
+                    (InputOffsets, ClusterId) = await instance.Topics.FindStartsAsync(Local, cancellation).ConfigureAwait(false);
+                }
+
                 return await instance.Topics.FindRangesAsync(Local.Changelogs, cancellation).ConfigureAwait(false);
             }
             catch (KafkaException error) when (error.IsRetriable)

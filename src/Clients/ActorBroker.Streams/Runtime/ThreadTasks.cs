@@ -222,7 +222,7 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
         running.Add(task);
         StreamsTelemetry.RunningTasks.Add(1, StreamsTelemetry.Tags(task.ApplicationId));
         task.Initialize();
-        consumer.AddPartitions(task.Inputs.Select(static input => (input.Partition, input.Position)));
+        consumer.AddPartitions(restoration.InputOffsets, restoration.ClusterId);
         local.Status = local.Status! with { Phase = StreamTaskPhase.Running };
         StreamsTrace.TaskRunning(instance.Log, local.Id, local.Status.RestoredRecords);
     }

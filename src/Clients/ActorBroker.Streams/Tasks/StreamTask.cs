@@ -235,6 +235,7 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
         {
             Barriers = new AsyncBarriers(subtopology, graph).Before(node),
             Position = start.Offset,
+            TopicId = start.TopicId,
             CommittedOffset = start.Offset,
             TimeMs = CommitMetadataCodec.Decode(start.Metadata, Clocks),
             NextKeyCheckOffset = isKeyed ? 0 : long.MaxValue,

@@ -221,6 +221,39 @@ public sealed class HeldRecordTests(HeldRecordTests.Cluster cluster) : IClassFix
     }
 
     [Fact]
+    public async Task A_partition_that_is_paused_before_its_first_fetch_detects_a_recreated_topic()
+    {
+        await CreateAsync(partitions: 1, records: 3);
+        await using var consumer = new KafkaConsumer(Options("range", ("allow.auto.create.topics", "false")));
+        consumer.Assign(new Dictionary<TopicPartition, long> { [new(topic, 0)] = 3 });
+        consumer.Pause(consumer.Assignment);
+        await Eventually.Holds(() => consumer.TopicIdOf(new(topic, 0), 3) != Guid.Empty);
+
+        await Kafka.Admin.DeleteTopicsAsync([topic]);
+        await CreateAsync(partitions: 1, records: 6);
+        consumer.Resume(consumer.Assignment);
+
+        Assert.Equal(0, (await NextAsync(consumer)).Offset);
+    }
+
+    [Fact]
+    public async Task An_offset_in_a_recreated_topic_is_kept_although_the_cached_metadata_has_the_old_topic()
+    {
+        await CreateAsync(partitions: 1, records: 1);
+        await using var consumer = new KafkaConsumer(Options("range", ("allow.auto.create.topics", "false")));
+        consumer.AddPartitions([(new(topic, 0), 0)]);
+        await NextAsync(consumer);
+        consumer.RemovePartitions(consumer.Assignment);
+        await Kafka.Admin.DeleteTopicsAsync([topic]);
+        await CreateAsync(partitions: 1, records: 6);
+        var id = (await Kafka.Admin.DescribeTopicsAsync([topic]))[0].TopicId;
+
+        consumer.AddPartitions([new(new(topic, 0), new(4) { TopicId = id })], (await Kafka.Admin.DescribeClusterAsync()).ClusterId);
+
+        Assert.Equal(4, (await NextAsync(consumer)).Offset);
+    }
+
+    [Fact]
     public async Task An_offset_reset_is_logged_with_both_offsets()
     {
         await CreateAsync(partitions: 1, records: 5);

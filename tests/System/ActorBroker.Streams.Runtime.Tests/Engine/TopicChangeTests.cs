@@ -108,6 +108,20 @@ public sealed class TopicChangeTests(RuntimeCluster cluster) : RuntimeScenario(c
     }
 
     [Fact]
+    public async Task A_source_that_is_recreated_before_the_first_fetch_is_read_from_its_start()
+    {
+        await CreateAsync(Input);
+        await SendAsync("k", "a");
+        await Kafka.Admin.AlterGroupOffsetsAsync(Id, new Dictionary<TopicPartition, OffsetAndMetadata> { [new(Input, 0)] = new(1) });
+        var recreation = new Lazy<Task>(() => Task.Run(() => RecreateAsync("b", "c")));
+
+        await StartAsync(builder => builder.Stream<string, string>(Input).ProcessValues(() => new SlowToStart(recreation)).To(Output));
+
+        await Kafka.ExpectAsync(Output, static record => record.ValueText == "c", Eventually.Deadline);
+        await ExpectAsync("k=b", "k=c");
+    }
+
+    [Fact]
     public async Task A_position_in_a_deleted_source_is_not_committed_to_its_successor()
     {
         await CreateAsync(Input);
@@ -150,5 +164,13 @@ public sealed class TopicChangeTests(RuntimeCluster cluster) : RuntimeScenario(c
         await CreateAsync(Input);
         await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = Kafka.BootstrapServers });
         await Task.WhenAll(values.Select(value => producer.ProduceAsync(new ProducerRecord(Input, "k", value))));
+    }
+
+    /// <summary>Waits for some work after its task has looked up the offsets, and before it fetches.</summary>
+    private sealed class SlowToStart(Lazy<Task> work) : StreamProcessor<string, string, string, string>
+    {
+        public override void Initialize() => work.Value.Wait();
+
+        public override void Process(in StreamRecord<string, string> record) => Forward(record);
     }
 }
