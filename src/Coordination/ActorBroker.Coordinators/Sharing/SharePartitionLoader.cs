@@ -51,8 +51,15 @@ internal static class SharePartitionLoader
         try
         {
             var startMs = Math.Max(0, nowMs - (long)config.StartAge.TotalMilliseconds);
-            var found = (await offsets.ForTimestampAsync(startMs, ReadIsolation.HighWatermark).ConfigureAwait(false)).Offset;
-            return found == Offset.Unknown ? await FindLatestAsync().ConfigureAwait(false) : found;
+            var found = (await offsets.ForTimestampAsync(startMs, ReadIsolation.LogEnd).ConfigureAwait(false)).Offset;
+            if (found != Offset.Unknown && found < offsets.Latest(ReadIsolation.HighWatermark).Offset)
+            {
+                return found;
+            }
+
+            // An earlier leader may have acknowledged a record that is above this leader's high watermark.
+            var latest = await FindLatestAsync().ConfigureAwait(false);
+            return found == Offset.Unknown ? latest : Offset.Min(found, latest);
         }
         catch (IOException)
         {

@@ -23,6 +23,17 @@ public sealed class StartAfterFailoverTests
     }
 
     [Fact]
+    public async Task A_new_share_group_gets_the_records_of_earlier_leaders_within_its_duration()
+    {
+        await using var cluster = await FailOver();
+
+        var found = FindStart(cluster, ShareGroupStart.ByDuration, TimeSpan.FromHours(2));
+        cluster.Start(3);
+
+        Assert.Equal(Offset.Zero, await found);
+    }
+
+    [Fact]
     public async Task A_new_share_group_gets_no_start_from_a_leader_that_is_replaced_first()
     {
         await using var cluster = await FailOver();
@@ -41,7 +52,7 @@ public sealed class StartAfterFailoverTests
         Assert.Equal(Offset.Zero, await FindStart(cluster, ShareGroupStart.Earliest));
     }
 
-    private static Task<Offset> FindStart(ReplicaCluster cluster, ShareGroupStart start)
+    private static Task<Offset> FindStart(ReplicaCluster cluster, ShareGroupStart start, TimeSpan age = default)
     {
         var config = new ShareGroupConfig
         {
@@ -52,6 +63,7 @@ public sealed class StartAfterFailoverTests
             DeliveryCountLimit = 5,
             PartitionMaxRecordLocks = 100,
             Start = start,
+            StartAge = age,
         };
         var afterAllRecords = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
         return SharePartitionLoader.FindStartAsync(cluster[2].Partition.Offsets!, config, afterAllRecords)
