@@ -20,6 +20,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
     private long followersFrom = long.MinValue;
     private ClusterSnapshot? checkedSnapshot;
     private bool hasRecreated;
+    private bool hasConflictingIds;
 
     private long BufferLimit => options.BufferLimit?.Invoke() ?? long.MaxValue;
 
@@ -77,7 +78,8 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
 
         if (hasRecreated)
         {
-            hasRecreated = false;
+            missing |= hasConflictingIds;
+            hasRecreated = hasConflictingIds = false;
             arrived();
             options.OnFetched?.Invoke();
         }
@@ -98,12 +100,20 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
     private void Recreate(FetchTarget target)
     {
         var state = target.State;
+        (state.NotBefore, hasRecreated) = (Environment.TickCount64 + options.RetryBackoffMs, true);
+        if (state.IsTopicUnconfirmed)
+        {
+            hasConflictingIds = true;
+            states.Fail(new(ErrorCode.InconsistentTopicId, $"The offset of {state.Partition} was looked up for another topic id."), target);
+            return;
+        }
+
         if (!state.IsRecreationReported)
         {
             ClientTrace.TopicRecreated(options.Log, state.Partition, state.Position);
         }
 
-        (state.NotBefore, state.IsRecreationReported, hasRecreated) = (Environment.TickCount64 + options.RetryBackoffMs, true, true);
+        state.IsRecreationReported = true;
         if (options.AutoOffsetReset != AutoOffsetReset.None)
         {
             states.Seek(state.Partition, null, OffsetSpec.Earliest);

@@ -70,6 +70,11 @@ internal static class GroupOffsets
     public static async Task<IReadOnlyList<OperationResult<TopicPartition>>> CommitAsync(
         BrokerConnection connection, string groupId, GroupIdentity identity, IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation)
     {
+        if (FindRecreatedTopic(offsets) is not null)
+        {
+            return [.. offsets.Keys.Select(static key => new OperationResult<TopicPartition>(key, ErrorCode.UnknownTopicId, null))];
+        }
+
         var ids = offsets.ToLookup(static offset => offset.Key.Topic, static offset => offset.Value.TopicId)
             .ToDictionary(static topic => topic.Key, static topic => topic.FirstOrDefault(static id => id != Guid.Empty));
         var usesIds = ids.Count > 0 && !ids.ContainsValue(Guid.Empty) && connection.Versions.All.Any(
@@ -108,6 +113,12 @@ internal static class GroupOffsets
 
         return results;
     }
+
+    /// <summary>Returns a topic whose offsets have different topic ids, which one request cannot express; otherwise null.</summary>
+    public static string? FindRecreatedTopic(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets) => offsets
+        .Where(static offset => offset.Value.TopicId != Guid.Empty)
+        .GroupBy(static offset => offset.Key.Topic, static offset => offset.Value.TopicId)
+        .FirstOrDefault(static ids => ids.Distinct().Count() > 1)?.Key;
 
     /// <summary>Unstable offsets (of an open transaction) pass; the whole question is asked again.</summary>
     private static List<CommittedOffset> Checked(List<CommittedOffset> offsets) =>

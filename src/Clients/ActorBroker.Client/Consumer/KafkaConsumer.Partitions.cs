@@ -16,6 +16,7 @@ public sealed partial class KafkaConsumer
     }
 
     /// <summary>Assigns further partitions at offsets that are valid only for their topic ids in a cluster.</summary>
+    /// <remarks>If the metadata has another id, consuming fails with INCONSISTENT_TOPIC_ID. Look up the offset again then.</remarks>
     internal void AddPartitions(IReadOnlyList<KeyValuePair<TopicPartition, OffsetAndMetadata>> starts, string? clusterId)
     {
         states.Add(starts.Select(static start => (start.Key, (long?)null)), isHeld: true);
@@ -23,7 +24,7 @@ public sealed partial class KafkaConsumer
         {
             states.With(partition, state =>
             {
-                state.BindTopic(start.TopicId, clusterId, Cluster.Snapshot);
+                state.BindTopic(start.TopicId, clusterId);
                 state.MoveTo(start.Offset);
                 state.IsHeld = false;
                 return true;

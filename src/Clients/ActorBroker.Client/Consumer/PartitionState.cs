@@ -23,6 +23,9 @@ internal sealed class PartitionState(TopicPartition partition)
     /// <summary>Gets the id of the topic to which the position belongs; empty until the metadata has it.</summary>
     public Guid TopicId => topicId;
 
+    /// <summary>Gets whether <see cref="TopicId"/> is from another client's metadata, which can be older or newer.</summary>
+    public bool IsTopicUnconfirmed { get; private set; }
+
     /// <summary>The offset of the next record for the user; <see cref="UnknownPosition"/> until it is found out.</summary>
     public long Position { get; private set; } = UnknownPosition;
 
@@ -159,12 +162,8 @@ internal sealed class PartitionState(TopicPartition partition)
         return topic is null;
     }
 
-    /// <summary>Ties the position to the topic in which it was looked up. Another id in the cache counts as the older one.</summary>
-    public void BindTopic(Guid id, string? cluster, ClusterSnapshot cached)
-    {
-        var cachedId = cached.ClusterId == cluster ? cached.Topics.GetValueOrDefault(Partition.Topic)?.TopicId : null;
-        (topicId, clusterId, deletedTopicId) = (id, cluster, id == Guid.Empty || cachedId == id ? Guid.Empty : cachedId ?? Guid.Empty);
-    }
+    /// <summary>Ties the position to the topic in which another client looked it up.</summary>
+    public void BindTopic(Guid id, string? cluster) => (topicId, clusterId, IsTopicUnconfirmed) = (id, cluster, true);
 
     public void AcceptRecreation()
     {
@@ -205,7 +204,7 @@ internal sealed class PartitionState(TopicPartition partition)
             return false;
         }
 
-        deletedSeenSince = null;
+        (deletedSeenSince, IsTopicUnconfirmed) = (null, false);
         var isCopy = topicId != Guid.Empty && topicId != currentId;
         (topicId, clusterId, currentLeaderEpoch) = (currentId, snapshot.ClusterId, snapshot.LeaderEpochOf(Partition));
         if (isCopy || currentLeaderEpoch == NoLeaderEpoch || now - leaderOutdatedSince >= maxWaitMs)

@@ -16,6 +16,13 @@ internal sealed class TransactionalOffsetCommitter(string transactionalId)
         BrokerConnection connection, short version, ProducerIdentity producer, ConsumerGroupMetadata group,
         IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, CancellationToken cancellation)
     {
+        if (GroupOffsets.FindRecreatedTopic(offsets) is { } recreated)
+        {
+            throw new KafkaException(
+                ErrorCode.TransactionAbortable, $"failed to commit the offsets of {recreated}: the topic was recreated",
+                new KafkaException(ErrorCode.UnknownTopicId));
+        }
+
         var names = offsets.Keys.Select(static partition => partition.Topic);
         var ids = version >= FirstVersionWithTopicIds ? await FindIdsAsync(connection, names, cancellation).ConfigureAwait(false) : null;
         version = ids is null ? short.Min(version, FirstVersionWithTopicIds - 1) : version;

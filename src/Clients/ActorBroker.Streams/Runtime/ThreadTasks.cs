@@ -163,9 +163,9 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
             if (input.IsEmpty)
             {
                 var (position, end) = Drain(input);
-                if (position >= 0 && (position != input.Position || !input.IsEmpty))
+                if (position >= 0 && consumer.TopicIdOf(input.Partition, position) is var id && id != Guid.Empty)
                 {
-                    input.TopicId = consumer.TopicIdOf(input.Partition, position);
+                    input.TopicId = id;
                 }
 
                 (input.Position, input.IsCaughtUp) = (position < 0 ? input.Position : position, position >= end);

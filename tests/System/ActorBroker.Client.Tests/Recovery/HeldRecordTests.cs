@@ -224,33 +224,65 @@ public sealed class HeldRecordTests(HeldRecordTests.Cluster cluster) : IClassFix
     public async Task A_partition_that_is_paused_before_its_first_fetch_detects_a_recreated_topic()
     {
         await CreateAsync(partitions: 1, records: 3);
-        await using var consumer = new KafkaConsumer(Options("range", ("allow.auto.create.topics", "false")));
+        await using var consumer = new KafkaConsumer(
+            Options("range", ("allow.auto.create.topics", "false"), ("metadata.max.age.ms", "100")));
         consumer.Assign(new Dictionary<TopicPartition, long> { [new(topic, 0)] = 3 });
         consumer.Pause(consumer.Assignment);
         await Eventually.Holds(() => consumer.TopicIdOf(new(topic, 0), 3) != Guid.Empty);
 
         await Kafka.Admin.DeleteTopicsAsync([topic]);
         await CreateAsync(partitions: 1, records: 6);
+        await Eventually.Holds(() => consumer.PositionOf(new(topic, 0)) == 0);
         consumer.Resume(consumer.Assignment);
 
         Assert.Equal(0, (await NextAsync(consumer)).Offset);
     }
 
     [Fact]
-    public async Task An_offset_in_a_recreated_topic_is_kept_although_the_cached_metadata_has_the_old_topic()
+    public async Task An_offset_that_was_looked_up_for_another_topic_id_is_neither_read_nor_reset()
     {
-        await CreateAsync(partitions: 1, records: 1);
-        await using var consumer = new KafkaConsumer(Options("range", ("allow.auto.create.topics", "false")));
-        consumer.AddPartitions([(new(topic, 0), 0)]);
-        await NextAsync(consumer);
-        consumer.RemovePartitions(consumer.Assignment);
-        await Kafka.Admin.DeleteTopicsAsync([topic]);
         await CreateAsync(partitions: 1, records: 6);
+        await using var consumer = new KafkaConsumer(Options("range"));
+        var clusterId = (await Kafka.Admin.DescribeClusterAsync()).ClusterId;
         var id = (await Kafka.Admin.DescribeTopicsAsync([topic]))[0].TopicId;
 
-        consumer.AddPartitions([new(new(topic, 0), new(4) { TopicId = id })], (await Kafka.Admin.DescribeClusterAsync()).ClusterId);
+        consumer.AddPartitions([new(new(topic, 0), new(2) { TopicId = Guid.NewGuid() })], clusterId);
 
+        var error = await Assert.ThrowsAsync<KafkaException>(() => NextAsync(consumer));
+        Assert.Equal((ErrorCode.InconsistentTopicId, true), (error.Error, error.IsRetriable));
+        consumer.RemovePartitions(consumer.Assignment);
+        consumer.AddPartitions([new(new(topic, 0), new(4) { TopicId = id })], clusterId);
         Assert.Equal(4, (await NextAsync(consumer)).Offset);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_offset_in_a_deleted_topic_is_not_committed_together_with_one_in_its_successor(bool isTransactional)
+    {
+        await CreateAsync(partitions: 2, records: 1);
+        var offsets = new Dictionary<TopicPartition, OffsetAndMetadata>
+        {
+            [new(topic, 0)] = new(1) { TopicId = (await Kafka.Admin.DescribeTopicsAsync([topic]))[0].TopicId },
+            [new(topic, 1)] = new(1) { TopicId = Guid.NewGuid() },
+        };
+
+        if (isTransactional)
+        {
+            var options = new ProducerOptions { BootstrapServers = Kafka.BootstrapServers, TransactionalId = topic };
+            await using var producer = new KafkaProducer(options);
+            await producer.InitTransactionsAsync();
+            producer.BeginTransaction();
+            await Assert.ThrowsAsync<KafkaException>(() => producer.SendOffsetsToTransactionAsync(offsets, new(topic)));
+            await producer.AbortTransactionAsync();
+        }
+        else
+        {
+            var results = await Kafka.Admin.AlterGroupOffsetsAsync(topic, offsets);
+            Assert.Equal([ErrorCode.UnknownTopicId, ErrorCode.UnknownTopicId], results.Select(static result => result.Error));
+        }
+
+        Assert.Empty(await Kafka.Admin.ListGroupOffsetsAsync(topic));
     }
 
     [Fact]
