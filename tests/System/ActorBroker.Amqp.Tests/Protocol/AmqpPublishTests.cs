@@ -140,12 +140,14 @@ public sealed class AmqpPublishTests(AmqpClusters clusters)
         open.ToList().ForEach(sequence => raw.Publish(queues[sequence % 100 == 0 ? 1 : 0], [1]));
 
         var (frames, nacked) = (0, new SortedSet<ulong>());
+        var overtaking = 0;
         for (; open.Count > 0; frames++)
         {
             var frame = (await raw.ReadAsync())!;
             var fields = frame.Fields;
             var (tag, isMultiple) = (fields.ReadUInt64(), fields.ReadByte() == 1);
             Assert.Contains(tag, open);
+            overtaking += !isMultiple && tag > open.Min ? 1 : 0;
             var settled = open.GetViewBetween(isMultiple ? 0 : tag, tag);
             Assert.All(settled, sequence => Assert.Equal(sequence % 100 == 0 ? MethodId.BasicNack : MethodId.BasicAck, frame.Method));
 
@@ -155,7 +157,8 @@ public sealed class AmqpPublishTests(AmqpClusters clusters)
             settled.Clear();
         }
 
-        Assert.InRange(frames, 31, count / 10);
+        // A confirm that overtakes a message of the other queue cannot be cumulative.
+        Assert.InRange(frames, 31, overtaking + (count / 10));
         Assert.Equal(2970u, await channel.MessageCountAsync(queues[0]));
     }
 
