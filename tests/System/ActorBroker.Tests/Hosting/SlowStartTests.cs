@@ -19,7 +19,7 @@ public sealed class SlowStartTests : IDisposable
             new NodeEnvironment(), Voters(1), "cluster.links.listener=127.0.0.1:0", "akka.actor.creation-timeout=50ms",
             "akka.cluster.sharding.use-dispatcher=akka.starved", "akka.starved.type=Dispatcher",
             $"akka.starved.executor=\"{typeof(StarvedExecutorConfigurator).FullName}, ActorBroker.Tests\"",
-            "akka.actor.ask-timeout=1ms", "akka.logger-startup-timeout=1ms", "akka.remote.startup-timeout=1ms",
+            "akka.logger-startup-timeout=1ms", "akka.remote.startup-timeout=1ms",
             "akka.cluster.leader-actions-interval=100ms", "akka.cluster.periodic-tasks-initial-delay=100ms");
 
         await node.Ready.WaitAsync(Eventually.Deadline);
@@ -46,6 +46,7 @@ public sealed class SlowStartTests : IDisposable
         await node.Ready.WaitAsync(Eventually.Deadline);
 
         Assert.Equal(Timeout.InfiniteTimeSpan, node.Parts!.Start.System.Settings.UnstartedPushTimeout);
+        Assert.Equal(Timeout.InfiniteTimeSpan, node.Parts!.Start.System.Settings.AskTimeout);
     }
 
     [Fact]
