@@ -7,11 +7,7 @@ using ActorBroker.Services.Runtime.Standby;
 
 namespace ActorBroker.Queues;
 
-/// <summary>Repairs the feeds after a link's switch, and reports the messages that a failover may have lost between two queues.</summary>
-/// <remarks>
-/// A link copies a queue's progress and its log start independently of other queues' records. A message that has moved can therefore
-/// be finished and deleted in one mirror, and missing from the next.
-/// </remarks>
+/// <summary>Repairs the feeds after a link's switch, and reports the messages that a failover may have lost.</summary>
 internal static class QueueTakeover
 {
     private const int MaxNames = 10;
@@ -45,24 +41,12 @@ internal static class QueueTakeover
     private static IEnumerable<string> DescribeLosses(TopologyState state, Takeover takeover)
     {
         var queues = state.QueuesByTopic.Values.OrderBy(static queue => queue.Topic, StringComparer.Ordinal).ToList();
-        var used = queues.Where(queue => !takeover.IsEmpty(queue.Topic!)).ToLookup(static queue => DelayLevels.LevelOf(queue) is not null);
-        if (used[false].Where(queue => !queue.IsStream && state.SettingsOf(queue).DeadLetterExchange is not null).ToList()
-            is [_, ..] sources)
+        var senders = queues.Where(queue => !takeover.IsEmpty(queue.Topic!) && !queue.IsStream && MayReachTopic(state, queue)).ToList();
+        if (senders is not [])
         {
-            yield return $"Dead letters that left {Join(sources.ConvertAll(static queue => queue.Topic!))} shortly before the failover "
-                + "are lost if the mirror of their destination was behind.";
-        }
-
-        if (used[false].Where(static queue => queue.Bus is not null).ToList() is [_, ..] entities)
-        {
-            yield return $"Messages that {Join(entities.ConvertAll(static queue => queue.Topic!))} passed on, deferred, dead-lettered "
-                + "or activated shortly before the failover are lost if the mirror of the entity or of their destination was behind.";
-        }
-
-        if (used[true].Any())
-        {
-            yield return "Delayed messages that moved on shortly before the failover are lost if the mirror of their queue, or of the "
-                + "next delay topic, was behind.";
+            // A link holds a queue's progress back for other queues only.
+            yield return $"Dead or delayed messages that went from {Join(senders.ConvertAll(static queue => queue.Topic!))} to a Kafka "
+                + "topic shortly before the failover are lost if the mirror of that topic was behind.";
         }
 
         if ((from queue in queues
@@ -73,6 +57,13 @@ internal static class QueueTakeover
         {
             yield return $"Messages are missing from the mirrors of {Join(behind)}. The old source may still have them.";
         }
+    }
+
+    private static bool MayReachTopic(TopologyState state, QueueDefinition queue)
+    {
+        var exchange = DelayLevels.LevelOf(queue) is null ? state.SettingsOf(queue).DeadLetterExchange : "";
+        return exchange is not null && (Exchanges.TopicOf(exchange) is not null
+            || state.All.Values.OfType<BindingDefinition>().Any(static binding => Exchanges.TopicOf(binding.Destination) is not null));
     }
 
     private static string Join(List<string> names) =>

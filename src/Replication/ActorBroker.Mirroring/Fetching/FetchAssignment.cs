@@ -12,6 +12,11 @@ internal sealed record FetchAssignment(
     /// <summary>Gets whether the source stores a queue, which deletes only the messages that it has finished.</summary>
     public bool IsQueue { get; init; }
 
+    /// <summary>Gets whether the link carries the queue service, so that its queues continue here after a switch.</summary>
+    public bool CarriesQueues { get; init; }
+
+    public bool HoldsFinished => IsQueue && CarriesQueues;
+
     public bool IsStopped => State.StopReason != MirrorStopReason.None;
 
     /// <summary>Gets the offset up to which missing records are not a gap. A truncation can empty a log that already had them.</summary>

@@ -67,6 +67,7 @@ internal sealed class MirrorFetchers(MirroringContext context)
                     link.Id, link.Name, mirror.SourceName, mirror.SourceId, partition.LeaderEpoch,
                     mirror.PartitionOf(index).WithoutIntactTime(), IsWanted: IsFetched(mirror) && !link.IsPaused)
                 {
+                    CarriesQueues = image.FindMirror(context.BrokerOptions.Queues.Topic)?.LinkId == link.Id,
                     IsQueue = QueueTopicRules.IsQueue(mirror.SourceName, image.ConfigOf(ConfigResource.Topic(topic.Name))),
                 };
                 led[id] = partitions.GetValueOrDefault(id) ?? new PartitionFetcher(context, id, topic.Name, assignment);

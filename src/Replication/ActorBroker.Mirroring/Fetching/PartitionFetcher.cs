@@ -14,7 +14,7 @@ internal sealed record MirrorFetch(
     SourceCleanup Cleanup, long SentAtMs);
 
 /// <summary>Runs the <see cref="MirrorCursor"/> of a partition that this node leads, and carries out its steps. Thread-safe.</summary>
-internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartition id, string topic, FetchAssignment initial)
+internal sealed partial class PartitionFetcher(MirroringContext context, TopicIdPartition id, string topic, FetchAssignment initial)
 {
     private readonly Lock gate = new();
     private readonly MirrorLag lag = new(NowMs(context), (long)context.Options.FetchMaxWaitMs + context.Options.RetryBackoffMaxMs);
@@ -64,6 +64,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
             {
                 watch = next.State.TruncateEpoch == Assignment.State.TruncateEpoch ? watch : new(context, id);
                 (Assignment, open, error, failures, notBeforeMs) = (next, null, null, 0, 0);
+                sourceStart = allowedStart = 0;
                 Interrupt();
             }
         }
@@ -113,7 +114,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
                 return;
             }
 
-            var start = new Offset(Math.Min(logStartOffset, cursor.FetchOffset));
+            var start = new Offset(Math.Min(LimitStart(logStartOffset), cursor.FetchOffset));
             var copy = step as CopyBatches;
             Pending = WriteAsync(fetch, replica, copy, records, start, (copy?.From ?? cursor.FetchOffset, highWatermark));
         }
@@ -239,7 +240,7 @@ internal sealed class PartitionFetcher(MirroringContext context, TopicIdPartitio
 
     private async Task StartLogAsync(Partition replica, long offset)
     {
-        var outcome = await replica.AdvanceMirrorStartAsync(new Offset(offset), Assignment.Epoch).ConfigureAwait(false);
+        var outcome = await SkipToAsync(replica, offset).ConfigureAwait(false);
         if (outcome.Error != ReplicaError.None)
         {
             OnError(Connection, Describe(outcome));

@@ -1,5 +1,6 @@
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Source;
+using ActorBroker.Model;
 using ClusterClient = ActorBroker.Client.ClusterClient;
 using KafkaAdmin = ActorBroker.Client.KafkaAdmin;
 using KafkaException = ActorBroker.Client.KafkaException;
@@ -30,6 +31,9 @@ internal sealed class FollowingSession : IDisposable
     public LinkScope Scope { get; }
 
     public ServiceFollowing Services => field ??= new(this);
+
+    /// <summary>Gets the progress that waits for the mirrors, by queue.</summary>
+    public QueueCoverage<Dictionary<TopicPartition, (TopicId Mirror, SharePosition Position)>> QueueProgress { get; } = new();
 
     public ClusterClient Source { get; }
 

@@ -86,7 +86,7 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
 
     private static Regex WholeName(string pattern) => new($@"\A(?:{pattern})\z", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
 
-    private bool IsQueueGroup(string group) =>
+    public bool IsQueueGroup(string group) =>
         CarriesQueues && (QueueTopicRules.HasQueueName(group) || FindOwner(InventoryResourceType.Group, group).Service == Inventory.Queues);
 
     private bool MatchesGroup(string group) =>

@@ -15,6 +15,7 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, CopiedGroups co
     private const int RenewalsPerRetention = 100;
 
     private readonly ConcurrentQueue<string> skipped = new();
+    private readonly ConcurrentDictionary<TopicPartition, (TopicId Mirror, SharePosition Position)> queues = new();
     private Dictionary<TopicPartition, long> startOffsets = [];
     private Dictionary<TopicPartition, long> endOffsets = [];
     private KafkaException? failure;
@@ -48,6 +49,11 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, CopiedGroups co
         var settings = new MirrorGroupSettings(session, copied, IsFinal);
         await RunStepAsync("copy the group settings", settings.CopyAsync(groups, listed, cancellation)).ConfigureAwait(false);
         await CopyAllAsync(source, groups, cancellation).ConfigureAwait(false);
+        if (!queues.IsEmpty)
+        {
+            await RunStepAsync("copy the queues' progress", CopyQueuesAsync(source, cancellation)).ConfigureAwait(false);
+        }
+
         if (isSourceAvailable)
         {
             var origins = names.SelectMany(static topic => topic, static (topic, local) => (local, topic.Key)).ToDictionary();
@@ -152,14 +158,19 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, CopiedGroups co
         return listed.Where(static one => one.Error == ErrorCode.None).ToDictionary(static one => one.Partition, static one => one.Offset);
     }
 
-    private async Task CopyAsync(ClusterClient client, ClusterSnapshot source, GroupPositions group, CancellationToken cancellation)
+    private Task CopyAsync(ClusterClient client, ClusterSnapshot source, GroupPositions group, CancellationToken cancellation)
+    {
+        var copy = group.IsShare
+            ? TryCopyShareAsync(client, new ShareGroupCopy(session, source, group.Id), group, cancellation)
+            : client.AtCoordinatorAsync(
+                group.Id, CoordinatorKind.Group, (coordinator, token) => TryCommitAsync(coordinator, group, token), cancellation);
+        return ReportAsync(group, copy);
+    }
+
+    private async Task ReportAsync(GroupPositions group, Task<bool> copy)
     {
         try
         {
-            var copy = group.IsShare
-                ? TryCopyShareAsync(client, new ShareGroupCopy(session, source, group.Id), group, cancellation)
-                : client.AtCoordinatorAsync(
-                    group.Id, CoordinatorKind.Group, (coordinator, token) => TryCommitAsync(coordinator, group, token), cancellation);
             if (!await copy.ConfigureAwait(false))
             {
                 skipped.Enqueue($"Group {group.Id} keeps its offsets where it has consumed further in this cluster than at the source.");
@@ -220,6 +231,42 @@ internal sealed class MirrorOffsetCopy(FollowingSession session, CopiedGroups co
                 + $"such as {first}. To copy single acknowledgements, the link's user needs ClusterAction at the source.");
         }
 
+        var queue = new TopicPartition(group.Id, 0);
+        if (!IsFinal && session.Scope.IsQueueGroup(group.Id) && session.FindMirror(group.Id) is { } mirror
+            && wanted.Remove(queue, out var held))
+        {
+            queues[queue] = (mirror.Id, held);
+        }
+
+        return wanted.Count == 0 || await TryWriteShareAsync(client, progress, group, wanted, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Writes the queues' progress of this pass or of an earlier one, and returns the warnings.</summary>
+    private async Task<List<string>> CopyQueuesAsync(ClusterSnapshot source, CancellationToken cancellation)
+    {
+        var covered = await session.QueueProgress.OfferAsync(session, new(queues), cancellation).ConfigureAwait(false) ?? [];
+        var current = covered.Where(entry => queues.TryGetValue(entry.Key, out var now) && now.Mirror == entry.Value.Mirror).ToList();
+        var clients = session.CommittersFor(current.Count);
+        await Task.WhenAll(clients.Select(async (client, lane) =>
+        {
+            foreach (var (queue, (_, read)) in current.Where((_, index) => index % clients.Count == lane))
+            {
+                var position = SharePosition.Of(read.StartOffset, read.Records, startOffsets[queue], endOffsets[queue]);
+                var group = new GroupPositions(queue.Topic, IsShare: true, []);
+                var copy = TryWriteShareAsync(client, new(session, source, group.Id), group, new() { [queue] = position }, cancellation);
+                await ReportAsync(group, copy).ConfigureAwait(false);
+            }
+        })).ConfigureAwait(false);
+        return session.QueueProgress.Lagging is [var first, ..]
+            ? [$"The queues' acknowledgements wait for the mirror of {first}, which is behind. A failover would repeat their messages."]
+            : [];
+    }
+
+    /// <returns>False if the group keeps some local progress.</returns>
+    private async Task<bool> TryWriteShareAsync(
+        ClusterClient client, ShareGroupCopy progress, GroupPositions group, Dictionary<TopicPartition, SharePosition> wanted,
+        CancellationToken cancellation)
+    {
         var local = await client.AtCoordinatorAsync(
             group.Id, CoordinatorKind.Group, (coordinator, token) => SourceGroups.FetchAsync(coordinator, group.Id, isShare: true, token),
             cancellation).ConfigureAwait(false);

@@ -20,6 +20,7 @@ internal sealed class MirroringHost : IAsyncDisposable
         new MirroringMetrics(context.Cluster, Fetchers).Declare(meters);
         Run("fetching", Fetchers.RunAsync);
         Run("permitting compaction", new CompactionPermits(context).RunAsync);
+        Run("trimming queues", new QueueMirrorTrims(context, Fetchers).RunAsync);
         Following = new LinkFollowing(context, Fetchers);
         Run("following", Following.RunAsync);
         survey = new MirrorSurvey(context, Fetchers, Following);

@@ -61,7 +61,7 @@ public sealed class EntityRecoveryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_failover_continues_with_messages_in_every_state_and_warns_of_forwarded_ones()
+    public async Task A_failover_continues_with_messages_in_every_state()
     {
         await new LinksShell(West).LinksAsync($"--create --source {East.BootstrapServers} --topics .*");
         foreach (var topic in (await East.Admin.ListTopicsAsync()).Select(static one => one.Name)
@@ -76,7 +76,7 @@ public sealed class EntityRecoveryTests : IAsyncLifetime
 
         var output = await new LinksShell(West).LinksAsync("--failover --yes");
 
-        Assert.Contains("passed on, deferred, dead-lettered or activated shortly before the failover", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("shortly before the failover", output, StringComparison.Ordinal);
         await ExpectContinuedAsync();
 
         static async Task<long> StartOfAsync(TestKafka cluster, string group) =>

@@ -97,8 +97,11 @@ public sealed class QueueRecoveryTests : IAsyncLifetime
         Assert.Equal("old late", await west.TakeTextAsync("fed", 2));
     }
 
-    [Fact]
-    public async Task A_failover_reports_a_dead_letter_that_was_not_mirrored()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Category", "Slow")]
+    public async Task A_failover_keeps_a_message_whose_dead_letter_was_not_mirrored(bool skipsLaterMessages)
     {
         await east.DeclareAsync("dead");
         await east.DeclareAsync("work", ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", "dead"));
@@ -112,17 +115,29 @@ public sealed class QueueRecoveryTests : IAsyncLifetime
 
         await new LinksShell(West).LinksAsync("--pause --topic queue.dead");
         await east.Channel.BasicRejectAsync((await east.Channel.BasicGetAsync("work", autoAck: false))!.DeliveryTag, requeue: false);
-        await ExpectProgressAsync(West, start: 1, lag: 0, "queue.work");
+        if (skipsLaterMessages)
+        {
+            await new LinksShell(West).LinksAsync("--pause --topic queue.work");
+        }
 
-        // The round that copies this progress has started after the dead letter was stored, and so has its checkpoint.
-        await east.TakeAsync("jobs");
-        await ExpectProgressAsync(West, start: 1, lag: 1);
+        await east.PublishAsync("work", "done");
+        await east.TakeAsync("work");
+        await ExpectStartAsync(East, "queue.work", 2);
+        if (skipsLaterMessages)
+        {
+            await new LinksShell(West).LinksAsync("--resume --topic queue.work");
+        }
+
+        await east.PublishAsync("work", "last");
+        await clusters.CaughtUpAsync("queue.work");
+        await Eventually.Holds(async () => $"{await new LinksShell(West).RunAsync("links --link east --describe", exitCode: null)}"
+            .Contains("wait for the mirror of queue.dead", StringComparison.Ordinal));
         await East.Nodes[0].KillAsync();
 
         var output = await new LinksShell(West).LinksAsync("--failover --yes");
 
-        Assert.Contains("Dead letters that left queue.work shortly before the failover", output, StringComparison.Ordinal);
-        Assert.Contains("Delayed messages that moved on", output, StringComparison.Ordinal);
+        await using var west = await ConnectWhenAwakeAsync();
+        Assert.Matches("^rejected (done )?last$", await west.TakeTextAsync("work", await west.CountAsync("work")));
         Assert.Contains("missing from the mirrors of queue.dead (at least 1)", output, StringComparison.Ordinal);
     }
 
@@ -157,6 +172,7 @@ public sealed class QueueRecoveryTests : IAsyncLifetime
         await new LinksShell(West).LinksAsync("--resume");
 
         await clusters.CaughtUpAsync("queue.fed");
+        await ExpectStartAsync(West, "queue.fed", 3);
         Assert.Equal(["kept"], (await West.RecordsAsync("queue.fed")).Select(static record => record.ValueText));
     }
 
@@ -221,13 +237,15 @@ public sealed class QueueRecoveryTests : IAsyncLifetime
         await east.PublishAsync("fed", "b");
         await east.PublishAsync("fed", "kept");
         await east.TakeAsync("fed", 3);
-        var first = new Dictionary<TopicPartition, OffsetSpec> { [new("queue.fed", 0)] = OffsetSpec.Earliest };
-        await Eventually.Holds(async () =>
-        {
-            East.Advance(TimeSpan.FromMilliseconds(100));
-            return await East.Admin.ListOffsetsAsync(first) is [{ Offset: 3 }];
-        });
+        await ExpectStartAsync(East, "queue.fed", 3);
     }
+
+    private static Task ExpectStartAsync(TestKafka cluster, string topic, long start) => Eventually.Holds(async () =>
+    {
+        cluster.Advance(TimeSpan.FromMilliseconds(100));
+        var first = new Dictionary<TopicPartition, OffsetSpec> { [new(topic, 0)] = OffsetSpec.Earliest };
+        return (await cluster.Admin.ListOffsetsAsync(first))[0].Offset == start;
+    });
 
     private async Task<QueueUser> ConnectWhenAwakeAsync()
     {
