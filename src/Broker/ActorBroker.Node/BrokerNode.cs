@@ -69,8 +69,8 @@ public sealed class BrokerNode : IAsyncDisposable
 
     /// <summary>Gets the services' access to the cluster. It stays valid when the node rejoins.</summary>
     internal INodeGateway Gateway => field ??= options.Node.IsWorkerWithoutBroker
-        ? new WorkerGateway(options.Node.Id, () => current?.WorkerTarget)
-        : new NodeGateway(options, () => current?.GatewayTarget);
+        ? new WorkerGateway(options.Node.Id, () => current?.WorkerTarget) { Clock = Clocks.Policy as ClusterClock }
+        : new NodeGateway(options, () => current?.GatewayTarget) { Clock = Clocks.Policy as ClusterClock };
 
     internal NodeWorkers Workers { get; }
 
@@ -177,10 +177,7 @@ public sealed class BrokerNode : IAsyncDisposable
 
     /// <summary>Checks the system's wall clock against the cluster's. A test's clock is meant to jump.</summary>
     private static Clocks ClocksOf(BrokerOptions options, Clocks clocks) =>
-        options.Cluster is { IsClustered: true, Health.MaxClockOffsetMs: > 0 and var maxOffsetMs }
-        && options.Node.Roles.HasFlag(NodeRoles.Broker) && clocks.Policy == TimeProvider.System
-            ? clocks with { Policy = new ClusterClock(clocks.Policy, maxOffsetMs) }
-            : clocks;
+        clocks.Policy == TimeProvider.System ? clocks with { Policy = ClusterClock.For(options, clocks.Policy) } : clocks;
 
     private async Task RunAsync()
     {

@@ -272,6 +272,10 @@ internal sealed class NodeIncarnation : IDisposable
         if (options.Node.IsWorker)
         {
             ServeWork(start.Links!, metadata.Cluster);
+            if (start.Clocks.Policy is ClusterClock clock)
+            {
+                _ = WorkerClock.FollowAsync(clock, WorkerTarget!, stop);
+            }
         }
 
         OnReady(start, ready);
@@ -358,6 +362,7 @@ internal sealed class NodeIncarnation : IDisposable
         {
             Shares = node.Shares,
             DiskIgnoresCase = node.Start.Logs.IgnoresCase,
+            Clock = start.Clocks.Policy,
             AcceptPeer = environment.AcceptPeerChannel,
         };
         start.Links?.AcceptTunnels(target);

@@ -3,6 +3,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Mirroring;
 using ActorBroker.Mirroring.Hosting;
 using ActorBroker.Mirroring.Restoring;
+using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Server.Handlers;
@@ -97,6 +98,6 @@ internal sealed class NodeMirroring(NodeParts node, INodeGateway gateway, NodeEn
         },
         Services = environment.Services,
         Log = environment.Loggers.CreateLogger("ActorBroker.Mirroring"),
-        Time = node.Start.Time,
+        Time = node.Start.Clocks.Policy as ClusterClock ?? node.Start.Time,
     };
 }

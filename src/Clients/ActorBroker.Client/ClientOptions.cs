@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using ActorBroker.Model;
+using ActorBroker.Model.Services;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -73,6 +74,12 @@ public class ClientOptions
     /// The default, null, uses TCP sockets.
     /// </summary>
     public Func<string, int, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
+
+    /// <summary>Gets the time for timestamps. A client inside a node uses the cluster's, because the machine's may be wrong.</summary>
+    internal DateTimeOffset UtcNow => UtcNowOf(Connect);
+
+    /// <inheritdoc cref="UtcNow"/>
+    internal static DateTimeOffset UtcNowOf(Delegate? connect) => GatewayConnector.ClockOf(connect)?.GetUtcNow() ?? DateTimeOffset.UtcNow;
 
     /// <summary>
     /// Gets the random source for broker selection, partitioning and backoff jitter. It must be thread-safe.

@@ -1,9 +1,8 @@
 namespace ActorBroker.Engine;
 
 /// <summary>
-/// Milliseconds since 1970 that pass evenly: the wall clock's when they are first asked for, and then those that really go by. Whoever sets the wall
-/// clock neither ends a member's session nor makes it last for ever; commits made later have the time that the clock would have had. It is written into records, and so
-/// is a time since 1970, not a <c>MonotonicTime</c>.
+/// A Unix time that starts at the wall clock's and then follows the monotonic clock, so that setting the wall clock neither ends nor
+/// extends a session. It stands still while the machine sleeps, so its readings must be corrected before they are stored.
 /// </summary>
 public sealed class SteadyClock(TimeProvider time)
 {
@@ -12,4 +11,7 @@ public sealed class SteadyClock(TimeProvider time)
 
     /// <summary>Milliseconds since 1970.</summary>
     public long NowMs => startMs + (long)time.GetElapsedTime(startedAt).TotalMilliseconds;
+
+    /// <summary>Gets how far this clock has fallen behind the wall clock, as during a machine's sleep; 0 below one second.</summary>
+    internal long LagMs => time.GetUtcNow().ToUnixTimeMilliseconds() - NowMs is >= 1000 and var lagMs ? lagMs : 0;
 }

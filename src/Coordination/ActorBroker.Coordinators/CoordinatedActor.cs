@@ -50,6 +50,7 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
     private bool isBusy = true;
     private bool isAtRest;
     private long nowMs;
+    private long lagMs;
 
     private sealed record CheckWrites
     {
@@ -118,7 +119,7 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
         if (!isBusy && !isAtRest && waiting.Count == 0 && core.AtRest is { } record)
         {
             isAtRest = true;
-            Context.Parent.Tell(new CoreRests<TRecord>(core.Id, Self, record), Self);
+            Context.Parent.Tell(new CoreRests<TRecord>(core.Id, Self, WallClockTimes.Shift(record, clock.LagMs)), Self);
         }
 
         isBusy = false;
@@ -164,6 +165,7 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
     private void Step(CoordinatorEvent happened)
     {
         nowMs = clock.NowMs;
+        lagMs = clock.LagMs;
         var effects = core.Step(happened, nowMs);
 
         // A backup must find an acknowledged commit in the list of transactions, so the list changes before any reply leaves.
@@ -171,7 +173,7 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
         {
             if (effects[index] is CoordinatorEffect<TRecord, TReply>.OverviewChanged changed)
             {
-                directory.Show(core.Id, changed.Overview, Self);
+                directory.Show(core.Id, WallClockTimes.Shift(changed.Overview, lagMs), Self);
             }
         }
 
@@ -186,7 +188,7 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
         switch (effect)
         {
             case CoordinatorEffect<TRecord, TReply>.Reply reply when waiting.Remove(reply.Token, out var call):
-                call.Complete(reply.Result);
+                call.Complete(WallClockTimes.Shift(reply.Result, lagMs));
                 break;
             case CoordinatorEffect<TRecord, TReply>.Write write:
                 Append(write);
@@ -215,7 +217,8 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
         byte[] batch;
         try
         {
-            batch = setup.Codec.EncodeBatch(write.Records, nowMs, write.Transaction);
+            var records = lagMs == 0 ? write.Records : [.. write.Records.Select(record => WallClockTimes.Shift(record, lagMs))];
+            batch = setup.Codec.EncodeBatch(records, nowMs + lagMs, write.Transaction);
         }
         catch (ProtocolException)
         {

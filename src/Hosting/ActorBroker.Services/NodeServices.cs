@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Model;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
@@ -24,8 +25,10 @@ internal sealed class NodeServices : IAsyncDisposable
     private volatile Task? stopping;
 
     /// <summary>Opens the ports. A port that cannot be opened is logged, and the node runs without it.</summary>
-    public NodeServices(BrokerOptions options, ServiceEntry[] catalog, TimeProvider time, ILoggerFactory loggers)
+    /// <param name="checksClock">False for a test's clock, which is meant to jump.</param>
+    public NodeServices(BrokerOptions options, ServiceEntry[] catalog, TimeProvider time, ILoggerFactory loggers, bool checksClock = true)
     {
+        time = checksClock ? ClusterClock.For(options, time) : time;
         (Options, Catalog, Time, this.loggers, logger) = (options, catalog, time, loggers, loggers.CreateLogger("ActorBroker.Console"));
         var isBroker = options.Node.Roles.HasFlag(NodeRoles.Broker);
         services = Array.FindAll(catalog, service => service.IsEnabled && (isBroker || options.Node.IsWorker));
@@ -63,6 +66,7 @@ internal sealed class NodeServices : IAsyncDisposable
     /// <summary>Gets all services, including those that this node does not run.</summary>
     public ServiceEntry[] Catalog { get; }
 
+    /// <summary>Gets the clock that the services share with the node, which checks it against the cluster's.</summary>
     public TimeProvider Time { get; }
 
     /// <summary>Gets the ports that failed to open. The host's health board takes them over once it is loaded.</summary>
@@ -74,6 +78,7 @@ internal sealed class NodeServices : IAsyncDisposable
     /// <summary>Returns the environment with which the node must start.</summary>
     public NodeEnvironment Attach(NodeEnvironment environment) => environment with
     {
+        Clocks = environment.Clocks with { Policy = Time },
         HasConsole = Options.Console.Enabled,
         WorkTopics = services.Where(static service => service.ActivationTopic is not null)
             .ToDictionary(static service => service.Name, static service => service.ActivationTopic!),

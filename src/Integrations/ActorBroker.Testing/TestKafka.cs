@@ -41,6 +41,7 @@ public sealed partial class TestKafka : IAsyncDisposable
             port: ports.Length == 0 ? 0 : LoopbackPorts.Take())
         {
             Catalog = options.Catalog, HasAmqp = options.Amqp, HasMqtt = options.Mqtt,
+            Clock = options.HasMachineClocks ? new(clock) : null,
         })];
         admin = new Lazy<KafkaAdmin>(() => new KafkaAdmin(new ClientOptions { BootstrapServers = BootstrapServers, Security = SecurityOfFirst(), ClientId = FaultTable.OwnClientId }));
     }

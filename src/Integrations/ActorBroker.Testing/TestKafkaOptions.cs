@@ -77,6 +77,9 @@ public sealed class TestKafkaOptions
     /// <summary>Gets or sets the replacement for the store of tiered storage.</summary>
     internal IDisposable? RemoteStore { get; set; }
 
+    /// <summary>Gets or sets whether each node has a separate wall clock, which the cluster checks as in production.</summary>
+    internal bool HasMachineClocks { get; set; }
+
     internal IReadOnlyList<NewTopic> Topics => topics;
 
     internal IReadOnlyList<AclBinding> Acls => acls;

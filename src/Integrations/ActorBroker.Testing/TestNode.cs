@@ -9,6 +9,7 @@ using ActorBroker.Node;
 using ActorBroker.Services;
 using ActorBroker.Storage.Files;
 using ActorBroker.Testing.Disks;
+using ActorBroker.Testing.Timing;
 using Akka.Cluster;
 
 namespace ActorBroker.Testing;
@@ -86,6 +87,9 @@ public sealed class TestNode
 
     internal bool HasAmqp { get; init; }
 
+    /// <summary>Gets the node's own clock; null unless <see cref="TestKafkaOptions.HasMachineClocks"/> is set.</summary>
+    internal MachineClock? Clock { get; init; }
+
     internal bool HasMqtt { get; init; }
 
     /// <summary>Gets the function that lists the node's services.</summary>
@@ -154,7 +158,7 @@ public sealed class TestNode
         options = HasAmqp ? WithAmqp(options) : options;
         options = HasMqtt ? WithMqtt(options) : options;
         await StopServicesAsync().ConfigureAwait(false);
-        services = new NodeServices(options, Catalog(options), environment.Clocks.Policy, environment.Loggers);
+        services = new NodeServices(options, Catalog(options), Clock ?? environment.Clocks.Policy, environment.Loggers, Clock is not null);
         if (services.PortProblems.Find(problem => (HasAmqp && problem.Service.StartsWith("amqp", StringComparison.Ordinal))
             || (HasMqtt && problem.Service == "mqtt")).Text is { } failure)
         {
@@ -208,9 +212,9 @@ public sealed class TestNode
         return true;
     }
 
-    /// <summary>Simulates a power failure of a killed node that damages only one topic. Returns the number of lost bytes.</summary>
-    internal long LoseUnsyncedTail(string topic) =>
-        disk.LosePower(path => Path.GetFileName(Path.GetDirectoryName(path))!.StartsWith($"{topic}-", StringComparison.Ordinal));
+    /// <summary>Simulates a power failure of a killed node that damages only some topics. Returns the number of lost bytes.</summary>
+    internal long LoseUnsyncedTail(params string[] topics) => disk.LosePower(
+        path => topics.Any(topic => Path.GetFileName(Path.GetDirectoryName(path))!.StartsWith($"{topic}-", StringComparison.Ordinal)));
 
     /// <summary>Fills its disk.</summary>
     /// <param name="seen">Called each time when the node finds no room.</param>

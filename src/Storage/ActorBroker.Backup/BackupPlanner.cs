@@ -16,7 +16,7 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
     private ClusterCutReader? reader;
     private ClusterCut? cut;
 
-    public DateTimeOffset StartedAt { get; } = DateTimeOffset.UtcNow;
+    public DateTimeOffset StartedAt { get; } = client.UtcNow;
 
     /// <summary>Gets the high watermarks up to which the run copies.</summary>
     public Dictionary<TopicPartition, long> Ends => cut?.Ends ?? [];

@@ -15,6 +15,9 @@ internal sealed class BatchClient(ClientOptions options) : IDisposable
     /// <summary>Gets the services of a cluster that has the default names.</summary>
     public static Inventory DefaultInventory { get; } = Inventory.Of(new BrokerOptions());
 
+    /// <inheritdoc cref="ClientOptions.UtcNow"/>
+    public DateTimeOffset UtcNow => options.UtcNow;
+
     public KafkaAdmin Admin { get; } = new(options);
 
     public ClusterClient Cluster { get; } = new(options, autoCreateTopics: false);

@@ -48,7 +48,7 @@ internal sealed class ClusterCutReader(BatchClient client, ITransferProgress pro
         var (cut, isConsistent) = await new CommitPause(client).RunAsync(
             async () =>
             {
-                var time = DateTimeOffset.UtcNow;
+                var time = client.UtcNow;
                 var states = await client.OffsetsAsync(byOrder[0], OffsetSpec.Latest, cancellation);
                 var groups = await ReadGroupsAsync(isShare: false, ReadGroupAsync, cancellation);
                 var records = await client.OffsetsAsync(byOrder[1], OffsetSpec.Latest, cancellation);

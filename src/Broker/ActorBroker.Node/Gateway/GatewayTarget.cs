@@ -15,6 +15,8 @@ internal sealed record GatewayTarget(Broker Broker, ListenerHost Host, PeerTunne
 {
     public NodeShares? Shares { get; init; }
 
+    public required TimeProvider Clock { get; init; }
+
     public bool DiskIgnoresCase { get; init; }
 
     /// <summary>Gets the handler that takes ownership of a tunnel to the named service.</summary>
@@ -40,6 +42,12 @@ internal sealed record GatewayTarget(Broker Broker, ListenerHost Host, PeerTunne
         if (TunnelHeader.ServiceChannel.SequenceEqual(tunnel.Header))
         {
             ServeChannel(tunnel.Transport.ToStream());
+            return;
+        }
+
+        if (TunnelHeader.DecodePeer(tunnel.Header) is WorkerClock.Service)
+        {
+            _ = WorkerClock.RespondAsync(tunnel.Transport.ToStream(), Clock);
             return;
         }
 

@@ -17,6 +17,8 @@ internal sealed partial class NodeGateway(BrokerOptions options, Func<GatewayTar
 
     public string BootstrapServers => $"{LocalHost}:9092";
 
+    public ClusterClock? Clock { get; init; }
+
     public bool ReachesAllNodes => Image?.Brokers.Values.All(
         broker => broker.Fenced || broker.Id == options.Node.Id || broker.EndpointOf(InternalListeners.Tunnels) is not null) == true;
 

@@ -27,6 +27,8 @@ internal sealed class WorkerGateway(NodeId self, Func<WorkerTarget?> current) : 
     /// <summary>Gets a name that never resolves (RFC 6761).</summary>
     public string BootstrapServers => "any-broker.invalid:9092";
 
+    public ClusterClock? Clock { get; init; }
+
     public bool ReachesAllNodes => current()?.Cluster.Image.Brokers.Values
         .All(static one => one.Fenced || one.EndpointOf(InternalListeners.Tunnels) is not null) == true;
 

@@ -163,7 +163,7 @@ public sealed partial class KafkaProducer : IKafkaProducer, IAsyncDisposable
                     $"a record of {size} bytes exceeds the maximum request size of {options.MaxRequestBytes} bytes (max.request.size)");
             }
 
-            var delivery = new Delivery(task, callback, record.TimestampMs ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), activity);
+            var delivery = new Delivery(task, callback, record.TimestampMs ?? options.UtcNow.ToUnixTimeMilliseconds(), activity);
             if (!pending.Contains(record.Topic) && FindTopic(record) is { } topic && memory.TryReserve(size))
             {
                 AppendReserved(record, topic, size, delivery);

@@ -28,7 +28,10 @@ internal sealed record StreamsInstance(
     public SubtopologyDefinition? OwnerOf(string store) => FindOwner(Topology.Subtopologies, store);
 
     public TaskEnvironment CreateEnvironment(ITaskOutput output) =>
-        new(Topology, Options, output, static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), OpenGlobalStore) { Aborted = Aborted };
+        new(Topology, Options, output, () => ClientOptions.UtcNowOf(Options.Connect).ToUnixTimeMilliseconds(), OpenGlobalStore)
+        {
+            Aborted = Aborted,
+        };
 
     /// <summary>Runs a thread whose failure stops the instance. The returned task never fails.</summary>
     public Task StartThread(string name, Action run) => Blocking.RunOnThread(name, () =>

@@ -6,6 +6,11 @@ namespace ActorBroker.Model.Services;
 /// </summary>
 internal sealed class GatewayConnector(INodeGateway gateway, CallerIdentity caller)
 {
+    private ClusterClock? Clock => gateway.Clock;
+
+    /// <summary>Returns the cluster's clock if a client with this callback runs inside a clustered node; otherwise null.</summary>
+    public static TimeProvider? ClockOf(Delegate? connect) => (connect?.Target as GatewayConnector)?.Clock;
+
     public ValueTask<Stream> ConnectAsync(string host, int port, CancellationToken cancellation) =>
         gateway.ConnectAsync(caller, host, port, cancellation);
 

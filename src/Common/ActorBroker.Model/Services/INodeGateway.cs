@@ -12,6 +12,9 @@ internal interface INodeGateway
     /// <summary>Gets whether every live broker supports this transport.</summary>
     bool ReachesAllNodes { get; }
 
+    /// <summary>Gets the clock with which in-process clients stamp records; null if the node trusts the machine's.</summary>
+    ClusterClock? Clock => null;
+
     /// <summary>Opens a Kafka-protocol connection to a broker, already authenticated as the caller.</summary>
     ValueTask<Stream> ConnectAsync(CallerIdentity caller, string host, int port, CancellationToken cancellation);
 
@@ -50,6 +53,9 @@ internal sealed record CallerIdentity(string Principal, IPAddress Address)
 {
     /// <summary>The client id with which the node writes users' records. Unlike its own, they must pass schema validation.</summary>
     public const string RelayClientId = "actorbroker-relay";
+
+    /// <summary>The client id with which messages are routed to topics. Their publishers expect a confirm to imply a sync.</summary>
+    public const string RoutingClientId = "actorbroker-queues";
 
     /// <summary>Gets the node's own identity.</summary>
     public static CallerIdentity Node { get; } = new("Node:actorbroker", IPAddress.Loopback) { IsNode = true };

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Iceberg.Tables;
 
@@ -41,7 +42,7 @@ internal sealed class SnapshotExpiry(TableSession session)
             return [];
         }
 
-        var nowMs = session.Lake.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var nowMs = session.Lake.Context.Time.ExpiryNowMs();
         var kept = new HashSet<long>();
         foreach (var name in table.Refs.Select(static entry => entry.Key).Append(session.Branch))
         {

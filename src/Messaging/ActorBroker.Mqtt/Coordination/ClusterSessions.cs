@@ -23,7 +23,7 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
     /// <summary>Gets the runs of nodes that hold sessions.</summary>
     public IEnumerable<(int Node, long Run)> Runs => held.Keys;
 
-    public bool HasDue => timers.Count > 0 && timers.Min.DueMs <= parts.Context.NowMs;
+    public bool HasDue => timers.Count > 0 && timers.Min.DueMs <= parts.Context.ExpiryNowMs;
 
     private StateChanges Changes => parts.Writer.Changes;
 
@@ -156,7 +156,9 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
     /// <summary>Publishes a session's will, or ends the session, if its time has come. Returns whether it has.</summary>
     public bool Expire(CoordinatedSession session)
     {
-        var (stored, nowMs) = (session.Stored, parts.Context.NowMs);
+        // What is due at the disconnect itself needs no checked clock.
+        var stored = session.Stored;
+        var nowMs = Math.Max(parts.Context.ExpiryNowMs, stored.DisconnectedMs);
         if (!(session.DueMs <= nowMs))
         {
             return false;

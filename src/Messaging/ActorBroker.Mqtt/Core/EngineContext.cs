@@ -32,8 +32,11 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
 
     public MqttCounters Counters { get; } = new();
 
-    /// <summary>Gets the Unix time, for expiry.</summary>
+    /// <summary>Gets the Unix time, for timestamps.</summary>
     public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <inheritdoc cref="TimeProviderExtensions.ExpiryNowMs"/>
+    public long ExpiryNowMs => time.ExpiryNowMs();
 
     /// <summary>Gets the time for timeouts. It leaves out long pauses of the process, during which no peer could be heard.</summary>
     public long UptimeMs { get; private set; }

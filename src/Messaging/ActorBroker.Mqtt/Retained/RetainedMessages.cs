@@ -80,7 +80,7 @@ internal sealed class RetainedMessages(EngineContext context)
 
     public void RemoveExpired()
     {
-        var nowMs = context.NowMs;
+        var nowMs = context.ExpiryNowMs;
         All.Where(message => message.IsExpired(nowMs)).ToList().ForEach(message => Replace(message.Topic, null));
     }
 

@@ -172,7 +172,7 @@ internal sealed class SessionOutbox(ClientSession session)
     /// <summary>Returns whether a message may be delivered, and counts it if not; null if the node cannot tell.</summary>
     private bool? Admits(MqttMessage message)
     {
-        var isExpired = message.ExpirySeconds is not null && message.IsExpired(Services.Context.NowMs);
+        var isExpired = message.ExpirySeconds is not null && message.IsExpired(Services.Context.ExpiryNowMs);
         var result = isExpired ? false : session.Access.MayRead(message);
         Counters.Drop(isExpired ? MessageDrop.Expired : MessageDrop.Denied, result == false ? 1 : 0);
         return result;
@@ -265,7 +265,7 @@ internal sealed class SessionOutbox(ClientSession session)
         {
             replays!.RemoveAt(0);
         }
-        else if (IsLocal(subscription, next) || next.IsExpired(Services.Context.NowMs))
+        else if (IsLocal(subscription, next) || next.IsExpired(Services.Context.ExpiryNowMs))
         {
             replay.Messages.Dequeue();
         }

@@ -16,6 +16,7 @@ internal sealed class BusIndex(BusLedger ledger, BusSessions sessions)
 
     private readonly int[] counts = new int[Parts * States];
     private readonly BusEntry probe = new();
+    private bool isExpirySuspended;
 
     /// <summary>Gets the messages of transactions that are not being transferred yet.</summary>
     public SortedSet<BusEntry> Outgoing { get; } = new(BusEntry.BySequence);
@@ -86,6 +87,22 @@ internal sealed class BusIndex(BusLedger ledger, BusSessions sessions)
         }
     }
 
+    /// <summary>Sets whether TTLs and schedules wait, because the clock may be wrong. Locks still end.</summary>
+    public void SuspendExpiry(bool isSuspended)
+    {
+        if (isSuspended == isExpirySuspended)
+        {
+            return;
+        }
+
+        isExpirySuspended = isSuspended;
+        foreach (var entry in all[(int)Subqueue.Main])
+        {
+            Unlist(entry);
+            List(entry);
+        }
+    }
+
     public void Evict(BusEntry entry)
     {
         CachedBytes -= entry.Message is null ? 0 : entry.Size + QueueMessage.OverheadBytes;
@@ -98,7 +115,7 @@ internal sealed class BusIndex(BusLedger ledger, BusSessions sessions)
         {
             { IsMoving: true } => long.MaxValue,
             { Lock: { } held } => held.UntilMs,
-            { State: BusState.Active or BusState.Scheduled, Part: Subqueue.Main } => entry.DueMs,
+            { State: BusState.Active or BusState.Scheduled, Part: Subqueue.Main } when !isExpirySuspended => entry.DueMs,
             _ => long.MaxValue,
         };
         _ = entry.DeadlineMs != long.MaxValue && deadlines.Add(entry);

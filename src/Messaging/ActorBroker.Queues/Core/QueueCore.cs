@@ -78,6 +78,9 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
     /// <summary>Gets whether the next message may be in the tail, so that more must be loaded first.</summary>
     public bool NeedsMessages => tailCount > 0 && (ready.Count == 0 || (tailPrioritized > 0 && ready.Count < priorityWindow));
 
+    /// <summary>Gets or sets whether messages outlive their deadlines, because the clock may be wrong.</summary>
+    public bool IsExpirySuspended { get; set; }
+
     /// <summary>Gets the time at which the head expires, if that can be acted on.</summary>
     public long NextExpiryMs => Head is { } head && DyingCount < MaxDying ? ExpiryOf(head) : long.MaxValue;
 
@@ -300,7 +303,8 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
         }
     }
 
-    private long ExpiryOf(QueueEntry entry) => Math.Min(entry.ExpiresMs, entry.EnqueuedMs + Settings.MessageTtlMs ?? long.MaxValue);
+    private long ExpiryOf(QueueEntry entry) =>
+        IsExpirySuspended ? long.MaxValue : Math.Min(entry.ExpiresMs, entry.EnqueuedMs + Settings.MessageTtlMs ?? long.MaxValue);
 
     private bool IsDue(QueueEntry head, long nowMs) =>
         ExpiryOf(head) <= nowMs || (Settings.Overflow == OverflowMode.DropHead && WouldOverflow(0, 0));

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Bus;
 using ActorBroker.Queues.Core;
@@ -27,6 +28,7 @@ internal sealed class ActiveEntity : IActiveQueue
     private readonly EntityChanges changes;
     private readonly EntityQueries queries;
     private readonly EntityConsumers consumers = new();
+    private readonly ExpiryGate expiry;
     private readonly Action wake;
     private readonly Queue<(HostChannel Channel, PeerMessage Request)> arrived = [];
     private readonly List<(HostChannel Channel, PeerMessage Request, long End)> waiting = [];
@@ -36,6 +38,7 @@ internal sealed class ActiveEntity : IActiveQueue
 
     public ActiveEntity(HostServices services, QueueMailbox mailbox, QueueDefinition queue, ILeaderLog log, ShareProgressState stored)
     {
+        expiry = new(services.Context.Time, mailbox);
         (this.services, this.mailbox, this.queue, this.log, usedMs, wake) =
             (services, mailbox, queue, log, services.NowMs, () => mailbox.Post());
         var (progress, limits) =
@@ -99,6 +102,12 @@ internal sealed class ActiveEntity : IActiveQueue
             throw new IOException($"records were deleted from topic {queue.Topic}");
         }
 
+        if (expiry.Refresh())
+        {
+            store.Index.SuspendExpiry(expiry.IsSuspended);
+            usedMs = services.NowMs;
+        }
+
         var nowMs = services.NowMs;
         FollowSettings(nowMs);
         parts.Progress.BeginTurn();
@@ -126,7 +135,7 @@ internal sealed class ActiveEntity : IActiveQueue
 
     public void Maintain(bool isIdle)
     {
-        store.Forget(services.NowMs);
+        store.Forget(services.Context.Time.ExpiryNowMs());
         if (isServing && parts.Writer.IsIdle && arrived.Count == 0)
         {
             store.Relocate(MinFinishedToRelocate, MaxRelocationsInTurn);

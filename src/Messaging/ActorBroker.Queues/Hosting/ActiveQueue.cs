@@ -26,6 +26,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
     private readonly QueueDefinition queue;
     private readonly QueueCore core;
     private readonly QueueIntake intake;
+    private readonly ExpiryGate expiry;
     private readonly DurableParts? durable;
     private readonly DeliveryHandler deliver;
     private readonly Dictionary<Guid, HostChannel> holders = [];
@@ -40,6 +41,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
     /// <param name="log">Null for a transient queue.</param>
     public ActiveQueue(HostServices services, QueueMailbox mailbox, QueueDefinition queue, ILeaderLog? log, ShareProgressState? stored)
     {
+        expiry = new(services.Context.Time, mailbox);
         (this.services, this.mailbox, this.queue, usedMs, deliver) = (services, mailbox, queue, services.NowMs, Deliver);
         var (options, progress) = (services.Options, log is null ? null : ProgressWriter.Resume(services, queue, log, stored!));
         var start = log is null ? 0 : Math.Max(stored!.StartOffset, log.StartOffset);
@@ -74,6 +76,13 @@ internal sealed partial class ActiveQueue : IActiveQueue
         if (durable?.Log.StartOffset > core.StartOffset)
         {
             throw new IOException($"records were deleted from topic {queue.Topic}");
+        }
+
+        if (expiry.Refresh())
+        {
+            core.IsExpirySuspended = expiry.IsSuspended;
+            usedMs = services.NowMs;
+            abandonedMs = long.MaxValue;
         }
 
         var (nowMs, reads) = (services.NowMs, MaxReadsInTurn);

@@ -37,7 +37,7 @@ internal sealed class ScheduledRun(ServiceContext context, Func<IReadOnlyList<Ex
         await using var writer = new PointWriter(store, client, this)
         {
             Tiered = tiered is null ? null : new(tiered),
-            Retention = new(options.MinPoints, maxAge),
+            Retention = context.Time.IsChecked() ? new(options.MinPoints, maxAge) : null,
         };
         var request = new BackupRequest(names => names.Where(name => exclude?.IsMatch(name) != true))
         {
