@@ -125,7 +125,7 @@ internal sealed class LogRetention(
             var isBelowStart = end <= offsets.Start && (!isActive || (state.IsFull && !config.UsesReserve));
             var isTooMuch = excess - segment.Size >= 0 && excess > 0;
             var isStale = isLocal && config.RetentionMs >= 0 && nowMs - segment.LastWriteMs > config.RetentionMs;
-            if (!isBelowStart && !(deletes && (isTooMuch || isStale || IsExpired(segment, config, nowMs))))
+            if (!isBelowStart && !(deletes && (isTooMuch || isStale || (end.Value <= config.HeldFrom && IsExpired(segment, config, nowMs)))))
             {
                 break;
             }

@@ -48,7 +48,7 @@ internal sealed class RecordScheduler(Partition partition, ShareGroupConfig conf
     }
 
     /// <summary>Milliseconds since 1970 in decimal, or a time of ISO 8601; what is neither does not count.</summary>
-    private static bool TryReadTime(ReadOnlySpan<byte> value, out long atMs)
+    internal static bool TryReadTime(ReadOnlySpan<byte> value, out long atMs)
     {
         if (Utf8Parser.TryParse(value, out atMs, out var read) && read == value.Length)
         {

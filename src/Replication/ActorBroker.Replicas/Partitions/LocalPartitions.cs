@@ -31,6 +31,9 @@ public sealed class LocalPartitions
     /// <summary>Gets or sets the reader of the remote store, before the node serves clients.</summary>
     internal IRemoteTier? RemoteTier { get; set; }
 
+    /// <summary>Gets or sets the source of <see cref="Partition.FindHeldOffset"/>. It must not block.</summary>
+    internal Func<Partition, long>? RetentionHolds { get; set; }
+
     internal void Add(Partition partition)
     {
         byName[partition.Id] = partition;

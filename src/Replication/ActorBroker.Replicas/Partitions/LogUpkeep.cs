@@ -67,7 +67,7 @@ internal sealed class LogUpkeep(ReplicaContext replica, ReplicaTiering tiering)
         {
             // A mirror deletes only what is below the log start offset, which follows the source.
             // In a tiered log, the copier moves it.
-            var config = replica.Log.Config;
+            var config = replica.Log.Config with { HeldFrom = replica.Partition.FindHeldOffset() };
             replica.Log.ApplyRetention(
                 replica.Partition.MirrorLink is null && !tiering.HasCopies ? config : config with { RetentionMs = -1, RetentionBytes = -1 },
                 replica.Settings.Clocks.ExpiryNowMs);

@@ -27,4 +27,7 @@ public sealed partial class Partition
     }
 
     internal void AllowCompaction(ConfirmedRecords records) => confirmed = records;
+
+    /// <summary>Returns the offset from which records must not expire by age.</summary>
+    internal long FindHeldOffset() => Host?.RetentionHolds?.Invoke(this) ?? long.MaxValue;
 }

@@ -140,7 +140,8 @@ internal static class CopyRules
             .Concat(log.Uncopied.Select(static local => (local.EndOffset, local.NewBytes, local.TimestampMs)));
         foreach (var (end, bytes, timestampMs) in segments)
         {
-            var isExpired = (excess > 0 && excess >= bytes) || (config.RetentionMs >= 0 && nowMs - timestampMs > config.RetentionMs);
+            var isOld = config.RetentionMs >= 0 && nowMs - timestampMs > config.RetentionMs && end.Value <= log.HeldFrom;
+            var isExpired = isOld || (excess > 0 && excess >= bytes);
             if (end > start && (!isExpired || end > log.HighWatermark))
             {
                 break;

@@ -33,6 +33,9 @@ internal sealed record LeaderLog(TopicIdPartition Partition, LeaderEpoch LeaderE
     /// <summary>Gets whether the log start offset follows a source cluster instead of the topic's retention.</summary>
     public bool IsMirror { get; init; }
 
+    /// <summary>Gets the offset from which records do not expire by age.</summary>
+    public long HeldFrom { get; init; } = long.MaxValue;
+
     public bool IsCopying => Config is { RemoteStorageEnable: true, RemoteLogCopyDisable: false, IsCompacted: false };
 
     public long UncopiedBytes => Uncopied.Sum(static segment => segment.NewBytes) + ActiveBytes;

@@ -59,6 +59,7 @@ internal sealed class LeaderLogReader(TieringContext context, TopicIdPartition i
                     segment.RetentionTimestampMs))],
             ActiveBytes = NewBytes(
                 view.ActiveSegmentBaseOffset, view.LogEndOffset, view.SizeInBytes - closed.Sum(static segment => (long)segment.Size)),
+            HeldFrom = replica.FindHeldOffset(),
             IsMirror = replica.MirrorLink is not null,
         };
     }

@@ -50,6 +50,9 @@ public sealed record LogConfig
     /// <summary>max.compaction.lag.ms.</summary>
     public long MaxCompactionLagMs { get; init; } = long.MaxValue;
 
+    /// <summary>Gets the offset from which records do not expire by age.</summary>
+    internal long HeldFrom { get; init; } = long.MaxValue;
+
     /// <summary>flush.mode, a setting of ours.</summary>
     public FlushMode FlushMode { get; init; } = FlushMode.Os;
 
