@@ -230,9 +230,10 @@ internal sealed class SettingsReader
 
         return defaults;
 
-        // An upgraded cluster has another default than reference.conf, so even the same value is a choice.
+        // An upgraded cluster and a queue have other defaults than reference.conf, so even the same value is a choice.
         static bool OverridesClusterDefault(ConfigDefinition definition, HoconValue value) =>
-            definition.Name == TopicConfigNames.MessageTimestampAfterMaxMs && value.Origin.Source != SettingsDocument.ReferenceName;
+            definition.Name is TopicConfigNames.MessageTimestampAfterMaxMs or TopicConfigNames.FlushMode
+            && value.Origin.Source != SettingsDocument.ReferenceName;
     }
 
     /// <summary>Records what is wrong with a key's value.</summary>

@@ -14,6 +14,9 @@ internal readonly struct BatchSchemaCheck(ISchemaValidator? validator, string to
         AfterCatchUp,
     }
 
+    /// <summary>Gets the number of invalid records after which the check stops.</summary>
+    public int MaxErrors { get; init; } = BatchValidator.MaximumRecordErrors;
+
     public bool DecodesPayload => rules.DecodesPayload;
 
     /// <summary>Returns whether the batch is known to be valid without waiting, parsing or decoding.</summary>
@@ -64,7 +67,7 @@ internal readonly struct BatchSchemaCheck(ISchemaValidator? validator, string to
         var count = isUniform ? 1 : view.RecordCount;
         using var records = opened;
         List<RecordError> errors = [];
-        for (var index = 0; index < count && errors.Count < BatchValidator.MaximumRecordErrors && records.MoveNext(); index++)
+        for (var index = 0; index < count && errors.Count < MaxErrors && records.MoveNext(); index++)
         {
             cancellation.ThrowIfCancellationRequested();
             var record = records.Current;

@@ -14,11 +14,8 @@ internal sealed class DeferredAppends(ISchemaValidator? validator, RequestContex
     private const int MinTimeoutMs = 1_000;
     private const int MaxTimeoutMs = 10_000;
 
-    /// <summary>Leaves threads for replication and for other topics, however many connections send payloads to decode.</summary>
-    private static readonly SemaphoreSlim Decoders = new(Math.Max(1, Environment.ProcessorCount / 2));
-
     private readonly List<(PartitionAppend Append, BatchSchemaCheck Check)> appends = [];
-    private Task? catchUp;
+    private readonly SchemaAdmission schemas = new(validator);
 
     public void Add(PartitionAppend append, BatchSchemaCheck check) => appends.Add((append, check));
 
@@ -55,13 +52,7 @@ internal sealed class DeferredAppends(ISchemaValidator? validator, RequestContex
         List<RecordError>? invalid = null;
         try
         {
-            if ((invalid = await CheckAsync(check, timeout).ConfigureAwait(false)) is null)
-            {
-                await (catchUp ??= CatchUpAsync(timeout)).ConfigureAwait(false);
-                invalid = await CheckAsync(check, timeout).ConfigureAwait(false)
-                    ?? throw new IOException("The schema registry is restarting.");
-            }
-
+            invalid = await schemas.FindErrorsAsync(check, timeout).ConfigureAwait(false);
             if (invalid is not [var first, ..])
             {
                 return true;
@@ -85,42 +76,5 @@ internal sealed class DeferredAppends(ISchemaValidator? validator, RequestContex
         append.ReportRecords(invalid ?? []);
         append.Refuse(error);
         return false;
-    }
-
-    private async Task<List<RecordError>?> CheckAsync(BatchSchemaCheck check, CancellationToken timeout)
-    {
-        var hasCaughtUp = catchUp is { IsCompletedSuccessfully: true };
-        if (!check.DecodesPayload)
-        {
-            return check.FindErrors(hasCaughtUp, timeout);
-        }
-
-        await Decoders.WaitAsync(timeout).ConfigureAwait(false);
-        try
-        {
-            return check.FindErrors(hasCaughtUp, timeout);
-        }
-        finally
-        {
-            Decoders.Release();
-        }
-    }
-
-    private async Task CatchUpAsync(CancellationToken timeout)
-    {
-        if (validator is null)
-        {
-            throw new IOException("This node has no schema registry. Set registry.enabled = true, or disable the topic's validation.");
-        }
-
-        try
-        {
-            // Yields, so that validation never continues on a thread of the registry.
-            await validator.CatchUpAsync(timeout).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        }
-        catch (OperationCanceledException error)
-        {
-            throw new IOException("The schema registry did not respond in time. Check that its topic has a leader.", error);
-        }
     }
 }

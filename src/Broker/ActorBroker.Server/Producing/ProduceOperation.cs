@@ -143,7 +143,10 @@ internal sealed class ProduceOperation
             return;
         }
 
-        var append = new PartitionAppend(this, partition, answer, acks);
+        var append = new PartitionAppend(this, partition, answer, acks)
+        {
+            NeedsSync = context.ClientId == CallerIdentity.RoutingClientId && !partition.Config.IsFlushChosen,
+        };
         if (append.TryValidate(data.Records, context.ApiVersion, broker.WallClockMs(), out var invalid))
         {
             context.Times?.Trace?.LinkWith(append.Batches.Span);

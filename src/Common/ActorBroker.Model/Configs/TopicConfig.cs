@@ -150,6 +150,9 @@ public sealed record TopicConfig
     /// <summary>Gets the rules for the schemas of produced records; null if the topic has none.</summary>
     internal SchemaValidation? SchemaValidation { get; private init; }
 
+    /// <summary>Gets whether the topic or the broker specifies when to sync.</summary>
+    internal bool IsFlushChosen { get; private init; }
+
     public bool IsCompacted => (CleanupPolicy & CleanupPolicy.Compact) != 0;
 
     /// <summary>Reads a topic's settings.</summary>
@@ -184,6 +187,7 @@ public sealed record TopicConfig
             DeleteRetentionMs = read.Long(N.DeleteRetentionMs),
             FileDeleteDelayMs = read.Long(N.FileDeleteDelayMs),
             FlushMode = mode,
+            IsFlushChosen = flushesByCount || overrides.ContainsKey(N.FlushMode) || brokerDefaults.ContainsKey(N.FlushMode),
             FlushMessages = flushMessages,
             FlushMs = mode == FlushMode.Interval && !flushesByCount ? DefaultFlushIntervalMs : flushMs,
             FollowerThrottledReplicas = ThrottledReplicas.Parse(read.Text(N.FollowerThrottledReplicas)),

@@ -118,7 +118,12 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
             };
             for (var (index, next) = (0, 0); index < publications.Count; index++)
             {
-                if (next < reply.Overflowed?.Length && reply.Overflowed[next] == index)
+                if (reply.Invalid?.GetValueOrDefault(index) is { } reason)
+                {
+                    next++;
+                    publications[index].Complete(PublishOutcome.Failed, reason);
+                }
+                else if (next < reply.Overflowed?.Length && reply.Overflowed[next] == index)
                 {
                     next++;
                     publications[index].Complete(PublishOutcome.Overflowed, $"the {client.Queue.Name.AsQueue} is full");

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Access;
+using ActorBroker.Model.Services;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 using ActorBroker.Services.Runtime.State;
@@ -54,7 +55,7 @@ internal sealed class TopicWriters(ServiceContext context)
         {
             BootstrapServers = caller.BootstrapServers,
             Connect = caller.Connect,
-            ClientId = "actorbroker-queues",
+            ClientId = CallerIdentity.RoutingClientId,
             AllowAutoCreateTopics = false,
             LingerMs = 0,
             BatchSizeBytes = 256 * 1024,

@@ -188,7 +188,8 @@ internal sealed class EntityForwarder(HostServices services, QueueMailbox mailbo
         {
             var (transfer, message) = destination.Copies.Dequeue();
             (bytesInFlight, copiesInFlight) = (bytesInFlight - message.Footprint, copiesInFlight - 1);
-            var problem = reply.Overflowed?.Contains(index) == true ? $"the {destination.Queue.Name.AsQueue} is full" : reply.Reason;
+            var problem = reply.Invalid?.GetValueOrDefault(index)
+                ?? (reply.Overflowed?.Contains(index) == true ? $"the {destination.Queue.Name.AsQueue} is full" : reply.Reason);
             transfer.Failure ??= problem is null || isIgnored ? null : BusRecords.Reason("TransferFailed", problem);
             Complete(transfer);
         }

@@ -14,6 +14,7 @@ internal sealed class QueueHost
     private readonly HostServices services;
     private readonly ILeaderLog? log;
     private readonly QueueMailbox mailbox;
+    private readonly SchemaGate schemas;
     private readonly List<HostChannel> channels = [];
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IActiveQueue? active;
@@ -28,6 +29,7 @@ internal sealed class QueueHost
     {
         (this.services, Queue, this.log) = (services, queue, log);
         mailbox = new(services.Context.Time, EndTurn, Fail);
+        schemas = new(services, mailbox, queue, Receive);
         _ = Task.Run(LoadAsync);
     }
 
@@ -50,7 +52,7 @@ internal sealed class QueueHost
     /// <summary>Opens a channel, which gets <see cref="QueueOpened"/> once the queue is loaded.</summary>
     public IPeerPort Attach(IPeerPort client)
     {
-        var channel = new HostChannel(client, (from, message) => mailbox.Post(() => Receive(from, message)));
+        var channel = new HostChannel(client, (from, message) => mailbox.Post(() => schemas.Receive(from, message)));
         mailbox.Post(() =>
         {
             if (stopReason is { } reason)

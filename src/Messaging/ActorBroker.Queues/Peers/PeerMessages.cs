@@ -82,6 +82,9 @@ internal sealed record PeerReply : PeerMessage
 
     public int[]? Overflowed { get; init; }
 
+    /// <summary>Gets why messages are invalid, by index. <see cref="Overflowed"/> lists them too, so that no node confirms them.</summary>
+    public Dictionary<int, string>? Invalid { get; init; }
+
     public DeliveryNote[]? Notes { get; init; }
 
     public QueueStats[]? Stats { get; init; }

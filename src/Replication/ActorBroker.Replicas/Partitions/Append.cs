@@ -47,6 +47,9 @@ public abstract class Append
     /// <summary>Gets or sets the offset that the first record must get; unknown for any offset.</summary>
     internal Offset ExpectedOffset { get; set; } = Offset.Unknown;
 
+    /// <summary>Gets whether a single replica syncs before it responds, although its topic does not require that.</summary>
+    internal bool NeedsSync { get; init; }
+
     /// <summary>Gets or sets the system timestamp at which a producer's append entered the replica's inbox; otherwise 0.</summary>
     internal long QueuedAt { get; set; }
 

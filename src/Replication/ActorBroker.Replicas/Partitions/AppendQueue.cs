@@ -55,11 +55,12 @@ internal sealed class AppendQueue(CatchUpPacer? pacer = null)
         {
             settled = i + 1;
             var (append, result) = (gathered[i], results[i]);
+            var safety = append.NeedsSync ? log with { AnswersAfterFlush = true } : log;
             if (!result.IsSuccess)
             {
                 append.Complete(refuse(result.Status));
             }
-            else if (!waits.TryKeep((append, result.FirstOffset), result.LastOffset, append.Acks == RequiredAcks.All, log))
+            else if (!waits.TryKeep((append, result.FirstOffset), result.LastOffset, append.Acks == RequiredAcks.All, safety))
             {
                 Answer(append, result.FirstOffset, log);
             }
