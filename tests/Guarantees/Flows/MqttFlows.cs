@@ -1,0 +1,56 @@
+using MQTTnet;
+using MQTTnet.Protocol;
+
+namespace ActorBroker.Guarantees.Flows;
+
+internal abstract class MqttFlow(string name, string title, FlowRoles roles) : Flow(name, title, roles, "mqtt")
+{
+    protected const MqttQualityOfServiceLevel Qos = MqttQualityOfServiceLevel.AtLeastOnce;
+    private const uint ExpirySeconds = 3600;
+
+    protected Task<IMqttClient> ConnectAsync(CancellationToken cancellation) => UseAsync(() => OpenAsync(cancellation), CloseAsync);
+
+    private static async Task CloseAsync(IMqttClient client)
+    {
+        using (client)
+        {
+            await client.DisconnectAsync(new MqttClientDisconnectOptions { SessionExpiryInterval = ExpirySeconds });
+        }
+    }
+
+    private async Task<IMqttClient> OpenAsync(CancellationToken cancellation)
+    {
+        var client = new MqttClientFactory().CreateMqttClient();
+        client.ApplicationMessageReceivedAsync += delivery =>
+        {
+            Ledger.Receive(delivery.ApplicationMessage.ConvertPayloadToString());
+            return Task.CompletedTask;
+        };
+        var options = new MqttClientOptionsBuilder().WithTcpServer("127.0.0.1", Site.Entry.MqttAddress.Port)
+            .WithClientId(Name).WithCleanStart(false).WithSessionExpiryInterval(ExpirySeconds);
+        await client.ConnectAsync(options.Build(), cancellation);
+        return client;
+    }
+}
+
+/// <summary>It subscribes only once, so the cluster must retain the session.</summary>
+internal sealed class MqttSessionFlow() : MqttFlow("mqtt_session", "MQTT session", FlowRoles.Reader)
+{
+    protected override async Task CreateAsync(CancellationToken cancellation) =>
+        await (await ConnectAsync(cancellation)).SubscribeAsync($"{Name}/#", Qos, cancellation);
+
+    protected override async Task ReadAsync(CancellationToken cancellation) =>
+        await (await ConnectAsync(cancellation)).PingAsync(cancellation);
+}
+
+internal sealed class MqttPublisherFlow() : MqttFlow("mqtt_publisher", "MQTT publisher", FlowRoles.Writer)
+{
+    protected override async Task WriteAsync(string body, CancellationToken cancellation)
+    {
+        var result = await (await ConnectAsync(cancellation)).PublishStringAsync($"{Name}/a", body, Qos, cancellationToken: cancellation);
+        if (!result.IsSuccess)
+        {
+            throw new IOException($"Failed to publish: {result.ReasonCode}");
+        }
+    }
+}
