@@ -56,20 +56,7 @@ internal sealed class ClassicSession(ClusterClient cluster, ConsumerOptions opti
             return;
         }
 
-        // Not behind a join that may still be waiting for other members.
-        var connection = await ConnectAsync(ConnectionPurpose.General, cancellation).ConfigureAwait(false);
-        var version = connection.Versions.Choose(ApiKey.LeaveGroup);
-        var request = new LeaveGroupRequest { GroupId = GroupId };
-        if (version >= 3)
-        {
-            request.Members.Add(new LeaveGroupRequest.MemberIdentity { MemberId = MemberId });
-        }
-        else
-        {
-            request.MemberId = MemberId;
-        }
-
-        await connection.SendAsync<LeaveGroupResponse>(request, version, cancellation).ConfigureAwait(false);
+        await LeaveClassicGroupAsync(MemberId, cancellation).ConfigureAwait(false);
         ForgetMember();
     }
 

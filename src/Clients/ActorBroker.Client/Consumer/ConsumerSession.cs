@@ -65,7 +65,6 @@ internal sealed class ConsumerSession(ClusterClient cluster, ConsumerOptions opt
             return;
         }
 
-        var connection = await ConnectAsync(ConnectionPurpose.General, cancellation).ConfigureAwait(false);
         var request = new ConsumerGroupHeartbeatRequest
         {
             GroupId = GroupId,
@@ -74,7 +73,7 @@ internal sealed class ConsumerSession(ClusterClient cluster, ConsumerOptions opt
             InstanceId = options.GroupInstanceId,
         };
         ForgetEpoch();
-        await connection.SendAsync<ConsumerGroupHeartbeatResponse>(request, cancellation).ConfigureAwait(false);
+        await SendLeaveAsync<ConsumerGroupHeartbeatResponse>(_ => request, cancellation).ConfigureAwait(false);
     }
 
     private void Introduce(ConsumerGroupHeartbeatRequest request, TopicSubscription subscription, short version)

@@ -1,3 +1,6 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Messages;
+
 namespace ActorBroker.Client;
 
 /// <summary>Who a consumer is in its group, and where the group's coordinator is.</summary>
@@ -5,6 +8,8 @@ internal abstract class GroupSession(ClusterClient cluster, string? groupId, str
 {
     /// <summary>Of who is no member at the moment.</summary>
     protected const int NoGeneration = -1;
+
+    private const int MaxLeaveAttempts = 5;
 
     private volatile Member member = new("", NoGeneration);
     private BrokerAddress? coordinator;
@@ -30,6 +35,38 @@ internal abstract class GroupSession(ClusterClient cluster, string? groupId, str
         var node = coordinator ??= await Cluster.FindCoordinatorAsync(GroupId, CoordinatorKind.Group, cancellation).ConfigureAwait(false);
         return await Cluster.ConnectAsync(node, purpose, cancellation).ConfigureAwait(false);
     }
+
+    /// <summary>Sends a request to leave, and follows a coordinator that has moved, so that no session timeout has to pass.</summary>
+    /// <remarks>An unreachable cluster fails the second attempt, which keeps closing a client quick.</remarks>
+    protected async Task SendLeaveAsync<TResponse>(Func<BrokerConnection, IApiRequest> create, CancellationToken cancellation)
+        where TResponse : IApiResponse, IErrorResponse, new()
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                // The coordinator's own connection may be blocked by a join.
+                var connection = await ConnectAsync(ConnectionPurpose.General, cancellation).ConfigureAwait(false);
+                var error = (await connection.SendAsync<TResponse>(create(connection), cancellation).ConfigureAwait(false)).ErrorCode;
+                KafkaException.ThrowIf(IsMoving(error) ? error : ErrorCode.None, $"failed to leave group {GroupId}");
+                return;
+            }
+            catch (KafkaException error) when (IsMoving(error.Error) ? attempt < MaxLeaveAttempts : error.IsRetriable && attempt == 1)
+            {
+                ForgetCoordinator();
+                await Task.Delay(Cluster.Options.RetryPause(attempt), cancellation).ConfigureAwait(false);
+            }
+        }
+
+        static bool IsMoving(ErrorCode error) =>
+            error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress;
+    }
+
+    protected Task LeaveClassicGroupAsync(string memberId, CancellationToken cancellation) => SendLeaveAsync<LeaveGroupResponse>(
+        connection => connection.Versions.Choose(ApiKey.LeaveGroup) >= 3
+            ? new LeaveGroupRequest { GroupId = GroupId, Members = [new() { MemberId = memberId }] }
+            : new LeaveGroupRequest { GroupId = GroupId, MemberId = memberId },
+        cancellation);
 
     protected void Become(string memberId, int generation) => member = new Member(memberId, generation);
 

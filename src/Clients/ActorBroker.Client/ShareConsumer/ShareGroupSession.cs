@@ -40,9 +40,8 @@ internal sealed class ShareGroupSession(ClusterClient cluster, ShareConsumerOpti
             return;
         }
 
-        var connection = await ConnectAsync(ConnectionPurpose.General, cancellation).ConfigureAwait(false);
         var request = new ShareGroupHeartbeatRequest { GroupId = GroupId, MemberId = MemberId, MemberEpoch = LeaveEpoch };
         ForgetEpoch();
-        await connection.SendAsync<ShareGroupHeartbeatResponse>(request, cancellation).ConfigureAwait(false);
+        await SendLeaveAsync<ShareGroupHeartbeatResponse>(_ => request, cancellation).ConfigureAwait(false);
     }
 }

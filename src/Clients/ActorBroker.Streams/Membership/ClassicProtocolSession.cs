@@ -100,12 +100,7 @@ internal sealed class ClassicProtocolSession(ConsumerOptions options, string app
         Become("", NoGeneration);
         if (memberId.Length > 0)
         {
-            // The coordinator's connection may still be blocked by a cancelled join.
-            var connection = await ConnectAsync(ConnectionPurpose.General, cancellation).ConfigureAwait(false);
-            var request = connection.Versions.Choose(ApiKey.LeaveGroup) >= 3
-                ? new LeaveGroupRequest { GroupId = GroupId, Members = [new() { MemberId = memberId }] }
-                : new LeaveGroupRequest { GroupId = GroupId, MemberId = memberId };
-            await connection.SendAsync<LeaveGroupResponse>(request, cancellation).ConfigureAwait(false);
+            await LeaveClassicGroupAsync(memberId, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed class StreamsProtocolSession(StreamsInstance instance)
     {
         ForgetEpoch();
         var request = new StreamsGroupHeartbeatRequest { GroupId = GroupId, MemberId = memberId, MemberEpoch = LeaveEpoch };
-        await SendAsync<StreamsGroupHeartbeatResponse>(request, cancellation).ConfigureAwait(false);
+        await SendLeaveAsync<StreamsGroupHeartbeatResponse>(_ => request, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Returns the group; null if there is no streams group with this id.</summary>
