@@ -121,6 +121,27 @@ public sealed class ReplacedLeaderTests
         }
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task An_admin_that_asks_only_for_the_start_finds_a_replaced_leaders_successor()
+    {
+        await using var kafka = await StartWithJobsAsync();
+        var (leader, _) = LeaderOfJobs(kafka);
+        var other = kafka.Nodes.First(node => node != leader);
+        var earliest = new Dictionary<TopicPartition, OffsetSpec> { [new("jobs", 0)] = OffsetSpec.Earliest };
+        using var asking = new KafkaAdmin(new ClientOptions { BootstrapServers = kafka.BootstrapServers });
+        await asking.ListOffsetsAsync(earliest);
+
+        var cut = kafka.Faults.Partition([leader.Id]);
+        await Eventually.Holds(() => other.Image!.FindTopic("jobs")!.Partitions[0].Leader.Value != leader.Id);
+        using var deleting = new KafkaAdmin(new ClientOptions { BootstrapServers = $"127.0.0.1:{other.Port}" });
+        (await deleting.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("jobs", 0)] = 7 }))[0].ThrowIfFailed();
+        await Eventually.Holds(() => leader.State!.Connectivity.IsIsolated);
+
+        await Eventually.Holds(async () => (await asking.ListOffsetsAsync(earliest))[0].Offset == 7);
+        cut.Stop();
+    }
+
     /// <summary>Keeps the next heartbeat from renewing one that the test has marked as overdue.</summary>
     private static void RareHeartbeats(TestKafkaOptions options) =>
         options.Config("broker.heartbeat.interval.ms", "120000").Config("broker.session.timeout.ms", "300000");

@@ -179,6 +179,16 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
         }
     }
 
+    /// <summary>Refreshes metadata that is older than a limit. After an error or the maximum wait, the old metadata remains.</summary>
+    public async Task RefreshIfOlderAsync(int maxAgeMs, int maxWaitMs, CancellationToken cancellation)
+    {
+        if (IsOlderThan(maxAgeMs))
+        {
+            await TryRefreshAsync(cancellation).WaitAsync(TimeSpan.FromMilliseconds(maxWaitMs), cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     /// <summary>Loads nodes and the topics in use; calls at the same time share one request.</summary>
     public Task<ClusterSnapshot> RefreshAsync(CancellationToken cancellation)
     {

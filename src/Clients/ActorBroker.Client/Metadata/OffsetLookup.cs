@@ -8,6 +8,8 @@ namespace ActorBroker.Client;
 internal static class OffsetLookup
 {
     private const int DebuggingReplicaId = -2;
+    private const int MaxLeaderAgeMs = 1000;
+    private const int MaxRefreshWaitMs = 500;
 
     /// <summary>Finds offsets in the whole log, including the records above the high watermark.</summary>
     public static async Task<IReadOnlyList<OffsetListing>> ListUnreplicatedAsync(
@@ -62,6 +64,12 @@ internal static class OffsetLookup
         {
             // The partition may have been added since the metadata was cached.
             await cluster.RefreshAsync(cancellation).ConfigureAwait(false);
+        }
+
+        // A replaced leader that is cut off rejects a lookup of the end, but keeps returning its own start without an error.
+        if (cluster.Snapshot.Brokers.Count > 1 && partitions.Exists(static one => one.Timestamp != OffsetSpec.Latest.Timestamp))
+        {
+            await cluster.RefreshIfOlderAsync(MaxLeaderAgeMs, MaxRefreshWaitMs, cancellation).ConfigureAwait(false);
         }
 
         var byLeader = new Dictionary<BrokerAddress, List<Wanted>>();
