@@ -83,7 +83,8 @@ internal sealed class CheckpointWriter(KafkaConsumer consumer, string group, IEn
         {
             foreach (var partition in owned)
             {
-                if (partition.Offsets.Checkpoint(maxMetadataLength) is { } checkpoint && checkpoint != partition.Committed)
+                if (FindCheckpoint(partition) is { } checkpoint && checkpoint != partition.Committed
+                    && checkpoint with { TopicId = Guid.Empty } != partition.Committed)
                 {
                     changes.Add((partition, checkpoint));
                 }
@@ -101,5 +102,18 @@ internal sealed class CheckpointWriter(KafkaConsumer consumer, string group, IEn
         {
             changes.ForEach(static change => change.Owner.Committed = change.Offset);
         }
+    }
+
+    /// <summary>Adds the topic id, and the leader epoch that the tracker lacks after a transaction marker or a reset.</summary>
+    private OffsetAndMetadata? FindCheckpoint(OwnedPartition partition)
+    {
+        var tracked = partition.Offsets.Checkpoint(maxMetadataLength);
+        if (tracked is not { } checkpoint || partition.Position?.MoveTo(checkpoint.Offset) is not { } position)
+        {
+            return tracked;
+        }
+
+        var epoch = checkpoint.LeaderEpoch < 0 ? position.LeaderEpoch : checkpoint.LeaderEpoch;
+        return consumer.ToOffset(partition.Partition, position with { LeaderEpoch = epoch }, checkpoint.Metadata);
     }
 }

@@ -81,7 +81,7 @@ internal sealed class GroupSource : IRecordSource, IRebalanceListener
             string? obstacle = null;
             foreach (var partition in idle)
             {
-                var position = PositionOf(partition) ?? -1;
+                var position = consumer.FindPosition(partition.Partition)?.Offset ?? -1;
                 if (position == partition.StarvedAt)
                 {
                     obstacle = $"it is not fetching the records of {partition.Partition}";
@@ -245,9 +245,10 @@ internal sealed class GroupSource : IRecordSource, IRebalanceListener
     {
         foreach (var partition in owned.Values)
         {
-            if (PositionOf(partition) is { } position)
+            if (consumer.FindPosition(partition.Partition) is { } position)
             {
-                partition.Offsets.MoveTo(position);
+                partition.Offsets.MoveTo(position.Offset);
+                partition.Position = position;
             }
 
             PauseOrResume(partition);
@@ -262,18 +263,6 @@ internal sealed class GroupSource : IRecordSource, IRebalanceListener
         lock (dispatcher.Gate)
         {
             return nextTick.Task;
-        }
-    }
-
-    private long? PositionOf(OwnedPartition partition)
-    {
-        try
-        {
-            return consumer.PositionOf(partition.Partition);
-        }
-        catch (KafkaException)
-        {
-            return null; // The partition was lost, and the listener is about to be called.
         }
     }
 

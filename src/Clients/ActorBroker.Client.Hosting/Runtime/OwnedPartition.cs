@@ -14,6 +14,9 @@ internal sealed class OwnedPartition(PartitionBacklog backlog, OffsetAndMetadata
     public OffsetAndMetadata? Committed { get; set; } =
         committed is { Metadata: "" } commit ? commit with { Metadata = null } : committed;
 
+    /// <summary>Gets or sets the consumer's latest known position, which identifies the log of the tracked offsets.</summary>
+    public LogPosition? Position { get; set; }
+
     public long UnfinishedBytes { get; set; }
 
     /// <summary>Gets or sets the position at the last health check, if records were available there but not fetched.</summary>

@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorBroker.Model;
+using ActorBroker.Model.Services;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
@@ -167,6 +169,11 @@ public sealed class ConsumerOptions : ReadingOptions
 
     /// <summary>Gets the callback for the end of each fetch, which must not block.</summary>
     internal Action? OnFetched { get; init; }
+
+    /// <summary>
+    /// Gets the callback for a position that the consumer had to move. It must not block. In a node, the default writes to its log.
+    /// </summary>
+    internal Action<LogBreak>? OnBreak { get => field ?? (Connect?.Target as GatewayConnector)?.OnBreak; init; }
 
     /// <inheritdoc cref="ClientOptions.FromProperties"/>
     public static new ConsumerOptions FromProperties(IEnumerable<KeyValuePair<string, string>> properties, ILoggerFactory? loggers = null) =>

@@ -111,6 +111,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
         if (!state.IsRecreationReported)
         {
             ClientTrace.TopicRecreated(options.Log, state.Partition, state.Position);
+            options.OnBreak?.Invoke(new(state.Partition, LogBreakKind.Recreated, state.Position, 0));
         }
 
         state.IsRecreationReported = true;
@@ -240,6 +241,11 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
             var records = answer.Records is { } payload && payload.TryGetMemory(out var memory)
                 ? new FetchedRecords(target.Partition, memory, target.Offset, options.ReadCommitted ? answer.AbortedTransactions : null, options)
                 : null;
+            if (options.OnBreak is not null && target is { LastFetchedEpoch: < 0 } && target.Offset <= answer.HighWatermark)
+            {
+                states.IfCurrent(target, state => state.AdoptLeaderEpoch(snapshot.LeaderEpochOf(target.Partition)));
+            }
+
             states.EndFetch(target, records, endOffset: options.ReadCommitted ? answer.LastStableOffset : answer.HighWatermark);
             return;
         }
@@ -251,9 +257,11 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
                 break;
             case ErrorCode.None:
                 var end = new OffsetAndMetadata(answer!.DivergingEpoch.EndOffset, answer.DivergingEpoch.Epoch);
+                var position = target.State.Position;
                 if (states.Diverge(target, end, mayRewind: options.AutoOffsetReset != AutoOffsetReset.None))
                 {
                     ClientTrace.Truncated(options.Log, target.Partition, end.Offset);
+                    options.OnBreak?.Invoke(new(target.Partition, LogBreakKind.Truncated, position, end.Offset));
                 }
 
                 break;

@@ -9,6 +9,11 @@ public readonly record struct OffsetAndMetadata(long Offset, int LeaderEpoch = -
 {
     /// <summary>Gets the topic that the offset belongs to, so that a broker can reject it for a recreated one; empty if unknown.</summary>
     internal Guid TopicId { get; init; }
+
+    internal LogPosition Position => new(TopicId, LeaderEpoch, Offset);
+
+    internal static OffsetAndMetadata Of(LogPosition position, string? metadata = null) =>
+        new(position.Offset, position.LeaderEpoch, metadata) { TopicId = position.TopicId };
 }
 
 /// <summary>A snapshot of a consumer's group membership.</summary>

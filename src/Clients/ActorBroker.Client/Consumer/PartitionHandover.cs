@@ -11,6 +11,7 @@ internal sealed class PartitionHandover
 {
     /// <summary>The partitions that were taken away, with the end of the records that the application still had.</summary>
     private readonly Dictionary<TopicPartition, (long? InUseUntil, bool IsLost)> former = [];
+    private readonly Dictionary<string, Guid> firstTopicIds = [];
     private (List<PartitionState> States, TaskCompletionSource Released)? pending;
     private TopicPartition? lostInUse;
     private bool isWaiting;
@@ -52,7 +53,14 @@ internal sealed class PartitionHandover
     {
         former[state.Partition] = (state.InUseUntil ?? former.GetValueOrDefault(state.Partition).InUseUntil, isLost);
         lostInUse = isLost && state.InUseUntil is not null ? state.Partition : lostInUse;
+        if (state.FirstTopicId != Guid.Empty)
+        {
+            firstTopicIds.TryAdd(state.Partition.Topic, state.FirstTopicId);
+        }
     }
+
+    /// <inheritdoc cref="PartitionState.FormerTopicId"/>
+    public Guid FirstIdOf(string topic) => firstTopicIds.GetValueOrDefault(topic);
 
     /// <summary>After a seek, a lower offset is the application's intention.</summary>
     public void OnSeek(TopicPartition partition) => former.Remove(partition);

@@ -23,6 +23,12 @@ internal sealed class PartitionState(TopicPartition partition)
     /// <summary>Gets the id of the topic to which the position belongs; empty until the metadata has it.</summary>
     public Guid TopicId => topicId;
 
+    /// <summary>Gets the id of the deleted topic if this assignment has seen a recreation, and otherwise <see cref="TopicId"/>.</summary>
+    public Guid FirstTopicId => deletedTopicId == Guid.Empty ? topicId : deletedTopicId;
+
+    /// <summary>Gets the topic's id during the consumer's earlier assignments; empty if it had none.</summary>
+    public Guid FormerTopicId { get; init; }
+
     /// <summary>Gets whether <see cref="TopicId"/> is from another client's metadata, which can be older or newer.</summary>
     public bool IsTopicUnconfirmed { get; private set; }
 
@@ -37,6 +43,12 @@ internal sealed class PartitionState(TopicPartition partition)
 
     /// <summary>Gets the leader epoch of the record before <see cref="SafePosition"/>.</summary>
     public int SafeLeaderEpoch { get; private set; } = NoLeaderEpoch;
+
+    /// <summary>Gets the position with its topic and epoch. A truncation or a recreation moves it in the background.</summary>
+    public LogPosition Current => new(topicId, PositionLeaderEpoch, Position);
+
+    /// <summary>Gets the position after the last consumed batch, in the log that it came from; null before the first.</summary>
+    public LogPosition? Consumed { get; private set; }
 
     /// <summary>The last offset that the group's coordinator has.</summary>
     public (long Offset, int LeaderEpoch) Committed { get; set; } = (UnknownPosition, NoLeaderEpoch);
@@ -162,8 +174,25 @@ internal sealed class PartitionState(TopicPartition partition)
         return topic is null;
     }
 
-    /// <summary>Ties the position to the topic in which another client looked it up.</summary>
-    public void BindTopic(Guid id, string? cluster) => (topicId, clusterId, IsTopicUnconfirmed) = (id, cluster, true);
+    /// <summary>Ties the position to the topic in which it was looked up.</summary>
+    public void BindTopic(Guid id, string? cluster, bool isConfirmed) =>
+        (topicId, clusterId, IsTopicUnconfirmed) = (id, cluster, !isConfirmed);
+
+    /// <summary>Returns the counterpart of a position that was read before the topic was recreated, or in another cluster.</summary>
+    public LogPosition Translate(LogPosition position) =>
+        position.TopicId == Guid.Empty ? position with { TopicId = topicId }
+        : wasRecreated && position.TopicId != topicId ? new(topicId, NoLeaderEpoch, 0)
+        : position.MayBeIn(topicId) ? position
+        : position.InCopy(topicId, null);
+
+    /// <summary>Gives an epoch to a position without one, after that epoch's leader has accepted a fetch at it.</summary>
+    public void AdoptLeaderEpoch(int leaderEpoch)
+    {
+        if (PositionLeaderEpoch == NoLeaderEpoch && FetchOffset == Position)
+        {
+            FetchLeaderEpoch = PositionLeaderEpoch = leaderEpoch;
+        }
+    }
 
     public void AcceptRecreation()
     {
@@ -227,6 +256,7 @@ internal sealed class PartitionState(TopicPartition partition)
         if (records.Position > Position)
         {
             (Position, PositionLeaderEpoch) = (records.Position, Plausible(records.PositionLeaderEpoch));
+            Consumed = Current;
         }
     }
 

@@ -77,12 +77,24 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
         {
             foreach (var (partition, offset) in partitions)
             {
-                var state = new PartitionState(partition) { IsHeld = isHeld, FetchRank = ++lastFetchRank };
+                var formerId = handover.FirstIdOf(partition.Topic);
+                var state = new PartitionState(partition) { IsHeld = isHeld, FetchRank = ++lastFetchRank, FormerTopicId = formerId };
                 if (states.TryAdd(partition, state) && offset is { } start)
                 {
                     state.MoveTo(start);
                 }
             }
+        }
+    }
+
+    /// <param name="isConfirmed">False if the position's topic id is from another client's metadata.</param>
+    public void Add(TopicPartition partition, LogPosition start, string? clusterId, bool isConfirmed)
+    {
+        lock (gate)
+        {
+            Add([(partition, null)]);
+            states[partition].BindTopic(start.TopicId, clusterId, isConfirmed);
+            states[partition].MoveTo(start.Offset, start.LeaderEpoch);
         }
     }
 
@@ -155,6 +167,15 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
             return states.TryGetValue(partition, out var state)
                 ? action(state)
                 : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"{partition} is not assigned to this consumer");
+        }
+    }
+
+    /// <summary>Reads a position from a partition's state. Returns null if the partition is not assigned.</summary>
+    public LogPosition? Find(TopicPartition partition, Func<PartitionState, LogPosition?> read)
+    {
+        lock (gate)
+        {
+            return states.TryGetValue(partition, out var state) ? read(state) : null;
         }
     }
 
@@ -445,7 +466,7 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
 
     /// <summary>Consumes from one partition until the list has a given count. Another partition's error is not thrown.</summary>
     /// <param name="hasRoom">Whether a fetch was used up.</param>
-    public (long Position, long? End, long EndSeenAt) Drain(
+    public (LogPosition Position, long? End, long EndSeenAt) Drain(
         TopicPartition partition, List<ConsumeResult> records, int maxCount, out bool hasRoom)
     {
         lock (gate)
@@ -469,7 +490,7 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
             }
 
             hasRoom = state.Buffered.Count < fetches;
-            return (state.Position, state.End.Offset, state.End.SeenAt);
+            return (state.Current, state.End.Offset, state.End.SeenAt);
         }
     }
 

@@ -8,6 +8,8 @@ internal sealed class PositionResolver(
     ClusterClient cluster, ConsumerOptions options, PartitionStates states,
     Func<IReadOnlyCollection<TopicPartition>, CancellationToken, Task<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata>>> committedOf)
 {
+    private readonly Dictionary<string, Guid> topicIds = [];
+
     public async Task ResolveAsync(List<(FetchTarget Target, OffsetSpec? Reset)> unresolved, CancellationToken cancellation)
     {
         var targets = unresolved.ToDictionary(static one => one.Target.Partition, static one => one.Target);
@@ -26,10 +28,16 @@ internal sealed class PositionResolver(
                 continue;
             }
 
+            var isRecreated = await IsRecreatedAsync(targets[partition].State, cancellation).ConfigureAwait(false);
+            if (isRecreated)
+            {
+                options.OnBreak?.Invoke(new(partition, LogBreakKind.Recreated, PartitionState.UnknownPosition, 0));
+            }
+
             specs[partition] = options.AutoOffsetReset switch
             {
                 AutoOffsetReset.Earliest => OffsetSpec.Earliest,
-                AutoOffsetReset.Latest => OffsetSpec.Latest,
+                AutoOffsetReset.Latest => isRecreated ? OffsetSpec.Earliest : OffsetSpec.Latest,
                 _ => throw new KafkaException(
                     ErrorCode.OffsetOutOfRange, $"{partition} has no committed offset and AutoOffsetReset is None"),
             };
@@ -53,11 +61,29 @@ internal sealed class PositionResolver(
             if (states.Resolve(targets[found.Partition], found.Offset, found.LeaderEpoch) is { } outOfRange)
             {
                 ClientTrace.OffsetReset(options.Log, found.Partition, outOfRange, found.Offset);
+                options.OnBreak?.Invoke(LogBreak.Between(found.Partition, outOfRange, found.Offset));
             }
             else if (committed is not null && undecided.Contains(found.Partition))
             {
                 ClientTrace.NoCommittedOffset(options.Log, options.GroupId, found.Partition, found.Offset);
             }
         }
+    }
+
+    /// <summary>A group revokes the partitions of a deleted topic, and assigns those of its successor without offsets.</summary>
+    private async Task<bool> IsRecreatedAsync(PartitionState state, CancellationToken cancellation)
+    {
+        if (state.FormerTopicId == Guid.Empty)
+        {
+            return false;
+        }
+
+        var topic = state.Partition.Topic;
+        if (!topicIds.TryGetValue(topic, out var id))
+        {
+            id = topicIds[topic] = (await cluster.LoadTopicAsync(topic, cancellation).ConfigureAwait(false)).TopicId;
+        }
+
+        return id != state.FormerTopicId;
     }
 }

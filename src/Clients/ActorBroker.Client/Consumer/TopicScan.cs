@@ -16,6 +16,7 @@ internal static class TopicScan
         {
             BootstrapServers = access.BootstrapServers,
             Connect = access.Connect,
+            Security = access.Security,
             ClientId = access.ClientId,
             AutoOffsetReset = AutoOffsetReset.Earliest,
             AllowAutoCreateTopics = false,

@@ -63,14 +63,20 @@ internal sealed class GlobalTableThread(StreamsInstance instance, LocalTask loca
         topicId = Loaded.IsCompleted ? topicId : ranges.Values.First().TopicId;
 
         // Once tasks read the store, it cannot be replaced.
-        var positions = Loaded.IsCompleted
+        var offsets = Loaded.IsCompleted
             ? ranges.ToDictionary(static range => range.Key, range => local.Open().OffsetOf(range.Key) ?? range.Value.Start)
             : local.Align(ranges);
+        var positions = StoreCheckpoints.Decode(local.Open(), offsets);
+        if (!Loaded.IsCompleted)
+        {
+            instance.Topics.ValidateAsync(partitions, positions, instance.Stopping).Block();
+        }
+
         using var deadLetters = new ProducerOutput(instance);
-        var starts = partitions.Select(named => KeyValuePair.Create(named.Value, new OffsetAndMetadata(positions[named.Key])));
+        var starts = partitions.Select(named => KeyValuePair.Create(named.Value, OffsetAndMetadata.Of(positions[named.Key]))).ToList();
         using var task = new StreamTask(instance.CreateEnvironment(deadLetters), local.Subtopology, 0, local.Open(), starts);
         task.Initialize();
-        consumer.AddPartitions(task.Inputs.Select(static input => (input.Partition, input.Position)));
+        consumer.AddPartitions(starts);
         while (!instance.Stopping.IsCancellationRequested && instance.Topics.PartitionCountOf(topic) <= count)
         {
             RequireSameTopic();
@@ -83,11 +89,12 @@ internal sealed class GlobalTableThread(StreamsInstance instance, LocalTask loca
 
             task.PrepareCommit([]);
             deadLetters.Flush();
-            positions = task.Inputs.ToDictionary(input => NameOf(input.Partition.Partition), static input => input.Position);
-            task.CompleteCommit(positions);
+            positions = task.Inputs.ToDictionary(input => NameOf(input.Partition.Partition), static input => input.Next);
+            task.CompleteCommit(StoreCheckpoints.Encode(positions));
             if (!Loaded.IsCompleted)
             {
-                Report(local.Status!.RestoredRecords + records, ranges.Sum(range => Math.Max(0, range.Value.End - positions[range.Key])));
+                var lag = ranges.Sum(range => Math.Max(0, range.Value.End - positions[range.Key].Offset));
+                Report(local.Status!.RestoredRecords + records, lag);
             }
         }
     }
@@ -104,8 +111,7 @@ internal sealed class GlobalTableThread(StreamsInstance instance, LocalTask loca
     /// <summary>Empties one input at a time, because the partitions share a decoder.</summary>
     private static int Apply(KafkaConsumer consumer, StreamTask task, TaskInput input)
     {
-        var position = consumer.Drain(input.Partition, input.Records, BatchRecords).Position;
-        input.Position = position < 0 ? input.Position : position;
+        input.Follow(consumer.Drain(input.Partition, input.Records, BatchRecords).Position);
         var count = 0;
         while (task.ProcessNext())
         {

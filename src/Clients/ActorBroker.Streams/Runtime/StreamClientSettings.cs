@@ -93,6 +93,7 @@ internal sealed class StreamClientSettings
         QueuedMaxBytes = long.MaxValue,
         BackloggedFetchMaxWaitMs = 10,
         OnFetched = onFetched,
+        OnBreak = found => options.OnBreak?.Invoke(found),
     });
 
     public ProducerOptions ForProducer(string? transactionalId, Action<TopicPartition, long, Exception?>? onBatchCompleted) => new(values)

@@ -1,18 +1,26 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Streams;
 
 /// <summary>Looks up the partitions and offsets of an application's topics. Thread-safe.</summary>
 internal sealed class StreamTopics : IMetadataListener, IDisposable
 {
+    private const int MaxEpochAgeMs = 1000;
+    private const int MaxRefreshWaitMs = 100;
+
+    private readonly SourceOrigins origins;
+    private readonly ILogger log;
     private readonly string applicationId;
     private readonly AutoOffsetReset reset;
     private readonly bool readCommitted;
 
-    public StreamTopics(StreamTopology topology, string applicationId, ConsumerOptions options)
+    public StreamTopics(StreamTopology topology, string applicationId, StreamClientSettings settings, ILogger log)
     {
+        var options = settings.Common;
+        this.log = log;
         (this.applicationId, reset, readCommitted) = (applicationId, options.AutoOffsetReset, options.ReadCommitted);
         RequiredTopics =
         [
@@ -22,6 +30,7 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
         ];
         Cluster = new ClusterClient(options, autoCreateTopics: false) { Listener = this };
         Admin = new KafkaAdmin(options);
+        origins = new SourceOrigins(applicationId, settings, Admin, log);
     }
 
     public ClusterClient Cluster { get; }
@@ -59,11 +68,16 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
             KafkaException.ThrowIf(offset.Error, $"failed to fetch the committed offset of {offset.Partition}");
             if (offset.Offset >= 0)
             {
-                starts[offset.Partition] = new OffsetAndMetadata(offset.Offset, Metadata: offset.Metadata);
+                starts[offset.Partition] = new OffsetAndMetadata(offset.Offset, offset.LeaderEpoch, offset.Metadata);
             }
         }
 
         var specs = inputs.Except(starts.Keys).ToDictionary(static input => input, input => ResetOf(task.Subtopology, input));
+        foreach (var topic in topics.Where(topic => reset == AutoOffsetReset.Latest && IsExternal(task.Subtopology, topic.Name)))
+        {
+            await KeepNewRecordsAsync(topic, new(topic.Name, task.Id.Partition), specs, cancellation).ConfigureAwait(false);
+        }
+
         foreach (var (partition, offset) in await ListAsync(specs, readCommitted, cancellation).ConfigureAwait(false))
         {
             starts[partition] = new OffsetAndMetadata(offset);
@@ -90,6 +104,26 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
             ListAsync(partitions.Values.ToDictionary(static partition => partition, _ => spec), isCommitted: false, cancellation);
     }
 
+    /// <summary>Checks that the changelogs still have the records that the stores contain.</summary>
+    /// <exception cref="CorruptStateException">A changelog was truncated below its store's position.</exception>
+    public async Task ValidateAsync(
+        Dictionary<string, TopicPartition> partitions, Dictionary<string, LogPosition> positions, CancellationToken cancellation)
+    {
+        var stored = positions.Where(static one => one.Value.LeaderEpoch >= 0)
+            .ToDictionary(one => partitions[one.Key], static one => one.Value);
+        foreach (var (partition, valid) in await PositionValidator.ValidateAsync(Cluster, stored, cancellation).ConfigureAwait(false))
+        {
+            if (valid.Offset < stored[partition].Offset)
+            {
+                throw new CorruptStateException($"{partition} was truncated to offset {valid.Offset}, below its store's position.");
+            }
+        }
+    }
+
+    /// <summary>Updates the leader epochs, which produce responses lack. An outdated epoch makes a checkpoint look truncated.</summary>
+    public Task RefreshEpochsAsync(CancellationToken cancellation) =>
+        Cluster.RefreshIfOlderAsync(MaxEpochAgeMs, MaxRefreshWaitMs, cancellation);
+
     public void OnRefreshed(ClusterSnapshot snapshot)
     {
         // Callers read the snapshot when they need it.
@@ -106,8 +140,26 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
         Cluster.Dispose();
     }
 
+    private static bool IsExternal(SubtopologyDefinition part, string topic) => part.SourceTopics.Contains(new TopologyTopic(topic));
+
+    /// <summary>Reads a recreated topic or an added partition from its start, because its records are newer than the application.</summary>
+    private async Task KeepNewRecordsAsync(
+        TopicDescription topic, TopicPartition input, Dictionary<TopicPartition, OffsetSpec> specs, CancellationToken cancellation)
+    {
+        var origin = await origins.GetOrAddAsync(topic, cancellation).ConfigureAwait(false);
+        var isRecreated = origin.TopicId != topic.TopicId;
+        if (specs.ContainsKey(input) && (isRecreated || input.Partition >= origin.Partitions))
+        {
+            specs[input] = OffsetSpec.Earliest;
+            if (isRecreated)
+            {
+                StreamsTrace.SourceRecreated(log, input);
+            }
+        }
+    }
+
     private OffsetSpec ResetOf(SubtopologyDefinition part, TopicPartition input) =>
-        reset == AutoOffsetReset.Earliest || !part.SourceTopics.Contains(new TopologyTopic(input.Topic)) ? OffsetSpec.Earliest
+        reset == AutoOffsetReset.Earliest || !IsExternal(part, input.Topic) ? OffsetSpec.Earliest
         : reset == AutoOffsetReset.Latest ? OffsetSpec.Latest
         : throw new StreamsException($"{input} has no committed offset, and auto.offset.reset is none.");
 

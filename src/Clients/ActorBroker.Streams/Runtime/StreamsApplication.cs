@@ -173,7 +173,7 @@ public sealed partial class StreamsApplication : IAsyncDisposable
 
     private async Task RunInstanceAsync()
     {
-        using var topics = new StreamTopics(Topology, Options.ApplicationId, settings.Common);
+        using var topics = new StreamTopics(Topology, Options.ApplicationId, settings, StreamsTrace.Create(Options));
         using var tasks = new LocalTaskRegistry(Topology, Options);
         var shared = instance = new StreamsInstance(Topology, Options, settings, topics, tasks, RequestStop, stopping.Token, aborted.Token);
         await StartupCheck.RunAsync(shared, stopping.Token).ConfigureAwait(false);

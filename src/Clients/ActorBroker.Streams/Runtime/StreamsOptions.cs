@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Client;
+using ActorBroker.Model;
 
 namespace ActorBroker.Streams;
 
@@ -105,6 +106,9 @@ public sealed class StreamsOptions : StreamTaskOptions
 
     /// <summary>Gets or sets a condition that suspends processing. The instance retains its tasks and serves queries.</summary>
     internal Func<bool>? IsPaused { get; set; }
+
+    /// <summary>Gets or sets the callback for an input whose position had to be moved. It must not block.</summary>
+    internal Action<LogBreak>? OnBreak { get; set; }
 
     internal bool IsExactlyOnce => Guarantee == ProcessingGuarantee.ExactlyOnce;
 

@@ -15,7 +15,9 @@ internal sealed class TaskRestoration : IDisposable
     private readonly CancellationTokenSource cancelled = new();
     private readonly Task<Dictionary<string, ChangelogRange>> lookup;
     private readonly List<ConsumeResult> records = [];
-    private Dictionary<string, long>? positions;
+    private readonly Action wake;
+    private Task validation = Task.CompletedTask;
+    private Dictionary<string, LogPosition>? positions;
     private long restoredRecords;
     private long nextLogMs = Environment.TickCount64 + LogIntervalMs;
 
@@ -23,6 +25,7 @@ internal sealed class TaskRestoration : IDisposable
     {
         (this.instance, this.consumer, Local, IsActive) = (instance, consumer, local, isActive);
         local.Status = new StreamTaskStatus(local.Id, isActive ? StreamTaskPhase.Restoring : StreamTaskPhase.Standby, 0, null);
+        this.wake = wake;
         lookup = LookUpAsync(cancelled.Token);
         lookup.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(wake);
     }
@@ -50,16 +53,24 @@ internal sealed class TaskRestoration : IDisposable
         var ranges = lookup.Block();
         if (positions is null)
         {
-            positions = Local.Align(ranges);
-            consumer.AddPartitions(positions.Select(position => (Local.Changelogs[position.Key], position.Value)));
+            positions = StartReading(Local.Align(ranges));
+            validation = ValidateAsync(positions, cancelled.Token);
+            validation.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(wake);
         }
+
+        if (!validation.IsCompleted)
+        {
+            return false;
+        }
+
+        validation.Block();
 
         var (state, before, lag, hasMoved) = (Local.Open(), restoredRecords, 0L, false);
         foreach (var (store, partition) in Local.Changelogs)
         {
             // The position also passes markers and aborted records, which the offset of the last record would not.
             var (position, end) = consumer.Drain(partition, records, BatchRecords);
-            if (position > positions[store])
+            if (position.Offset > positions[store].Offset)
             {
                 state.Restore(store, CollectionsMarshal.AsSpan(records));
                 (positions[store], hasMoved) = (position, true);
@@ -67,12 +78,12 @@ internal sealed class TaskRestoration : IDisposable
             }
 
             records.Clear();
-            lag += Math.Max(0, Math.Max(ranges[store].End, end ?? 0) - positions[store]);
+            lag += Math.Max(0, Math.Max(ranges[store].End, end ?? 0) - positions[store].Offset);
         }
 
         if (hasMoved)
         {
-            state.Commit(positions);
+            state.Commit(StoreCheckpoints.Encode(positions));
             Local.UpdateOffsetSum();
             StreamsTelemetry.Restored.Add(restoredRecords - before, StreamsTelemetry.Tags(instance.Options.ApplicationId, Local.Id));
         }
@@ -111,6 +122,30 @@ internal sealed class TaskRestoration : IDisposable
             catch (KafkaException error) when (error.IsRetriable)
             {
                 await instance.BackOffAsync($"look up the offsets of task {Local.Id}", error, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private Dictionary<string, LogPosition> StartReading(Dictionary<string, long> offsets)
+    {
+        var starts = StoreCheckpoints.Decode(Local.Open(), offsets);
+        consumer.AddPartitions([.. starts.Select(one => KeyValuePair.Create(Local.Changelogs[one.Key], OffsetAndMetadata.Of(one.Value)))]);
+        return starts;
+    }
+
+    /// <summary>A store without lag completes before its first fetch, which would otherwise validate it.</summary>
+    private async Task ValidateAsync(Dictionary<string, LogPosition> starts, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                await instance.Topics.ValidateAsync(Local.Changelogs, starts, cancellation).ConfigureAwait(false);
+                return;
+            }
+            catch (KafkaException error) when (error.IsRetriable)
+            {
+                await instance.BackOffAsync($"validate the state of task {Local.Id}", error, cancellation).ConfigureAwait(false);
             }
         }
     }

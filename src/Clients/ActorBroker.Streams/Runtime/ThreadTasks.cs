@@ -33,7 +33,7 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
 
     /// <summary>Gets whether an input has moved since the last commit.</summary>
     public bool HasAdvanced =>
-        running.Exists(static task => Array.Exists(task.Inputs, static input => input.NextOffset != input.CommittedOffset));
+        running.Exists(static task => Array.Exists(task.Inputs, static input => input.NextOffset != input.Committed.Offset));
 
     public bool IsCaughtUp =>
         running.TrueForAll(static task => Array.TrueForAll(task.Inputs, static input => input.IsEmpty && input.IsCaughtUp));
@@ -126,23 +126,28 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
 
         output.Flush();
         commitOffsets(offsets);
+        if (changed.Exists(task => held[task.Id].Changelogs.Count > 0))
+        {
+            instance.Topics.RefreshEpochsAsync(instance.Aborted).Block();
+        }
+
         foreach (var task in changed)
         {
             LastUsed = held[task.Id];
-            var changelogOffsets = new Dictionary<string, long>();
+            var changelogOffsets = new Dictionary<string, LogPosition>();
             foreach (var (store, partition) in LastUsed.Changelogs)
             {
                 if (output.TryTakeEndOffset(partition, out var offset))
                 {
-                    changelogOffsets[store] = offset;
+                    changelogOffsets[store] = new(Guid.Empty, instance.Topics.Cluster.Snapshot.LeaderEpochOf(partition), offset);
                 }
             }
 
-            task.CompleteCommit(changelogOffsets);
+            task.CompleteCommit(StoreCheckpoints.Encode(changelogOffsets));
             LastUsed.UpdateOffsetSum();
             foreach (var input in task.Inputs.Where(static input => input.Node.SourceTopics[0].IsInternal))
             {
-                instance.PurgeableOffsets[input.Partition] = input.CommittedOffset;
+                instance.PurgeableOffsets[input.Partition] = input.Committed.Offset;
             }
         }
     }
@@ -163,12 +168,8 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
             if (input.IsEmpty)
             {
                 var (position, end) = Drain(input);
-                if (position >= 0 && consumer.TopicIdOf(input.Partition, position) is var id && id != Guid.Empty)
-                {
-                    input.TopicId = id;
-                }
-
-                (input.Position, input.IsCaughtUp) = (position < 0 ? input.Position : position, position >= end);
+                input.Follow(position);
+                input.IsCaughtUp = position.Offset >= end;
                 hasRecords |= !input.IsEmpty;
             }
         }
@@ -176,7 +177,7 @@ internal sealed class ThreadTasks(StreamsInstance instance, int number, Action w
         return hasRecords;
     }
 
-    private (long Position, long? End) Drain(TaskInput input)
+    private (LogPosition Position, long? End) Drain(TaskInput input)
     {
         try
         {

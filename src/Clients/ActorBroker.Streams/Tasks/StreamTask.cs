@@ -62,7 +62,7 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
 
     public bool IsCommitRequested { get; private set; }
 
-    public bool NeedsCommit => hasRunCallbacks || Array.Exists(Inputs, static input => input.NextOffset != input.CommittedOffset);
+    public bool NeedsCommit => hasRunCallbacks || Array.Exists(Inputs, static input => input.Next != input.Committed);
 
     public long NextPunctuationMs => clockPunctuations.NextDueMs;
 
@@ -145,11 +145,8 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
         graph.PrepareCommit();
         foreach (var input in Inputs)
         {
-            input.CommittedOffset = input.NextOffset;
-            offsets[input.Partition] = new(input.NextOffset, Metadata: CommitMetadataCodec.Encode(input.TimeMs, Clocks, out var isExact))
-            {
-                TopicId = input.TopicId,
-            };
+            input.Committed = input.Next;
+            offsets[input.Partition] = OffsetAndMetadata.Of(input.Next, CommitMetadataCodec.Encode(input.TimeMs, Clocks, out var isExact));
             if (!isExact)
             {
                 Warn(input.Node.Name, "Too many operators have different stream times, so a restart may reopen some closed windows.");
@@ -231,15 +228,15 @@ internal sealed class StreamTask : ProcessorHost, IStateHost, IDisposable
         var node = subtopology.Nodes.First(node => node.SourceTopics.Any(topic => topic.Resolve(ApplicationId) == partition.Topic));
         var isKeyed = Environment.PartitionCountOf is not null && !node.SourceTopics[0].IsInternal
             && subtopology.StoresOf(subtopology.Reachable(node.Name)).Any();
-        return new TaskInput(partition, node, graph.Inputs[partition.Topic])
+        var input = new TaskInput(partition, node, graph.Inputs[partition.Topic])
         {
             Barriers = new AsyncBarriers(subtopology, graph).Before(node),
-            Position = start.Offset,
-            TopicId = start.TopicId,
-            CommittedOffset = start.Offset,
+            Committed = start.Position,
             TimeMs = CommitMetadataCodec.Decode(start.Metadata, Clocks),
             NextKeyCheckOffset = isKeyed ? 0 : long.MaxValue,
         };
+        input.Follow(start.Position);
+        return input;
     }
 
     private bool TryDecodeHead(TaskInput input)

@@ -67,4 +67,11 @@ internal static partial class StreamsTrace
         + "If the topic was recreated or its offsets expired, the state still includes the earlier records; reset the application to "
         + "discard it.")]
     public static partial void StateWithoutOffset(ILogger log, StreamTaskId task, TopicPartition partition, long offset);
+
+    [LoggerMessage(8030, LogLevel.Warning, "Failed to store the id of {Source} in {Topic}: {Reason}. If the source is recreated while the "
+        + "application is stopped, auto.offset.reset=latest skips its first records. Allow the application to create and use that topic.")]
+    public static partial void OriginNotStored(ILogger log, string source, string topic, string reason);
+
+    [LoggerMessage(8031, LogLevel.Warning, "The topic of {Partition} was recreated, so it is read from its start")]
+    public static partial void SourceRecreated(ILogger log, TopicPartition partition);
 }

@@ -23,8 +23,11 @@ internal sealed class TaskInput(TopicPartition partition, NodeDefinition node, I
     /// <summary>Gets or sets the offset after the buffered records and any transaction markers that follow them.</summary>
     public long Position { get; set; }
 
-    /// <summary>Gets or sets the id of the topic to which <see cref="Position"/> belongs; empty if it is unknown.</summary>
-    public Guid TopicId { get; set; }
+    /// <summary>Gets the id of the topic to which <see cref="Position"/> belongs; empty if it is unknown.</summary>
+    public Guid TopicId { get; private set; }
+
+    /// <summary>Gets the leader epoch of <see cref="Position"/>, or -1.</summary>
+    public int LeaderEpoch { get; private set; } = LogPosition.NoEpoch;
 
     /// <summary>Gets or sets whether the partition is known to have no records at <see cref="Position"/>.</summary>
     public bool IsCaughtUp { get; set; }
@@ -43,7 +46,7 @@ internal sealed class TaskInput(TopicPartition partition, NodeDefinition node, I
 
     public int CheckedKeys { get; set; }
 
-    public long CommittedOffset { get; set; }
+    public LogPosition Committed { get; set; }
 
     public bool IsEmpty => Records.Count == 0;
 
@@ -51,6 +54,18 @@ internal sealed class TaskInput(TopicPartition partition, NodeDefinition node, I
 
     /// <summary>Gets the offset of the next unprocessed record.</summary>
     public long NextOffset => IsEmpty ? Position : Head.Offset;
+
+    /// <summary>Gets the position of the next unprocessed record.</summary>
+    public LogPosition Next => new(TopicId, LeaderEpoch, NextOffset);
+
+    /// <summary>Adopts the consumer's position, unless that is being reset.</summary>
+    public void Follow(LogPosition position)
+    {
+        if (position.Offset >= 0)
+        {
+            (TopicId, LeaderEpoch, Position) = position;
+        }
+    }
 
     public void RemoveHead()
     {

@@ -52,6 +52,7 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
                 State("queues.topic", options.Queues.Topic) with { IsPrivileged = true },
                 State("queues.topic", options.Queues.DelayTopicPrefix) with { Match = InventoryMatch.Prefix },
                 new(Owns, Group, options.Queues.DelayTopicPrefix, InventoryMatch.Prefix),
+                new(Owns, Group, options.Queues.HubGroupPrefix, InventoryMatch.Prefix),
                 new(Owns, Group, options.Queues.FeedGroupPrefix, InventoryMatch.Prefix)),
             Service(
                 Mqtt,

@@ -48,4 +48,7 @@ internal sealed record QueueServiceOptions
 
     /// <summary>Gets the start of the ids of the groups that store the positions of topic feeds.</summary>
     public string FeedGroupPrefix => $"{Topic}-feed-";
+
+    /// <summary>Gets the prefix of the groups that store how far the readers of event hubs have come.</summary>
+    internal string HubGroupPrefix => $"{Topic}-hub-";
 }

@@ -6,6 +6,9 @@ namespace ActorBroker.Model.Services;
 /// </summary>
 internal sealed class GatewayConnector(INodeGateway gateway, CallerIdentity caller)
 {
+    /// <summary>Gets the callback through which every consumer on this transport reports a break to the node's log.</summary>
+    public Action<LogBreak>? OnBreak { get; init; }
+
     private ClusterClock? Clock => gateway.Clock;
 
     /// <summary>Returns the cluster's clock if a client with this callback runs inside a clustered node; otherwise null.</summary>

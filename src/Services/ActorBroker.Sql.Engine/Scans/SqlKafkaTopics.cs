@@ -121,8 +121,11 @@ internal sealed class SqlKafkaTopics(ClientOptions client, SqlLimits limits) : I
 
     private sealed class ConsumerCursor(KafkaConsumer consumer) : ISqlCursor
     {
-        public (long Position, long? End) Read(TopicPartition partition, List<ConsumeResult> records) =>
-            consumer.Drain(partition, records, maxCount: 500);
+        public (long Position, long? End) Read(TopicPartition partition, List<ConsumeResult> records)
+        {
+            var (position, end) = consumer.Drain(partition, records, maxCount: 500);
+            return (position.Offset, end);
+        }
 
         public void Remove(TopicPartition partition) => consumer.RemovePartitions([partition]);
 

@@ -190,7 +190,18 @@ internal sealed class SqlQueryInstance(
         options.ShutdownTimeout = ShutdownTimeout;
         options.IsPaused = () => IsPaused() || IsOutdated;
         options.OnError = Handle;
+        options.OnBreak = OnBreak;
         return options;
+    }
+
+    /// <summary>Lists lost input among the query's errors. The query keeps running, and Streams logs the warning.</summary>
+    private void OnBreak(LogBreak found)
+    {
+        if (found.Kind == LogBreakKind.Deleted)
+        {
+            var nowMs = environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            errors = [.. errors.TakeLast(MaxErrors - 1), new(nowMs, $"The query has skipped input: {found}.", IsUserError: true)];
+        }
     }
 
     private void Resize(long changeBytes)

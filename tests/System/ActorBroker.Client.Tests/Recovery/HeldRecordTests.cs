@@ -246,7 +246,7 @@ public sealed class HeldRecordTests(HeldRecordTests.Cluster cluster) : IClassFix
             Options("range", ("allow.auto.create.topics", "false"), ("metadata.max.age.ms", "100")));
         consumer.Assign(new Dictionary<TopicPartition, long> { [new(topic, 0)] = 3 });
         consumer.Pause(consumer.Assignment);
-        await Eventually.Holds(() => consumer.TopicIdOf(new(topic, 0), 3) != Guid.Empty);
+        await Eventually.Holds(() => consumer.FindPosition(new(topic, 0)) is { Offset: 3 } at && at.TopicId != Guid.Empty);
 
         await Kafka.Admin.DeleteTopicsAsync([topic]);
         await CreateAsync(partitions: 1, records: 6);

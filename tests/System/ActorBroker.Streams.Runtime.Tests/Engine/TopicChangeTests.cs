@@ -158,6 +158,27 @@ public sealed class TopicChangeTests(RuntimeCluster cluster) : RuntimeScenario(c
         await UntilAsync(() => Log.Any(line => line.Text.Contains($"{partition}")));
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Latest_skips_the_first_topics_records_but_not_those_of_its_successor()
+    {
+        await CreateAsync(Input);
+        await SendAsync("k", "a");
+        var first = await StartAtLatestAsync();
+        await UntilAsync(async () => await CommittedAsync(Input) == 1);
+        await first.StopAsync();
+        await RecreateAsync("b", "c");
+        await UntilAsync(async () => await CommittedAsync(Input) == 0);
+
+        await StartAtLatestAsync();
+
+        await ExpectAsync("k=b", "k=c");
+
+        Task<StreamsApplication> StartAtLatestAsync() => StartAsync(
+            builder => builder.Stream<string, string>(Input).To(Output),
+            static options => options.ClientProperties["auto.offset.reset"] = "latest");
+    }
+
     private async Task RecreateAsync(params string[] values)
     {
         (await Kafka.Admin.DeleteTopicsAsync([Input]))[0].ThrowIfFailed();
