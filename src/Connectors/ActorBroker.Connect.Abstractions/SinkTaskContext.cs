@@ -1,3 +1,5 @@
+using ActorBroker.Model;
+
 namespace ActorBroker.Connect;
 
 /// <summary>A Kafka partition that a sink reads.</summary>
@@ -17,6 +19,9 @@ public readonly record struct SinkRecord(ConnectRecord Record, SinkPartition Ori
 {
     /// <summary>The consumed record, kept for the dead-letter topic.</summary>
     internal object? Consumed { get; init; }
+
+    /// <summary>The leader epoch in which the record was written, or -1.</summary>
+    internal int LeaderEpoch { get; init; } = LogPosition.NoEpoch;
 }
 
 /// <summary>An offset in the connector's consumer group.</summary>
@@ -84,6 +89,20 @@ public abstract class SinkTaskContext : ConnectorTaskContext
 
     /// <summary>Returns the id of a topic, or null if it has none. A mirror or a restored copy has another id.</summary>
     internal virtual ValueTask<string?> GetTopicIdAsync(string topic, CancellationToken cancellationToken) => default;
+
+    /// <summary>Returns an offset up to the end of the current batch as a position, which the task can store at its destination.</summary>
+    internal virtual LogPosition Locate(SinkPartition partition, long offset) => LogPosition.At(offset);
+
+    /// <summary>Returns the leader epoch of the checkpoint that was last read or committed, or -1.</summary>
+    internal virtual int GetCheckpointEpoch(SinkPartition partition) => LogPosition.NoEpoch;
+
+    /// <summary>Makes the next batch start at a stored position in the current topic, or where its log has diverged.</summary>
+    internal virtual void Seek(SinkPartition partition, LogPosition position) => Seek(partition, position.Offset);
+
+    /// <summary>Returns the position in the current log that corresponds to a stored one, and reports a difference.</summary>
+    /// <exception cref="PermanentConnectException">The position is beyond the log's end, and nothing shows where it diverges.</exception>
+    internal virtual ValueTask<LogPosition> ValidateAsync(
+        SinkPartition partition, LogPosition stored, CancellationToken cancellationToken) => new(stored);
 
     /// <summary>Returns the first offset that a partition still has.</summary>
     internal virtual ValueTask<long> GetLogStartAsync(SinkPartition partition, CancellationToken cancellationToken) => default;

@@ -63,7 +63,7 @@ public sealed class RoomReferencesTests
         ["Connectors.Iceberg"] =
             ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Storage", "Schemas", "Model", "Network", "Records", "S3"],
         ["Connectors.Datagen"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas", "Model"],
-        ["Connectors.Jdbc"] = ["Connect.Abstractions", "Connect.Data"],
+        ["Connectors.Jdbc"] = ["Model", "Connect.Abstractions", "Connect.Data"],
         ["Connectors.Queues"] = ["Connect.Abstractions", "Connect.Data"],
         ["Connectors.Storage"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas", "Model", "Network", "S3"],
         ["Connectors.Http"] = ["Connect.Abstractions", "Connect.Data", "Model", "Network"],

@@ -131,6 +131,7 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
                 var cursor = cursors[partition];
                 await (offset > cursor.Next + 1 ? cursors.CheckGapAsync(cursor, offset, cancellationToken) : Task.CompletedTask);
                 cursor.Next = offset;
+                cursor.LeaderEpoch = task.Locate(partition, offset).LeaderEpoch;
             }
         }
         catch (PermanentConnectException)
@@ -178,6 +179,13 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
                 return;
             }
 
+            if (record.Offset < cursor.Next)
+            {
+                // The log was truncated. The rows in memory are committed with the position in the log that they came from.
+                await CommitAsync(cancellationToken);
+                cursor.Rewind(record.Offset);
+            }
+
             try
             {
                 // The worker's consumer skips deleted records only between fetches, so one check for each run of records finds that.
@@ -188,6 +196,7 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
                 }
 
                 cursor.TimestampMs = Math.Max(cursor.TimestampMs, record.Record.Timestamp ?? -1);
+                cursor.LeaderEpoch = record.LeaderEpoch;
                 await RouteAsync(cursor, record, cancellationToken);
                 cursor.Next = record.Offset + 1;
             }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Tables;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Iceberg.Sink;
 
@@ -34,6 +35,9 @@ internal sealed class PartitionCursor(SinkPartition partition)
 
     /// <summary>Gets or sets the offset after the last record that was handled, or null before the first.</summary>
     public long? Next { get; set; }
+
+    /// <summary>Gets or sets the leader epoch of the last record or marker that was read, or -1.</summary>
+    public int LeaderEpoch { get; set; } = LogPosition.NoEpoch;
 
     /// <summary>Gets or sets the offset up to which all tables are committed.</summary>
     public long? Committed { get; set; }
@@ -72,6 +76,15 @@ internal sealed class PartitionCursor(SinkPartition partition)
         var (id, _) when id == Mirror?.SourceId => Mirror.SwitchOffset ?? long.MaxValue,
         _ => null,
     };
+
+    /// <summary>Lowers the offsets for the group after a truncation, because they would now stand for records that no table has.</summary>
+    public void Rewind(long offset)
+    {
+        Committed = Committed > offset ? offset : Committed;
+        Confirmed = Confirmed > offset ? offset : Confirmed;
+        Stored = Math.Min(Stored, offset);
+        Next = offset;
+    }
 
     private static long? Parse(string text) => long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

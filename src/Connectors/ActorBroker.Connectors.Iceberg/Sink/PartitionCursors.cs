@@ -1,6 +1,7 @@
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Connectors.Iceberg.Tables;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Iceberg.Sink;
 
@@ -110,9 +111,12 @@ internal sealed class PartitionCursors(Lakehouse lake, SinkTaskContext task)
 
         var wasRolledBack = broadcasts && cursor.Stored >= 0 && cursor.Stored < known?.Stored && cursor.Stored < committed;
         cursor.Next = wasRolledBack || (committed is null && cursor.Stored >= 0) ? cursor.Stored : committed ?? cursor.First;
+        cursor.LeaderEpoch = LogPosition.NoEpoch;
         if (cursor.Next is { } start)
         {
-            task.Seek(cursor.Partition, start);
+            // The worker has the epoch of the group's offset.
+            var stored = listed.Select(table => table.StoredPosition(cursor)).Where(position => position?.Offset == start);
+            task.Seek(cursor.Partition, stored.MinBy(static position => position!.Value.LeaderEpoch) ?? LogPosition.At(start));
         }
 
         long? Limit(long? offset, LogVersion? log) => cursor.FindSharedEnd(log) is { } end && end < offset ? end : offset;

@@ -3,6 +3,7 @@ using ActorBroker.Connectors.Iceberg.DataFiles;
 using ActorBroker.Connectors.Iceberg.Format;
 using ActorBroker.Connectors.Iceberg.Rows;
 using ActorBroker.Connectors.Iceberg.Tables;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Iceberg.Sink;
 
@@ -58,12 +59,15 @@ internal sealed class TableWriter
     public long? StoredOffset(PartitionCursor cursor) =>
         Offsets.TryGetValue(cursor.Partition, out var stored) ? cursor.Translate(stored) : null;
 
-    /// <summary>
-    /// Returns whether an earlier commit has a record. Its timestamp can reveal a reused offset that no mirror's history
-    /// explains, as after an unclean election.
-    /// </summary>
+    /// <summary>Returns <see cref="StoredOffset"/> with its leader epoch, which is valid only in the topic that it was read from.</summary>
+    public LogPosition? StoredPosition(PartitionCursor cursor) => StoredOffset(cursor) is { } next && Offsets[cursor.Partition] is var at
+        ? new(Guid.Empty, at.Log?.TopicId == cursor.TopicId ? at.LeaderEpoch : LogPosition.NoEpoch, next)
+        : null;
+
+    /// <summary>Returns whether an earlier commit has a record. Without an epoch, only its timestamp can reveal a reused offset.</summary>
     public bool Contains(PartitionCursor cursor, in SinkRecord record) => !written.ContainsKey(cursor)
-        && record.Offset < StoredOffset(cursor) && (record.Record.Timestamp ?? -1) <= Offsets[cursor.Partition].TimestampMs;
+        && StoredPosition(cursor)?.Covers(record.Offset, record.LeaderEpoch) == true
+        && (record.Record.Timestamp ?? -1) <= Offsets[cursor.Partition].TimestampMs;
 
     /// <summary>Adds a row, after creating or changing the table if necessary, and returns the memory that it takes.</summary>
     /// <exception cref="ConnectDataException">The record does not fit the table.</exception>
@@ -128,9 +132,9 @@ internal sealed class TableWriter
         Offsets = isCommitted ? committed : Offsets;
         return isCommitted;
 
-        // Other tasks raise the timestamp, which a topic's partitions share.
+        // Other tasks raise the timestamp, which a topic's partitions share. Those of release 0.5.0 drop the epoch.
         static TableOffset Mark(Dictionary<SinkPartition, TableOffset> offsets, PartitionCursor cursor) =>
-            offsets.GetValueOrDefault(cursor.Partition) with { TimestampMs = 0 };
+            offsets.GetValueOrDefault(cursor.Partition) with { TimestampMs = 0, LeaderEpoch = 0 };
     }
 
     private void Advance(Dictionary<SinkPartition, TableOffset> offsets, PartitionCursor cursor)
@@ -142,8 +146,11 @@ internal sealed class TableWriter
         if (next is not null)
         {
             var earlier = StoredOffset(cursor) is null ? -1 : offsets[cursor.Partition].TimestampMs;
+            var epoch = cursor.LeaderEpoch < 0 && StoredPosition(cursor) is { } stored
+                ? stored.MoveTo(next.Value).LeaderEpoch
+                : cursor.LeaderEpoch;
             offsets[cursor.Partition] =
-                new(cursor.Origin, next.Value, Math.Max(earlier, cursor.TimestampMs), cursor.TopicId == "" ? null : cursor.Log);
+                new(cursor.Origin, next.Value, Math.Max(earlier, cursor.TimestampMs), cursor.TopicId == "" ? null : cursor.Log, epoch);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Iceberg.Tables;
 
@@ -9,7 +10,9 @@ namespace ActorBroker.Connectors.Iceberg.Tables;
 /// <param name="Origin">The id of the topic in which the offsets were assigned. Copies of that topic have the same offsets.</param>
 /// <param name="TimestampMs">No record before <paramref name="Next"/> in the table is later than this.</param>
 /// <param name="Log">The log that the records were read from, or null if the table does not say.</param>
-internal readonly record struct TableOffset(string Origin, long Next, long TimestampMs, LogVersion? Log = null);
+/// <param name="LeaderEpoch">The leader epoch of <paramref name="Next"/> in that log, or -1.</param>
+internal readonly record struct TableOffset(
+    string Origin, long Next, long TimestampMs, LogVersion? Log = null, int LeaderEpoch = LogPosition.NoEpoch);
 
 /// <summary>Identifies a partition's log for as long as none of its offsets is reused.</summary>
 /// <param name="TopicId">The topic's id in its cluster.</param>
@@ -32,7 +35,8 @@ internal static class TableOffsets
             new SinkPartition((string)topic!["topic"]!, int.Parse(entry.Key, CultureInfo.InvariantCulture)),
             new TableOffset(
                 (string)topic["id"]!, (long)entry.Value!, (long)topic["timestamp"]!,
-                (string?)topic["log"] is { } log ? new LogVersion(log, (int?)topic["truncated"] ?? -1) : null)))
+                (string?)topic["log"] is { } log ? new LogVersion(log, (int?)topic["truncated"] ?? -1) : null,
+                (int?)topic["epochs"]?[entry.Key] ?? LogPosition.NoEpoch)))
         .ToDictionary();
 
     public static string Format(Dictionary<SinkPartition, TableOffset> offsets) => new JsonArray(
@@ -51,6 +55,12 @@ internal static class TableOffsets
                 if (topic.Key.Log is { } log)
                 {
                     (json["log"], json["truncated"]) = (log.TopicId, log.TruncationEpoch);
+                }
+
+                if (topic.Any(static entry => entry.Value.LeaderEpoch >= 0))
+                {
+                    json["epochs"] = new JsonObject(topic.Select(static entry =>
+                        KeyValuePair.Create(ManifestFiles.Text(entry.Key.Partition), (JsonNode?)entry.Value.LeaderEpoch)));
                 }
 
                 return json;

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Jdbc.Databases;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Jdbc.Sink;
 
@@ -37,12 +38,29 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
         // The group is ahead of the table if the database was restored from a backup.
         await database.OpenAsync(cancellationToken);
         await offsetTable.CreateAsync(cancellationToken);
+        task.SetProblem("offsets.table", offsetTable.Problem);
         await database.BeginAsync(null, cancellationToken);
         var stored = await offsetTable.LockAsync(partitions, cancellationToken);
         await database.CommitAsync(cancellationToken);
+        Dictionary<SinkPartition, LogPosition?> valid = [];
         foreach (var partition in partitions.Where(stored.ContainsKey))
         {
-            task.Seek(partition, stored[partition]);
+            var position = await task.ValidateAsync(partition, stored[partition], cancellationToken);
+            task.Seek(partition, position);
+            if (position != stored[partition])
+            {
+                valid[partition] = position;
+            }
+        }
+
+        if (valid.Count > 0)
+        {
+            // No row was locked during the validation, so the previous owner may have written meanwhile.
+            await database.BeginAsync(null, cancellationToken);
+            var current = await offsetTable.LockAsync(valid.Keys, cancellationToken);
+            var unchanged = valid.Where(one => current.GetValueOrDefault(one.Key) == stored[one.Key]).ToDictionary();
+            await offsetTable.StoreAsync(unchanged, cancellationToken);
+            await database.CommitAsync(cancellationToken);
         }
     }
 
@@ -86,7 +104,9 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
         {
             await database.OpenAsync(cancellationToken, retry: false);
             await offsetTable.CreateAsync(cancellationToken);
-            await offsetTable.StoreAsync(offsets, cancellationToken);
+            var positions = offsets.ToDictionary(
+                static one => one.Key, static one => one.Value is { } offset ? LogPosition.At(offset) : default(LogPosition?));
+            await offsetTable.StoreAsync(positions, cancellationToken);
         }
 
         return true;
@@ -193,13 +213,7 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
         await database.BeginAsync(null, cancellationToken);
         if (offsetTable is not null)
         {
-            var stored = await offsetTable.LockAsync(records.Select(static record => record.Origin).Distinct(), cancellationToken);
-            rows.RemoveAll(row => row.Record.Offset < stored.GetValueOrDefault(row.Record.Origin));
-            var ends = records.AggregateBy(
-                static record => record.Origin,
-                partition => (long?)stored.GetValueOrDefault(partition),
-                static (end, record) => Math.Max(end ?? 0, record.Offset + 1));
-            await offsetTable.StoreAsync(ends.ToDictionary(), cancellationToken);
+            await ClaimAsync(offsetTable, records, rows, cancellationToken);
         }
 
         // Grouping by table can violate a foreign key, so the second attempt keeps the records' order.
@@ -212,6 +226,20 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
         // The rows are locked by now. If the task pauses after this check, its successor's writes to them wait for the commit.
         await task.ConfirmLeaseAsync(cancellationToken);
         await database.CommitAsync(cancellationToken);
+    }
+
+    /// <summary>Removes the rows that the database already has, and stores the positions after the others.</summary>
+    private async Task ClaimAsync(
+        SinkOffsetTable table, IReadOnlyList<SinkRecord> records, List<JdbcRow> rows, CancellationToken cancellationToken)
+    {
+        var last = records.AggregateBy(static record => record.Origin, default(SinkRecord), static (_, record) => record).ToDictionary();
+        var ends = last.ToDictionary(static one => one.Key, one => (LogPosition?)task.Locate(one.Key, one.Value.Offset + 1));
+        var stored = await table.LockAsync(last.Keys, cancellationToken);
+        rows.RemoveAll(row => IsStored(row.Record));
+        await table.StoreAsync(ends.Where(end => !IsStored(last[end.Key])).ToDictionary(), cancellationToken);
+
+        bool IsStored(SinkRecord record) => stored.TryGetValue(record.Origin, out var position)
+            && position.Covers(record.Offset, record.LeaderEpoch) && position.MayBeIn(ends[record.Origin]!.Value.TopicId);
     }
 
     private async Task<List<JdbcRow>> MapAsync(IReadOnlyList<SinkRecord> records, bool isolatesErrors, CancellationToken cancellationToken)

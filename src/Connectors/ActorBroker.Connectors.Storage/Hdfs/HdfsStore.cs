@@ -65,6 +65,14 @@ internal sealed class HdfsStore(WebHdfsClient hdfs, FileLayout layout, string lo
         return ends;
     }
 
+    public async Task<bool> RegisterLogAsync(string topic, string log, CancellationToken cancellationToken)
+    {
+        var directory = StoragePath.Join(layout.Root, "+tmp", "+logs", StoragePath.Escape(topic));
+        await hdfs.CallAsync(HttpMethod.Put, $"{directory}/{log}", "MKDIRS", cancellationToken);
+        var response = await hdfs.CallAsync(HttpMethod.Get, directory, "LISTSTATUS_BATCH", cancellationToken);
+        return response?["DirectoryListing"]?["partialListing"]?["FileStatuses"]?["FileStatus"]?.AsArray().Count is not > 1;
+    }
+
     public IAsyncEnumerable<string> ListPublishedAsync(string directory, CancellationToken cancellationToken) =>
         ListFilesAsync(directory, cancellationToken).Select(static path => path.TrimStart('/'));
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Connect;
+using ActorBroker.Model;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connectors.Storage.Writing;
@@ -42,6 +43,9 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
     /// <summary>Gets the committed offset from before the recovery, at which the consumer starts unless the log ends below it.</summary>
     public long FirstCheckpoint { get; private set; } = long.MaxValue;
 
+    /// <summary>Gets the leader epoch of that checkpoint, which also covers the files that it lists; -1 if it has none.</summary>
+    public int Epoch { get; private set; } = LogPosition.NoEpoch;
+
     /// <summary>Returns the metadata of an offset below which all records are stored.</summary>
     public string Describe(long offset) => topicId is null ? "" : Describe(topicId, offset);
 
@@ -49,6 +53,7 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
     public async Task<long> RecoverAsync(string? currentTopicId, PublishedFiles files, CancellationToken cancellationToken)
     {
         var (offset, metadata) = await task.GetCheckpointAsync(partition, cancellationToken) ?? new(0, "");
+        Epoch = FirstCheckpoint == long.MaxValue ? task.GetCheckpointEpoch(partition) : Epoch;
         FirstCheckpoint = Math.Min(FirstCheckpoint, offset);
         Reset();
         (topicId, HasRewound, starts) = (currentTopicId, false, []);
@@ -95,8 +100,14 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
     }
 
     /// <summary>Call it when offsets repeat. With the id of a deleted topic, the next owner would take the offset for a copy.</summary>
-    public async Task RefreshTopicAsync(CancellationToken cancellationToken) =>
+    public async Task RefreshTopicAsync(CancellationToken cancellationToken)
+    {
         topicId = await task.GetTopicIdAsync(partition.Topic, cancellationToken);
+        if (topicId is not null)
+        {
+            await store.RegisterLogAsync(partition.Topic, $"{topicId}-reused", cancellationToken);
+        }
+    }
 
     /// <summary>After a retriable failure, call it again with the same arguments.</summary>
     public async Task CommitAsync(long first, long next, StagedFile[] files, CancellationToken cancellationToken)
@@ -218,7 +229,8 @@ internal sealed class FileCommitter(SinkPartition partition, FileLayout layout, 
                 + $"which start at the committed offset or later, to write all again. To skip them, set the offset to {intent.Next}.");
     }
 
-    private async Task ConcludeAsync(long next, CancellationToken cancellationToken)
+    /// <summary>Commits an offset below which all records are stored.</summary>
+    public async Task ConcludeAsync(long next, CancellationToken cancellationToken)
     {
         await task.CommitAsync(partition, new(next, Describe(next)), cancellationToken);
         if (manifest is not null)

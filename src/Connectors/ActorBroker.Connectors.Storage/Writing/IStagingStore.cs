@@ -38,6 +38,9 @@ internal interface IStagingStore : IDisposable
     /// <summary>Returns the offset after each partition's published files, as far as their names reveal it.</summary>
     Task<Dictionary<SinkPartition, long>> FindEndOffsetsAsync(string topic, CancellationToken cancellationToken);
 
+    /// <summary>Notes a log from which a topic's files are written. Returns false if their names also have another log's offsets.</summary>
+    Task<bool> RegisterLogAsync(string topic, string log, CancellationToken cancellationToken) => Task.FromResult(true);
+
     /// <summary>Lists the paths of the published files below a directory, which may be missing.</summary>
     IAsyncEnumerable<string> ListPublishedAsync(string directory, CancellationToken cancellationToken);
 

@@ -1,5 +1,6 @@
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Storage.Formats;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Storage.Writing;
 
@@ -17,6 +18,7 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
     private long firstOffset;
     private long nextOffset;
     private long skipBelow;
+    private LogPosition? resumedAt;
     private long resetBelow;
     private long? truncatedAt;
     private long startTime;
@@ -34,8 +36,13 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
 
     private IEnumerable<StagedFile> Uploads => Files.Select(static file => file.Staged).OfType<StagedFile>();
 
-    public void ResumeAt(long offset) =>
-        (nextOffset, skipBelow, resetBelow, IsRecovered) = (offset, offset, Math.Min(committer.FirstCheckpoint, offset), true);
+    public void ResumeAt(LogPosition position)
+    {
+        nextOffset = skipBelow = position.Offset;
+        resetBelow = Math.Min(committer.FirstCheckpoint, position.Offset);
+        resumedAt = position;
+        IsRecovered = true;
+    }
 
     /// <summary>Prepares for a second delivery of the current batch.</summary>
     public void ExpectRedelivery() => skipBelow = truncatedAt ?? nextOffset;
@@ -48,7 +55,7 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
     public async ValueTask WriteAsync(SinkRecord record, long now, SinkTaskContext task, CancellationToken cancellationToken)
     {
         // A first record below the committed offset shows that the log ended before that offset, so later offsets are reused.
-        if (record.Offset < skipBelow && record.Offset >= resetBelow)
+        if (record.Offset < skipBelow && record.Offset >= resetBelow && resumedAt?.Covers(record.Offset, record.LeaderEpoch) != false)
         {
             return;
         }
@@ -57,12 +64,8 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
         {
             // The log was truncated or recreated.
             truncatedAt = record.Offset;
-            if (records > 0)
-            {
-                await CommitAsync(cancellationToken);
-            }
-
             await committer.RefreshTopicAsync(cancellationToken);
+            await (records > 0 ? CommitAsync(cancellationToken) : committer.ConcludeAsync(record.Offset, cancellationToken));
         }
 
         OutputFile[] files = [];
@@ -75,6 +78,7 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
             await task.ReportAsync(record, error, cancellationToken);
         }
 
+        resumedAt = null;
         (nextOffset, skipBelow, resetBelow, truncatedAt) = (record.Offset + 1, 0, 0, null);
         foreach (var file in files)
         {
@@ -113,7 +117,10 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
     {
         committing = true;
         await FileCommitter.ForEachAsync(Files, (file, token) => file.StageAsync(store, token), cancellationToken);
-        await committer.CommitAsync(firstOffset, nextOffset, [.. Uploads], cancellationToken);
+
+        // After a truncation, the files' own offsets would make the next owner skip the records that have replaced them.
+        var next = truncatedAt ?? nextOffset;
+        await committer.CommitAsync(Math.Min(firstOffset, next), next, [.. Uploads], cancellationToken);
         Dispose();
         directories.Clear();
         (records, committing, MemoryBytes) = (0, false, 0);

@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connectors.Storage.Writing;
 
@@ -156,11 +157,12 @@ internal abstract class StorageSink<TOptions> : SinkConnector<TOptions>
                 records = writer.Committer.HasRewound ? [.. records.Where(record => record.Origin != partition)] : records;
             }
 
-            var stored = await store!.FindEndOffsetsAsync(topic.Key, cancellationToken);
+            var hasOneLog = topicId is null || await store!.RegisterLogAsync(topic.Key, topicId, cancellationToken);
+            var stored = hasOneLog ? await store!.FindEndOffsetsAsync(topic.Key, cancellationToken) : [];
             foreach (var (partition, writer) in topic)
             {
                 var offset = Math.Max(committed[partition], stored.GetValueOrDefault(partition));
-                writer.ResumeAt(offset);
+                writer.ResumeAt(offset > committed[partition] ? LogPosition.At(offset) : new(Guid.Empty, writer.Committer.Epoch, offset));
                 if (offset > committed[partition])
                 {
                     StorageSinkTrace.SkippingStored(Context.Logger, partition, offset);

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Model;
 
 namespace ActorBroker.Connect.Runtime;
 
@@ -14,8 +15,9 @@ internal sealed record ClientAccess(IReadOnlyDictionary<string, string> Properti
     public ProducerOptions CreateProducerOptions(Dictionary<string, string> settings, bool isolatesInvalidRecords = false) =>
         new(Merge(settings)) { Connect = Connect, IsolatesInvalidRecords = isolatesInvalidRecords };
 
-    public ConsumerOptions CreateConsumerOptions(Dictionary<string, string> settings, Func<long>? bufferLimit = null) =>
-        new(Merge(settings)) { Connect = Connect, BufferLimit = bufferLimit };
+    public ConsumerOptions CreateConsumerOptions(
+        Dictionary<string, string> settings, Func<long>? bufferLimit = null, Action<LogBreak>? onBreak = null) =>
+        new(Merge(settings)) { Connect = Connect, BufferLimit = bufferLimit, OnBreak = onBreak };
 
     private PropertyValues Merge(Dictionary<string, string> settings) => new(Properties.Concat(settings));
 }

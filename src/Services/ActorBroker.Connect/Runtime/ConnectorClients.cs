@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Connect.Offsets;
+using ActorBroker.Model;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Connect.Runtime;
@@ -90,7 +91,7 @@ internal sealed class ConnectorClients : IDisposable
     public KafkaProducer CreateDeadLetterProducer(int task) =>
         new(setup.Access.CreateProducerOptions(Spec.Clients.Producer($"connector-dlq-producer-{Spec.Name}-{task}")));
 
-    public ConsumerOptions CreateSinkOptions(int task, bool readsCommitted)
+    public ConsumerOptions CreateSinkOptions(int task, bool readsCommitted, Action<LogBreak> onBreak)
     {
         var settings = Spec.Clients.Consumer($"connector-consumer-{Spec.Name}-{task}");
         settings["group.id"] = Spec.SinkGroup;
@@ -99,7 +100,7 @@ internal sealed class ConnectorClients : IDisposable
         // The consumer protocol does not let a static member replace a dead one before its session expires.
         var isClassic = !"consumer".Equals(settings.GetValueOrDefault("group.protocol"), StringComparison.OrdinalIgnoreCase);
         settings["group.instance.id"] = isClassic ? Members.InstanceIdOf(task) : "";
-        return setup.Access.CreateConsumerOptions(settings, () => runtime.Memory.ClientBytes);
+        return setup.Access.CreateConsumerOptions(settings, () => runtime.Memory.ClientBytes, onBreak);
     }
 
     /// <summary>Opens a source's offsets, without loading them.</summary>

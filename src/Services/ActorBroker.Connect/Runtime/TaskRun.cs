@@ -156,6 +156,19 @@ internal sealed class TaskRun
         Setup.OnProblems?.Invoke();
     }
 
+    /// <summary>Logs that a sink could not continue at its position. Records that it has missed also appear in its status.</summary>
+    public void Report(LogBreak found)
+    {
+        if (found.Kind == LogBreakKind.Deleted)
+        {
+            SetProblem($"{found.Partition}", $"{found}");
+        }
+        else
+        {
+            TaskTrace.SinkMoved(Log, Handle.Name, found);
+        }
+    }
+
     /// <summary>Masks secrets in a text, and limits its length.</summary>
     public string Sanitize(string text)
     {

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connect.Runtime;
@@ -29,4 +30,7 @@ internal static partial class TaskTrace
 
     [LoggerMessage(7447, LogLevel.Warning, "Task {Task} continues, but has a problem with {Problem}")]
     public static partial void PartFailed(ILogger logger, string task, string problem);
+
+    [LoggerMessage(7455, LogLevel.Warning, "Task {Task} cannot continue at its position: {Reason}")]
+    public static partial void SinkMoved(ILogger logger, string task, LogBreak reason);
 }

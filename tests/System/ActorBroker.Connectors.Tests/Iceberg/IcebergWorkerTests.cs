@@ -79,6 +79,24 @@ public sealed class IcebergWorkerTests : IAsyncLifetime, IDisposable
                 .Contains("offsets 2 to 4 of events-0 were deleted", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Category", "Slow")]
+    public async Task RecordsThatRefillATruncatedLogAreNewWhateverTheirTimestamps(bool losesGroup)
+    {
+        await StartAsync(0, 4);
+        await SetStateAsync("stop", "STOPPED");
+        await Eventually.Holds(async () => !losesGroup || (await kafka.Admin.DeleteGroupsAsync(["connect-lake"]))[0].Succeeded);
+        await kafka.Nodes[0].KillAsync();
+        Assert.True(kafka.Nodes[0].LoseUnsyncedTail("events") > 0);
+        await kafka.Nodes[0].StartAsync();
+        var earlierMs = kafka.Now.AddHours(-1).ToUnixTimeMilliseconds();
+        await ProduceAsync(Enumerable.Range(4, 5).Select(static id => $"{{\"id\":{id}}}"), earlierMs);
+        await SetStateAsync("resume", "RUNNING");
+        await WaitForRowsAsync(9);
+    }
+
     [Fact]
     public async Task TheRecordsBeforeABadOneAreCommittedWhenItFailsTheTask()
     {
@@ -106,13 +124,13 @@ public sealed class IcebergWorkerTests : IAsyncLifetime, IDisposable
 
     private Task ProduceAsync(int first, int count) => ProduceAsync(Enumerable.Range(first, count).Select(static id => $"{{\"id\":{id}}}"));
 
-    private async Task ProduceAsync(IEnumerable<string> values)
+    private async Task ProduceAsync(IEnumerable<string> values, long? timestampMs = null)
     {
         await using var producer =
             new KafkaProducer(new ProducerOptions { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("admin") });
         foreach (var value in values)
         {
-            await producer.ProduceAsync(new ProducerRecord("events", null, value));
+            await producer.ProduceAsync(new ProducerRecord("events", null, value) { TimestampMs = timestampMs });
         }
     }
 

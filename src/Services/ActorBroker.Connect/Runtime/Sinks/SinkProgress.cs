@@ -11,6 +11,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     : SinkTaskContext
 {
     private readonly Dictionary<SinkPartition, PartitionProgress> partitions = [];
+    private readonly HashSet<TopicPartition> received = [];
     private readonly RecordErrorPolicy errors = new(run, clients.Spec.Common);
     private bool hasCommitted;
     private RepeatedOutput closedOutput;
@@ -31,7 +32,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     {
         foreach (var partition in assigned)
         {
-            partitions[partition] = new PartitionProgress();
+            partitions[partition] = new PartitionProgress(new(consumer, ToKafka(partition)));
         }
 
         UpdateGauges();
@@ -67,12 +68,15 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     /// <summary>Forgets the marks that new records are behind, as they are after a truncation of the log.</summary>
     public void Receive(ReadOnlySpan<ConsumeResult> records)
     {
+        received.Clear();
         for (var i = 0; i < records.Length; i++)
         {
-            if ((i == 0 || records[i].Partition != records[i - 1].Partition)
-                && partitions.GetValueOrDefault(FromKafka(records[i].Partition)) is { } progress && records[i].Offset < progress.Written)
+            var (partition, offset) = (records[i].Partition, records[i].Offset);
+            var isFirst = (i == 0 || partition != records[i - 1].Partition) && received.Add(partition);
+            if (isFirst && partitions.GetValueOrDefault(FromKafka(partition)) is { } progress && progress.Positions.Receive(offset))
             {
-                progress.Written = null;
+                progress.First = progress.Next = offset;
+                progress.Written = progress.Committed = null;
             }
         }
     }
@@ -106,9 +110,23 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     /// <summary>Moves past transaction markers, so that the lag reaches zero. All consumed records must have been processed.</summary>
     public void AdvanceToConsumer()
     {
-        foreach (var (partition, progress) in partitions.Where(static entry => entry.Value.Next is not null))
+        foreach (var progress in partitions.Values.Where(static progress => progress.Next is not null))
         {
-            UnlessLost(() => progress.Next = consumer.PositionOf(ToKafka(partition)) ?? progress.Next);
+            progress.Next = progress.Positions.Follow() ?? progress.Next;
+        }
+    }
+
+    /// <summary>Reads the checkpoints whose leader epochs validate the seeks of a task that stores bare offsets.</summary>
+    public async Task LoadSeekEpochsAsync()
+    {
+        var bare = partitions.Where(static entry => entry.Value is { SeekTo.LeaderEpoch: < 0, Positions.Checkpoint: null })
+            .Select(static entry => ToKafka(entry.Key)).ToList();
+        if (bare.Count > 0)
+        {
+            foreach (var (partition, committed) in await consumer.CommittedAsync(bare, run.Aborting))
+            {
+                partitions[FromKafka(partition)].Positions.Checkpoint = committed;
+            }
         }
     }
 
@@ -117,8 +135,8 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     {
         foreach (var (partition, progress) in partitions.Where(static entry => entry.Value.SeekTo is not null))
         {
-            UnlessLost(() => consumer.Seek(ToKafka(partition), progress.SeekTo!.Value));
-            (progress.Next, progress.Written, progress.SeekTo) = (progress.SeekTo, null, null);
+            UnlessLost(() => progress.Positions.Seek(progress.SeekTo!.Value));
+            (progress.Next, progress.Written, progress.SeekTo) = (progress.SeekTo?.Offset, null, null);
             onMoved(partition);
         }
     }
@@ -141,9 +159,13 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         {
             // Committing the same offset again would erase a checkpoint's metadata.
             if (partitions.GetValueOrDefault(partition) is { Next: { } next } progress
-                && Math.Min(allowed, progress.SeekTo ?? next) is >= 0 and var offset && offset != progress.Committed)
+                && Math.Min(allowed, progress.SeekTo?.Offset ?? next) is >= 0 and var offset && offset != progress.Committed)
             {
-                changes[ToKafka(partition)] = new OffsetAndMetadata(offset, Metadata: sink.DescribeOffset(partition, offset));
+                changes[ToKafka(partition)] = progress.Positions.ToCommit(offset, sink.DescribeOffset(partition, offset));
+            }
+            else if (partitions.GetValueOrDefault(partition)?.Positions.CompleteCheckpoint() is { } complete && complete.Offset == allowed)
+            {
+                changes[ToKafka(partition)] = complete;
             }
         }
 
@@ -160,7 +182,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
             var offset = Math.Min(progress.Written!.Value, lost.GetValueOrDefault(ToKafka(partition), long.MaxValue));
             if (offset > (progress.Committed ?? progress.First ?? -1))
             {
-                changes[ToKafka(partition)] = new OffsetAndMetadata(offset);
+                changes[ToKafka(partition)] = progress.Positions.ToCommit(offset, null);
             }
         }
 
@@ -181,7 +203,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     public override void Seek(SinkPartition partition, long offset)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
-        Find(partition).SeekTo = offset;
+        Seek(partition, LogPosition.At(offset));
     }
 
     public override ValueTask ConfirmLeaseAsync(CancellationToken cancellationToken) => new(run.ConfirmLeaseAsync(cancellationToken));
@@ -208,6 +230,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         }
 
         progress.Committed = committed.Offset;
+        progress.Positions.Checkpoint = committed;
         return new SinkCheckpoint(committed.Offset, committed.Metadata ?? "");
     }
 
@@ -217,7 +240,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         var (progress, started) = (Find(partition), run.Time.GetTimestamp());
         await deadLetters.FlushAsync();
         Dictionary<TopicPartition, OffsetAndMetadata> change = [];
-        change[ToKafka(partition)] = new OffsetAndMetadata(checkpoint.Offset, Metadata: checkpoint.Metadata);
+        change[ToKafka(partition)] = progress.Positions.ToCommit(checkpoint.Offset, checkpoint.Metadata);
         try
         {
             // The membership cannot be replaced meanwhile: the consumer rejoins only after its listener has passed the gate.
@@ -229,12 +252,23 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
             throw new RetriableConnectException(error.Message, error);
         }
 
-        SetCommitted(ToKafka(partition), progress, checkpoint.Offset);
+        SetCommitted(ToKafka(partition), progress, change[ToKafka(partition)]);
         run.Statistics.AddCommit(started);
     }
 
     internal override Exception Reject(SinkRecord record, string reason, string skipSetting) =>
         errors.Reject(Stage, new ConnectDataException(reason), (ConsumeResult)record.Consumed!, skipSetting);
+
+    internal override LogPosition Locate(SinkPartition partition, long offset) => Find(partition).Positions.Locate(offset);
+
+    internal override int GetCheckpointEpoch(SinkPartition partition) =>
+        Find(partition).Positions.Checkpoint?.LeaderEpoch ?? LogPosition.NoEpoch;
+
+    internal override void Seek(SinkPartition partition, LogPosition position) => Find(partition).SeekTo = position;
+
+    internal override ValueTask<LogPosition> ValidateAsync(
+        SinkPartition partition, LogPosition stored, CancellationToken cancellationToken) =>
+        new(Find(partition).Positions.ValidateAsync(stored, run, cancellationToken));
 
     internal override void MarkUncertain(SinkRecord record) => Find(record.Origin).Uncertain = record.Offset;
 
@@ -287,7 +321,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         {
             foreach (var (partition, committed) in changes)
             {
-                SetCommitted(partition, partitions[FromKafka(partition)], committed.Offset);
+                SetCommitted(partition, partitions[FromKafka(partition)], committed);
             }
 
             run.Statistics.AddCommit(started);
@@ -295,8 +329,10 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         }
     }
 
-    private void SetCommitted(TopicPartition partition, PartitionProgress progress, long offset)
+    private void SetCommitted(TopicPartition partition, PartitionProgress progress, OffsetAndMetadata committed)
     {
+        var offset = committed.Offset;
+        progress.Positions.Checkpoint = committed;
         run.Handle.DeadLetters.RemoveBefore(partition, offset);
         hasCommitted |= offset > (progress.Committed ?? progress.First ?? -1);
         progress.Committed = offset;
@@ -311,8 +347,10 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
         run.Statistics[TaskCounter.Active] = partitions.Values.Sum(static one => Math.Max(0, one.Next - (one.Committed ?? one.First) ?? 0));
     }
 
-    private sealed class PartitionProgress
+    private sealed class PartitionProgress(SinkPositions positions)
     {
+        public SinkPositions Positions => positions;
+
         public long? First { get; set; }
 
         public long? Next { get; set; }
@@ -325,6 +363,6 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
 
         public long? Committed { get; set; }
 
-        public long? SeekTo { get; set; }
+        public LogPosition? SeekTo { get; set; }
     }
 }

@@ -41,7 +41,7 @@ internal sealed class SinkRunner : IRebalanceListener
     public SinkRunner(TaskRun run, ConnectorClients clients, SinkConnector sink, RecordPipeline pipeline)
     {
         (this.run, this.clients, this.sink, this.pipeline) = (run, clients, sink, pipeline);
-        var options = clients.CreateSinkOptions(run.Setup.Id, sink.ReadsCommitted);
+        var options = clients.CreateSinkOptions(run.Setup.Id, sink.ReadsCommitted, run.Report);
         errors = new RecordErrorPolicy(run, clients.Spec.Common);
         consumer = new KafkaConsumer(options);
         subscription = new SinkSubscription(run, clients, consumer, options, this);
@@ -99,6 +99,7 @@ internal sealed class SinkRunner : IRebalanceListener
             SinkPartition[] added = [.. partitions.Select(SinkProgress.FromKafka)];
             progress.Add(added);
             await run.WriteAsync(() => sink.OpenAsync(added, run.Aborting));
+            await progress.LoadSeekEpochsAsync();
             progress.ApplySeeks(Discard);
         }
     });
@@ -199,7 +200,8 @@ internal sealed class SinkRunner : IRebalanceListener
             {
                 if (pipeline.Apply(await pipeline.ReadAsync(record, cancellation)) is { } converted)
                 {
-                    batch.Add(new SinkRecord(converted, SinkProgress.FromKafka(record.Partition), record.Offset) { Consumed = record });
+                    var origin = SinkProgress.FromKafka(record.Partition);
+                    batch.Add(new SinkRecord(converted, origin, record.Offset) { Consumed = record, LeaderEpoch = record.LeaderEpoch });
                 }
             }
             catch (Exception error) when (errors.Covers(error))
