@@ -30,4 +30,7 @@ internal static partial class CoordinatorTrace
     [LoggerMessage(6201, LogLevel.Warning,
         "share group {GroupId} failed to write dead letters from {Partition} to {Topic}; retrying: {Problem}")]
     public static partial void DeadLettersWait(ILogger logger, string groupId, TopicPartition partition, string? topic, string problem);
+
+    [LoggerMessage(6210, LogLevel.Warning, "Share group {GroupId} cannot continue at its position: {Reason}")]
+    public static partial void ShareMoved(ILogger logger, string groupId, LogBreak reason);
 }

@@ -94,17 +94,19 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
             : throw QueueException.NoVirtualHost(virtualHost);
 
     /// <summary>
-    /// Returns the statistics of all queues by id. A queue is missing if its node is unavailable. It checks no
-    /// permission.
+    /// Returns the statistics of all queues by id. A queue is missing if its node is unavailable, or does not know the end
+    /// of its log yet. It checks no permission.
     /// </summary>
     public async Task<Dictionary<Guid, QueueStats>> ListStatsAsync()
     {
-        var replies = (await Peers.CallAllAsync(new ListQueueStats()).ConfigureAwait(false))
+        var all = await Peers.CallAllAsync(new ListQueueStats()).ConfigureAwait(false);
+        var uncounted = all.SelectMany(static one => one.Reply.Uncounted ?? []).ToHashSet();
+        var replies = all
             .Where(static one => one.Reply.Error is null)
             .ToDictionary(static one => one.Node, static one => one.Reply.Stats!.ToDictionary(static stats => stats.Queue));
         return (from queue in Topology.State.Queues.Values
                 let node = Outlets.Queues.Locate(queue)
-                where replies.ContainsKey(node)
+                where replies.ContainsKey(node) && !uncounted.Contains(queue.Id)
                 select replies[node].GetValueOrDefault(queue.Id) ?? QueueStats.Empty(queue.Id, node))
                     .ToDictionary(static stats => stats.Queue);
     }
@@ -168,7 +170,8 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
             ChangeTopology change => Leader.ChangeAsync(change.Change),
             SyncTopology sync => SyncAsync(sync),
             DeliverReply reply => Task.FromResult(Outlets.Replies.Receive(reply)),
-            ListQueueStats => Task.FromResult(new PeerReply { Stats = [.. Hosts.Active.Select(static one => one.Stats)] }),
+            ListQueueStats => Task.FromResult(
+                new PeerReply { Uncounted = [.. Hosts.Uncounted], Stats = [.. Hosts.Active.Select(static one => one.Stats)] }),
             ListClients => Clients.ListAsync(),
             DisconnectClient disconnect => Task.FromResult(Clients.Disconnect(disconnect)),
             _ => null,

@@ -1,8 +1,11 @@
 using System.Net;
 using System.Text.Json;
 using ActorBroker.Client;
+using ActorBroker.Model;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Services.Runtime;
 
@@ -32,7 +35,9 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
     /// <summary>Gets the value for <see cref="ClientOptions.Connect"/>. It stays valid after the caller is disposed.</summary>
     public Func<string, int, CancellationToken, ValueTask<Stream>> Connect =>
-        new GatewayConnector(gateway, identity).ConnectAsync;
+        new GatewayConnector(gateway, identity) { OnBreak = Report }.ConnectAsync;
+
+    public ILoggerFactory Loggers { private get; init; } = NullLoggerFactory.Instance;
 
     public KafkaAdmin Admin => Shared(static caller => new KafkaAdmin(caller.CreateOptions()));
 
@@ -46,6 +51,9 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
         BootstrapTimeoutMs = AdminTimeoutMs,
         RequestTimeoutMs = AdminTimeoutMs,
     };
+
+    /// <summary>Logs that one of the caller's readers could not continue at its position.</summary>
+    public void Report(LogBreak found) => ServiceTrace.ReaderMoved(Loggers.CreateLogger("ActorBroker.Services"), service, Principal, found);
 
     /// <summary>Returns the caller's single instance of a type, which is disposed with the caller.</summary>
     public T Shared<T>(Func<Caller, T> create)

@@ -68,7 +68,7 @@ internal sealed class PartitionClient : IAsyncDisposable
             var (from, last) = (Math.Max(start, end - distance), default(ConsumeResult));
             for (var next = from; next < end;)
             {
-                var fetched = await FetchAsync(partition, Guid.Empty, next, 0, cancellation).ConfigureAwait(false);
+                var (fetched, _) = await FetchAsync(partition, LogPosition.At(next), 0, cancellation).ConfigureAwait(false);
                 while (fetched.TryNext(out var record) && record.Offset < end)
                 {
                     last = record;
@@ -88,21 +88,27 @@ internal sealed class PartitionClient : IAsyncDisposable
         return null;
     }
 
-    /// <summary>Returns committed records from an offset on, and the offset of the next read.</summary>
-    /// <param name="topicId">The topic's id, so that a later topic with the same name is not read instead.</param>
+    /// <summary>Validates a position, as <see cref="PositionValidator.ValidateAsync"/> does.</summary>
+    public async Task<LogPosition> ValidateAsync(TopicPartition partition, LogPosition position, CancellationToken cancellation)
+    {
+        var positions = new Dictionary<TopicPartition, LogPosition> { [partition] = position };
+        return (await PositionValidator.ValidateAsync(cluster, positions, cancellation).ConfigureAwait(false))[partition];
+    }
+
+    /// <summary>Returns committed records from a position on, and the next position, which is lower if the log has diverged.</summary>
     /// <param name="waitMs">How long to wait for a record, up to a few seconds. Reads that wait share a connection, and take turns.</param>
     /// <exception cref="KafkaException">The read failed, as with <see cref="ErrorCode.OffsetOutOfRange"/>.</exception>
-    public async Task<(List<ConsumeResult> Records, long Next)> ReadAsync(
-        TopicPartition partition, Guid topicId, long offset, int waitMs, CancellationToken cancellation)
+    public async Task<(List<ConsumeResult> Records, LogPosition Next)> ReadAsync(
+        TopicPartition partition, LogPosition from, int waitMs, CancellationToken cancellation)
     {
-        var fetched = await FetchAsync(partition, topicId, offset, waitMs, cancellation).ConfigureAwait(false);
+        var (fetched, next) = await FetchAsync(partition, from, waitMs, cancellation).ConfigureAwait(false);
         List<ConsumeResult> records = [];
         while (fetched.TryNext(out var record))
         {
             records.Add(record);
         }
 
-        return (records, Math.Max(offset, fetched.NextFetchOffset));
+        return (records, next);
     }
 
     /// <summary>Makes a partition reject further batches of an idempotent producer in epoch 0, by writing a marker of epoch 1.</summary>
@@ -164,15 +170,23 @@ internal sealed class PartitionClient : IAsyncDisposable
 
     public ValueTask DisposeAsync() => cluster.DisposeAsync();
 
-    private Task<FetchedRecords> FetchAsync(
-        TopicPartition partition, Guid topicId, long offset, int waitMs, CancellationToken cancellation) => AtLeaderAsync(
+    private Task<(FetchedRecords Records, LogPosition Next)> FetchAsync(
+        TopicPartition partition, LogPosition from, int waitMs, CancellationToken cancellation) => AtLeaderAsync(
         partition,
         waitMs > 0 ? ConnectionPurpose.Fetch : ConnectionPurpose.General,
         async leader =>
         {
+            var (topicId, epoch, offset) = from;
+
+            // Only the leader of the named epoch responds, so its epoch is valid for a position that has none.
+            var currentEpoch = epoch < 0 ? cluster.Snapshot.LeaderEpochOf(partition) : LogPosition.NoEpoch;
             var wanted = new FetchRequest.FetchPartition
             {
-                Partition = partition.Partition, FetchOffset = offset, PartitionMaxBytes = FetchBytes,
+                Partition = partition.Partition,
+                FetchOffset = offset,
+                CurrentLeaderEpoch = currentEpoch,
+                LastFetchedEpoch = epoch,
+                PartitionMaxBytes = FetchBytes,
             };
             var request = new FetchRequest
             {
@@ -187,7 +201,11 @@ internal sealed class PartitionClient : IAsyncDisposable
                 ?? throw new KafkaException(ErrorCode.ThrottlingQuotaExceeded, $"the read of {partition} was throttled");
             KafkaException.ThrowIf(data.ErrorCode, $"failed to read {partition} at offset {offset}");
             var bytes = data.Records is not { } batches ? default : batches.TryGetMemory(out var memory) ? memory : batches.ToArray();
-            return new FetchedRecords(partition, bytes, offset, data.AbortedTransactions, options);
+            var records = new FetchedRecords(partition, bytes, offset, data.AbortedTransactions, options);
+            LogPosition next = data.DivergingEpoch is { EndOffset: >= 0 } end ? new(topicId, end.Epoch, Math.Min(offset, end.EndOffset))
+                : records.NextFetchOffset > offset ? new(topicId, records.LastLeaderEpoch, records.NextFetchOffset)
+                : new(topicId, Math.Max(epoch, currentEpoch), offset);
+            return (records, next);
         },
         cancellation);
 

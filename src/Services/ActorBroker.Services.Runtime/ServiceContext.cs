@@ -11,7 +11,7 @@ namespace ActorBroker.Services.Runtime;
 /// <summary>The node's facilities for one instance of a service.</summary>
 internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFactory loggers, IServiceDirectory services) : IAsyncDisposable
 {
-    private readonly Lazy<Caller> self = new(() => new Caller(CallerIdentity.Node, node.Gateway!, name));
+    private readonly Lazy<Caller> self = new(() => new Caller(CallerIdentity.Node, node.Gateway!, name) { Loggers = loggers });
 
     public string Name => name;
 
@@ -60,7 +60,10 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
 
     /// <summary>Creates a caller for work that outlives a request. The service must dispose it.</summary>
     public Caller CreateCaller(string principal, PrincipalGroups groups, IPAddress address) =>
-        new(new CallerIdentity(principal, address) { Groups = groups, Listener = node.ClientListener.Name }, node.Gateway!, name);
+        new(new CallerIdentity(principal, address) { Groups = groups, Listener = node.ClientListener.Name }, node.Gateway!, name)
+        {
+            Loggers = loggers,
+        };
 
     /// <summary>Returns the schema registry, and starts it if necessary; null if it is disabled.</summary>
     public ValueTask<ISchemaRegistry?> GetRegistryAsync(CancellationToken cancellation) =>

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Model;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Services.Runtime;
@@ -30,4 +31,7 @@ internal static partial class ServiceTrace
 
     [LoggerMessage(7141, LogLevel.Warning, "The {Service} service took over from another cluster: {Note}")]
     public static partial void TookOver(ILogger logger, string service, string note);
+
+    [LoggerMessage(7160, LogLevel.Warning, "A reader of the {Service} service for {Principal} cannot continue at its position: {Reason}")]
+    public static partial void ReaderMoved(ILogger logger, string service, string principal, LogBreak reason);
 }

@@ -2,10 +2,10 @@ using System.Text.Json;
 using ActorBroker.Coordinators;
 using ActorBroker.Coordinators.Sharing;
 using ActorBroker.Engine;
+using ActorBroker.History;
 using ActorBroker.Model;
 using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
-using ActorBroker.History;
 using ActorBroker.Node.Status;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Replicas.Streams;
@@ -110,7 +110,7 @@ internal sealed class NodeFigures : IAsyncDisposable
         return [.. counted.Where(one => image.FindTopic(one.Partition.TopicId) is not null).Select(one => new AcquiredFigures(image.FindTopic(one.Partition.TopicId)!.Name, one.Partition.Partition, one.Records))];
     }
 
-    private long EndOf(PartitionName name) => source.Broker.Partitions.Find(name.Topic, name.Partition) is { IsServing: true } led ? led.HighWatermark.Value : Offset.Unknown.Value;
+    private long EndOf(PartitionName name) => KnownEnd.Of(source.Broker.Partitions.Find(name.Topic, name.Partition)).Value;
 
     private ProcessFigures ProcessOf(Found now)
     {

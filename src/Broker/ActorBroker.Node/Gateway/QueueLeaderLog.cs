@@ -13,9 +13,6 @@ namespace ActorBroker.Node.Gateway;
 /// <summary>Gives a durable queue direct access to its partition and its share state.</summary>
 internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, ShareStates states) : ILeaderLog
 {
-    private const int CatchUpPollMs = 5;
-    private const int MaxCatchUpPolls = 200;
-
     private readonly LeaderEpoch epoch = partition.LeaderEpoch;
     private readonly SharePartitionKey key = new(partition.Id.Topic, new TopicIdPartition(partition.TopicId, 0));
     private ChangeWait? wait;
@@ -36,7 +33,6 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
         { CleanupPolicy: not CleanupPolicy.Delete } => "cleanup.policy is not delete",
         { RetentionMs: >= 0 } or { RetentionBytes: >= 0 } => "retention.ms or retention.bytes can delete unacknowledged messages",
         { RemoteStorageEnable: true } => "remote.storage.enable can move messages out of the queue's reach",
-        { SchemaValidation: not null } => "schema validation applies only to Kafka producers",
         { CompressionType: not (TopicCompression.Producer or TopicCompression.Uncompressed) } =>
             "compression.type applies only to Kafka producers",
         _ when cluster.Image.FindTopic(key.GroupId) is { Partitions.Count: > 1 } => "only the first of its partitions is delivered",
@@ -69,19 +65,28 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
 
     public Task TrimAsync(long offset) => partition.AdvanceLogStartAsync(new Offset(offset), epoch);
 
-    public async Task CatchUpAsync()
+    public LogPosition PositionAt(long offset) => new(partition.TopicId.Value, epoch.Value, offset);
+
+    public long Validate(LogPosition position)
     {
-        for (var (end, polls) = (partition.LogEndOffset, 0); partition.HighWatermark < end && polls < MaxCatchUpPolls; polls++)
+        var offsets = partition.Offsets ?? throw new IOException($"the log of {partition.Id} is closed");
+        return position.MayBeIn(partition.TopicId.Value)
+            ? Math.Min(position.Offset, offsets.SharedEndWith(new LeaderEpoch(position.LeaderEpoch)).Value)
+            : 0;
+    }
+
+    public async Task CatchUpAsync(bool includesPending, CancellationToken cancellation)
+    {
+        var minimum = includesPending ? partition.LogEndOffset : Offset.Zero;
+        if (await KnownEnd.WaitAsync(partition, epoch, minimum, cancellation).ConfigureAwait(false) is null)
         {
-            await Task.Delay(CatchUpPollMs).ConfigureAwait(false);
+            throw new IOException($"this node no longer leads {partition.Id}");
         }
     }
 
     public async Task<ShareProgressState?> ReadProgressAsync()
     {
-        // The first count or purge must include every confirmed message.
-        await CatchUpAsync().ConfigureAwait(false);
-        var reply = await states.AskAsync(key, new ShareStateRequest.Read(default, epoch)).ConfigureAwait(false);
+        var (reply, truncation) = await new ShareTakeover(states, key, partition, epoch).ReadAsync(isQueue: true).ConfigureAwait(false);
         if (reply.Error == CoordinatorError.InvalidRequest)
         {
             return null;
@@ -91,7 +96,7 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
         stateEpoch = state.StateEpoch;
         var ranges = state.Batches.Select(static batch =>
             new ShareProgressRange(batch.First.Value, batch.Last.Value, batch.State.IsFinal(), batch.DeliveryCount));
-        return new(state.StartOffset.Value, state.DeliveryCompleteCount, [.. ranges]);
+        return new(state.StartOffset.Value, state.DeliveryCompleteCount, [.. ranges]) { Break = truncation };
     }
 
     public async Task WriteProgressAsync(ShareProgressState change)

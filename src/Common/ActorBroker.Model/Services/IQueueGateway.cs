@@ -42,6 +42,12 @@ internal interface ILeaderLog : IDisposable
 
     long EndOffset { get; }
 
+    /// <summary>Returns an offset of this leader's log as a position that a later leader can validate.</summary>
+    LogPosition PositionAt(long offset);
+
+    /// <summary>Returns the position's offset, or the earlier one at which this log diverges from the log that was read.</summary>
+    long Validate(LogPosition position);
+
     /// <summary>Gets the topic's settings that a queue cannot work with, as a text; null if there are none.</summary>
     string? UnsafeSettings { get; }
 
@@ -59,10 +65,13 @@ internal interface ILeaderLog : IDisposable
     /// <summary>Deletes the records below an offset. Failures are ignored.</summary>
     Task TrimAsync(long offset);
 
-    /// <summary>Waits up to about a second for a new leader's high watermark, which can lag behind confirmed messages.</summary>
-    Task CatchUpAsync();
+    /// <summary>Waits, without a time limit, until the high watermark covers every record that any leader has confirmed.</summary>
+    /// <param name="includesPending">Whether this leader's own appends so far must be committed too.</param>
+    /// <exception cref="IOException">The leadership has ended.</exception>
+    Task CatchUpAsync(bool includesPending, CancellationToken cancellation);
 
     /// <summary>Returns the group's state, and fences the writes of earlier leaders; null if the group has no state.</summary>
+    /// <remarks>Progress in records that the log has lost is discarded. Call <see cref="CatchUpAsync"/> first.</remarks>
     /// <exception cref="IOException">The state is unavailable, or a later leader has read it.</exception>
     Task<ShareProgressState?> ReadProgressAsync();
 
@@ -88,7 +97,11 @@ internal interface ILogAppendObserver
 /// <summary>The stored progress of a share group in a partition, or a change to it.</summary>
 /// <param name="StartOffset">The first unfinished offset; -1 if it is undecided.</param>
 /// <param name="FinishedCount">The number of finished offsets above it, from which tools compute the lag.</param>
-internal sealed record ShareProgressState(long StartOffset, int FinishedCount, IReadOnlyList<ShareProgressRange> Ranges);
+internal sealed record ShareProgressState(long StartOffset, int FinishedCount, IReadOnlyList<ShareProgressRange> Ranges)
+{
+    /// <summary>Gets the truncation for which the read has discarded progress, if any.</summary>
+    public LogBreak? Break { get; init; }
+}
 
 /// <summary>Offsets with the same state, including both ends.</summary>
 internal readonly record struct ShareProgressRange(long First, long Last, bool IsFinished, short DeliveryCount);

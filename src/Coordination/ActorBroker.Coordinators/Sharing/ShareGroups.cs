@@ -84,7 +84,16 @@ public sealed class ShareGroups(GroupCoordinators groups, ShareStates states)
 
         var results = await Task.WhenAll(starts.Select(async start =>
         {
-            var reply = await states.AskAsync(new SharePartitionKey(groupId, start.Key), new ShareStateRequest.Initialize(default, epoch.StateEpoch, start.Value)).ConfigureAwait(false);
+            // A truncation can have raised the state's epoch without the group's knowledge.
+            var key = new SharePartitionKey(groupId, start.Key);
+            var reply = await states.AskAsync(key, new ShareStateRequest.Read(default, LeaderEpoch.Unknown)).ConfigureAwait(false);
+            if (reply.Error is CoordinatorError.None or CoordinatorError.InvalidRequest)
+            {
+                var stateEpoch = Math.Max(epoch.StateEpoch, (reply.State?.StateEpoch + 1) ?? 0);
+                reply = await states.AskAsync(key, new ShareStateRequest.Initialize(default, stateEpoch, start.Value))
+                    .ConfigureAwait(false);
+            }
+
             return KeyValuePair.Create(start.Key, reply.Error);
         })).ConfigureAwait(false);
         var begun = PartitionSet.Of(results.Where(static result => result.Value == CoordinatorError.None).Select(static result => result.Key));

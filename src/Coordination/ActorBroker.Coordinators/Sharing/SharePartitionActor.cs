@@ -245,6 +245,11 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
             return;
         }
 
+        if (loaded.Break is { } truncation)
+        {
+            CoordinatorTrace.ShareMoved(logger, key.GroupId, truncation);
+        }
+
         var isNew = state.StartOffset == Offset.Unknown;
         if (!IsLeader || loaded.StartOffset == Offset.Unknown)
         {
@@ -272,6 +277,12 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
 
     private SharedRecords Acquire(SharePartition core, AcquireShare asked)
     {
+        if (partition.LogStartOffset is var start && start > core.StartOffset)
+        {
+            CoordinatorTrace.ShareMoved(logger, key.GroupId, LogBreak.Between(partition.Id, core.StartOffset.Value, start.Value));
+            core.DropBelow(start);
+        }
+
         if (reader.Acquire(core, asked.Wanted, asked.MaxBytes, out var isMore) is not { } records)
         {
             Await(core, asked.Signal);

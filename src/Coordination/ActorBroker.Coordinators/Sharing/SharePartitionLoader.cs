@@ -10,14 +10,18 @@ namespace ActorBroker.Coordinators.Sharing;
 /// <param name="State">Null when there was an error.</param>
 /// <param name="Duplicates">The ids that there were; null while records have none.</param>
 /// <param name="StartOffset">Where the group continues or starts; unknown if the log has closed.</param>
-internal sealed record LoadedSharePartition(ShareError Error, ShareState? State, DuplicateWindow? Duplicates, Offset StartOffset = default);
+internal sealed record LoadedSharePartition(ShareError Error, ShareState? State, DuplicateWindow? Duplicates, Offset StartOffset = default)
+{
+    public LogBreak? Break { get; init; }
+}
 
 /// <summary>Finds what a new leader has to know of a share partition.</summary>
 internal static class SharePartitionLoader
 {
     public static async Task<LoadedSharePartition> LoadAsync(SharePartitionKey key, Partition partition, LeaderEpoch epoch, ShareGroupConfig config, SharePartitionParts parts)
     {
-        var reply = await parts.States.AskAsync(key, new ShareStateRequest.Read(default, epoch)).ConfigureAwait(false);
+        var takeover = new ShareTakeover(parts.States, key, partition, epoch);
+        var (reply, truncation) = await takeover.ReadAsync(isQueue: false).ConfigureAwait(false);
         if (reply is not { Error: CoordinatorError.None, State: { } state })
         {
             return new LoadedSharePartition(reply.Error.ToShareError(isReading: true), null, null);
@@ -32,7 +36,7 @@ internal static class SharePartitionLoader
             var start = state.StartOffset == Offset.Unknown && partition.Offsets is { } offsets
                 ? await FindStartAsync(offsets, config, nowMs).ConfigureAwait(false)
                 : state.StartOffset;
-            return new LoadedSharePartition(ShareError.None, state, duplicates, start);
+            return new LoadedSharePartition(ShareError.None, state, duplicates, start) { Break = truncation };
         }
         catch (RemoteReadException)
         {

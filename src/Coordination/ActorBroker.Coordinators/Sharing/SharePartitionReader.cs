@@ -33,7 +33,6 @@ internal sealed class SharePartitionReader(Partition partition, ShareGroupConfig
         var looks = 0;
         for (var now = Now; looks < LooksInARow && core.CanAcquire(now); looks++, now = Now)
         {
-            core.DropBelow(partition.LogStartOffset);
             if (scheduler is not null)
             {
                 var unscheduled = core.FindUnscheduled();

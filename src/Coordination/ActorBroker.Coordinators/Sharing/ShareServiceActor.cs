@@ -28,7 +28,7 @@ internal sealed class ShareServiceActor(ShareStateCoordinators coordinators, Loc
                 coordinators.Send<ShareStateReply>(key.ToString(), request with { Token = CoordinatorCall.NextToken() }, reply => asker.Tell(reply, ActorRefs.NoSender));
                 break;
             case AskPartitionEnd(var partition):
-                Sender.Tell(new PartitionEnd(partitions.Find(partition) is { IsServing: true } led ? led.HighWatermark : Offset.Unknown), Self);
+                Sender.Tell(new PartitionEnd(KnownEnd.Of(partitions.Find(partition))), Self);
                 break;
             case AppendDeadLetters part:
                 if (arriving.Add(part) is { } batch)

@@ -49,7 +49,7 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
     {
         if (leader == self)
         {
-            return partitions.Find(partition) is { IsServing: true } led ? led.HighWatermark : Offset.Unknown;
+            return KnownEnd.Of(partitions.Find(partition));
         }
 
         if (leader == NodeId.None || find(leader) is not { } service)

@@ -5,7 +5,7 @@ namespace ActorBroker.Coordination.ShareGroups;
 
 /// <summary>
 /// Tracks which partitions were added to a topic after a share group started to read it. They start at offset 0,
-/// because the reset policy would skip the records that arrive before the first fetch.
+/// because the reset policy would skip the records that arrive before the first fetch. So do those of a recreated topic.
 /// </summary>
 /// <remarks>
 /// Kafka's record format has no field for the initial partition count, so a load derives it from the oldest record that
@@ -13,6 +13,7 @@ namespace ActorBroker.Coordination.ShareGroups;
 /// </remarks>
 internal sealed class AddedPartitions(ITopicCatalog topics)
 {
+    private readonly Dictionary<string, TopicId> idsByName = [];
     private Dictionary<TopicId, int> initialCounts = [];
     private SharePartitionStates? observed;
 
@@ -30,10 +31,19 @@ internal sealed class AddedPartitions(ITopicCatalog topics)
         initialCounts = states.Begun.Topics.Union(states.Beginning.Topics).ToDictionary(
             static topic => topic,
             topic => initialCounts.TryGetValue(topic, out var count) ? count : InitialCount(states, topic, isLoading));
+        foreach (var (id, name) in states.Names.Where(one => initialCounts.ContainsKey(one.Key)))
+        {
+            idsByName.TryAdd(name, id);
+        }
     }
 
     private int InitialCount(SharePartitionStates states, TopicId topic, bool isLoading)
     {
+        if (states.Names.TryGetValue(topic, out var name) && idsByName.GetValueOrDefault(name, topic) != topic)
+        {
+            return 0;
+        }
+
         if (!states.Begun[topic].Any())
         {
             return states.Beginning[topic].Max() + 1;

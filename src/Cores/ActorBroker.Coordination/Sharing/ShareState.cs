@@ -29,6 +29,10 @@ public sealed record ShareState
     /// <inheritdoc cref="CreatedMs"/>
     public long WrittenMs { get; init; }
 
+    /// <summary>Gets the offset after the last record that is finished or was delivered. A queue's reservation does not count.</summary>
+    internal Offset DeliveredEnd => Batches.Where(static batch => batch.State != DeliveryState.Available || batch.DeliveryCount > 0)
+        .Select(static batch => batch.Last + 1).LastOrDefault(StartOffset);
+
     /// <summary>The state after a change. What is done stays done, also when an earlier change comes again.</summary>
     internal ShareState With(ShareStateUpdate update)
     {

@@ -137,6 +137,11 @@ public sealed class ShareStateCore(SharePartitionKey key, ShareStateSettings set
             var change = new ShareStateUpdate(stored.SnapshotEpoch, read.LeaderEpoch, stored.StartOffset, stored.DeliveryCompleteCount, []);
             Write(change, read, new ShareStateReply(CoordinatorError.None, stored with { LeaderEpoch = read.LeaderEpoch }), nowMs);
         }
+        else if (read.LeaderEpoch == LeaderEpoch.Unknown && updates > 0 && stored.WrittenMs == stored.CreatedMs)
+        {
+            // Updates have no timestamps, but an inspection must show that the state has changed since it was created.
+            Effects.Reply(read.Token, new ShareStateReply(CoordinatorError.None, stored with { WrittenMs = stored.CreatedMs + 1 }));
+        }
         else
         {
             Effects.Reply(read.Token, new ShareStateReply(CoordinatorError.None, stored));

@@ -45,7 +45,7 @@ internal static class HubNodes
         {
             var whole = Hub.Open(user, path, AclOperation.Read);
             return epoch is null
-                ? new HubSource(whole, link, null, null).OpenAsync()
+                ? new HubSource(whole, link, null, null, null).OpenAsync()
                 : throw Invalid($"An epoch needs a partition. Receive from {path}/ConsumerGroups/GROUP/Partitions/ID.");
         }
 
@@ -54,7 +54,7 @@ internal static class HubNodes
         var claim = new PartitionClaim(
             user.Queues.Peers, user.Queues.HubLeaders, user.Context.Time, partition,
             new(hub.TopicId, partition.Partition, group.ToLowerInvariant(), epoch));
-        return new HubSource(hub, link, partition, claim).OpenAsync();
+        return new HubSource(hub, link, partition, claim, new(hub, partition, group.ToLowerInvariant())).OpenAsync();
     }
 
     /// <summary>Describes a hub or a partition.</summary>

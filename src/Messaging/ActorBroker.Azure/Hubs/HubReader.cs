@@ -1,25 +1,21 @@
 using ActorBroker.Azure.Wire;
 using ActorBroker.Client;
 using ActorBroker.Model;
-using ActorBroker.Protocol;
+using ActorBroker.Services.Runtime.Logs;
 
 namespace ActorBroker.Azure.Hubs;
 
 /// <summary>Reads the committed records of one partition, or of all. Use it only in the connection's mailbox.</summary>
 /// <param name="onlyPartition">Null for all partitions, including those that are added later.</param>
-internal sealed class HubReader(Hub hub, TopicPartition? onlyPartition, EventSelector selector) : IAsyncDisposable
+internal sealed class HubReader(Hub hub, TopicPartition? onlyPartition, EventSelector selector, HubBookmark? bookmark) : IAsyncDisposable
 {
-    private const int BufferBytes = 1 << 20;
-    private const int RequestTimeoutMs = 5000;
+    private const int PollMs = 500;
 
-    private static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(500);
-
-    private readonly Dictionary<TopicPartition, long> positions = [];
+    private readonly LogReader reader = new(
+        hub.User.Context, hub.User.Caller, Hub.ClientId, hub.User.Context.Options.Queues.RequestTimeoutMs, found => Report(hub, found));
 
     /// <summary>The partitions that have not reached a start time yet.</summary>
     private readonly HashSet<TopicPartition> early = [];
-
-    private KafkaConsumer? consumer;
 
     /// <summary>Resolves the position, so that the latest one includes every event that is sent afterwards.</summary>
     /// <exception cref="ConditionException">The position is beyond the end.</exception>
@@ -31,112 +27,81 @@ internal sealed class HubReader(Hub hub, TopicPartition? onlyPartition, EventSel
         var times = selector.Start == EventStart.Time
             ? await hub.Client.ListOffsetsAsync(partitions, OffsetSpec.ForTimestamp(selector.From), cancellation)
             : ends;
+        var given = selector.Start == EventStart.Offset && bookmark is not null
+            ? await bookmark.LocateAsync(selector.From, cancellation)
+            : LogPosition.At(selector.From);
+        Dictionary<TopicPartition, LogPosition> positions = [];
         foreach (var partition in partitions)
         {
             positions[partition] = selector.Start switch
             {
-                EventStart.Earliest => starts[partition],
-                EventStart.Offset when selector.From <= ends[partition] => selector.From,
+                EventStart.Earliest => LogPosition.At(starts[partition]),
+                EventStart.Offset when selector.From <= ends[partition] || given.LeaderEpoch >= 0 || !given.MayBeIn(hub.TopicId) => given,
                 EventStart.Offset => throw new ConditionException(
                     Conditions.ArgumentError,
                     $"The supplied position is invalid: it starts at offset {selector.From} of {partition}. The last offset in the " +
                     $"system is '{ends[partition] - 1}'. If the hub was recreated, delete the readers' checkpoints."),
-                _ => times[partition] >= 0 ? times[partition] : ends[partition],
+                _ => LogPosition.At(times[partition] >= 0 ? times[partition] : ends[partition]),
             };
         }
 
         early.UnionWith(selector.Start == EventStart.Time ? partitions : []);
-        SkipDeleted(starts);
-        consumer = CreateConsumer();
-        consumer.Assign(positions);
+        await reader.AddAsync(positions, cancellation);
     }
 
     public Task<Dictionary<TopicPartition, long>> ListEndsAsync(CancellationToken cancellation) =>
         hub.Client.ListOffsetsAsync(ListPartitions(), OffsetSpec.Latest, cancellation);
 
-    public bool HasReached(Dictionary<TopicPartition, long> ends) => ends.All(end => positions.GetValueOrDefault(end.Key) >= end.Value);
+    public bool HasReached(Dictionary<TopicPartition, long> ends) =>
+        ends.All(end => reader.Positions.GetValueOrDefault(end.Key).Offset >= end.Value);
 
     /// <summary>Waits briefly for records, and adds them to a list.</summary>
     public async Task PollAsync(List<ConsumeResult> records, int maxCount, CancellationToken cancellation)
     {
-        try
+        await AddPartitionsAsync(cancellation);
+        foreach (var record in await reader.PollAsync(maxCount, PollMs, cancellation))
         {
-            await AddPartitionsAsync(cancellation);
-            await ConsumeAsync(records, maxCount, cancellation);
-        }
-        catch (KafkaException error) when (error.Error == ErrorCode.OffsetOutOfRange)
-        {
-            if (!SkipDeleted(await hub.Client.ListOffsetsAsync(positions.Keys, OffsetSpec.Earliest, cancellation)))
-            {
-                throw new ConditionException(Conditions.ArgumentError, $"The reader is beyond the end of the log: {error.Message}");
-            }
-
-            consumer!.Assign(positions);
-        }
-    }
-
-    public ValueTask DisposeAsync() => consumer?.DisposeAsync() ?? ValueTask.CompletedTask;
-
-    private TopicPartition[] ListPartitions() => onlyPartition is { } only
-        ? [only]
-        : [.. Enumerable.Range(0, hub.PartitionCount).Select(index => new TopicPartition(hub.Topic, index))];
-
-    private KafkaConsumer CreateConsumer() => new(new ConsumerOptions
-    {
-        BootstrapServers = hub.User.Caller.BootstrapServers,
-        Connect = hub.User.Caller.Connect,
-        ClientId = Hub.ClientId,
-        PushMetrics = false,
-        AllowAutoCreateTopics = false,
-        AutoOffsetReset = AutoOffsetReset.None,
-        ReadCommitted = true,
-        RequestTimeoutMs = RequestTimeoutMs,
-        FetchMaxBytes = BufferBytes,
-        QueuedMaxBytes = BufferBytes,
-    });
-
-    private async Task ConsumeAsync(List<ConsumeResult> records, int maxCount, CancellationToken cancellation)
-    {
-        for (var (count, bytes) = (0, 0L); count < maxCount && bytes < BufferBytes; count++)
-        {
-            if (await consumer!.ConsumeAsync(count == 0 ? PollTimeout : TimeSpan.Zero, cancellation) is not { } record)
-            {
-                // Transaction markers and aborted records must not look unread.
-                positions.Keys.ToList().ForEach(partition => positions[partition] = consumer.PositionOf(partition) ?? positions[partition]);
-                return;
-            }
-
-            positions[record.Partition] = record.Offset + 1;
-            bytes += record.Value?.Length ?? 0;
             if (!early.Contains(record.Partition) || (record.TimestampMs >= selector.From && early.Remove(record.Partition)))
             {
                 records.Add(record);
             }
         }
+
+        // The link fails before it delivers a record of a recreated topic.
+        if (records is [.., var last] && reader.After(last).MayBeIn(hub.TopicId))
+        {
+            bookmark?.Advance(reader.After(last));
+        }
     }
+
+    public ValueTask DisposeAsync() => reader.DisposeAsync();
+
+    private TopicPartition[] ListPartitions() => onlyPartition is { } only
+        ? [only]
+        : [.. Enumerable.Range(0, hub.PartitionCount).Select(index => new TopicPartition(hub.Topic, index))];
 
     private async Task AddPartitionsAsync(CancellationToken cancellation)
     {
-        if (onlyPartition is null && hub.PartitionCount > positions.Count)
+        if (onlyPartition is null && hub.PartitionCount > reader.Positions.Count)
         {
-            var added = await hub.Client.ListOffsetsAsync(ListPartitions().Except(positions.Keys), OffsetSpec.Earliest, cancellation);
-            added.ToList().ForEach(start => positions.Add(start.Key, start.Value));
+            var partitions = ListPartitions().Except(reader.Positions.Keys);
+            var added = await hub.Client.ListOffsetsAsync(partitions, OffsetSpec.Earliest, cancellation);
             early.UnionWith(selector.Start == EventStart.Time ? added.Keys : []);
-            consumer!.Assign(positions);
+            await reader.AddAsync(added.Select(static start => KeyValuePair.Create(start.Key, LogPosition.At(start.Value))), cancellation);
         }
     }
 
-    /// <summary>Continues at the oldest event, because the SDKs' processors cannot recover from an error about their checkpoint.</summary>
-    private bool SkipDeleted(Dictionary<TopicPartition, long> starts)
+    /// <summary>The link stays open, because the SDKs' processors cannot recover from an error about their checkpoint.</summary>
+    private static void Report(Hub hub, LogBreak found)
     {
-        var behind = starts.Where(start => positions[start.Key] < start.Value).ToList();
-        foreach (var (partition, start) in behind)
+        if (found.Kind == LogBreakKind.Deleted)
         {
             var logger = hub.User.Context.Loggers.CreateLogger(HubTrace.Category);
-            HubTrace.EventsDeleted(logger, hub.User.Caller.Principal, positions[partition], start - 1, partition);
-            positions[partition] = start;
+            HubTrace.EventsDeleted(logger, hub.User.Caller.Principal, found.From, found.To - 1, found.Partition);
         }
-
-        return behind.Count > 0;
+        else
+        {
+            hub.User.Caller.Report(found);
+        }
     }
 }

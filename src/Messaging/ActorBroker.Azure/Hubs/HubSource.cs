@@ -35,7 +35,8 @@ internal sealed class HubSource : LinkSource, IAsyncDisposable
 
     /// <param name="partition">Null for all partitions.</param>
     /// <param name="claim">Null for all partitions.</param>
-    public HubSource(Hub hub, ISourceLink link, TopicPartition? partition, PartitionClaim? claim)
+    /// <param name="bookmark">Null for all partitions.</param>
+    public HubSource(Hub hub, ISourceLink link, TopicPartition? partition, PartitionClaim? claim, HubBookmark? bookmark)
     {
         (this.hub, this.link, this.partition, this.claim, filter) = (hub, link, partition, claim, EventSelector.FindFilter(link.Request));
         var selector = EventSelector.Parse(filter.Count == 0 ? null : MapLookup.AsText(filter.Values.First()) ?? "");
@@ -46,7 +47,7 @@ internal sealed class HubSource : LinkSource, IAsyncDisposable
         }
 
         reportsLastEvent = partition is not null && link.Request.DesiredCapabilities?.Contains(new Symbol(LastEventCapability)) == true;
-        (reader, stopping) = (new(hub, partition, selector), CancellationTokenSource.CreateLinkedTokenSource(link.Closing));
+        (reader, stopping) = (new(hub, partition, selector, bookmark), CancellationTokenSource.CreateLinkedTokenSource(link.Closing));
     }
 
     public override bool HasBacklog => backlog.Count > 0;

@@ -17,6 +17,7 @@ internal sealed class SessionCoordinator
     private readonly SubscriptionIndex index;
     private readonly WillPublisher wills;
     private readonly SessionClaims claims;
+    private readonly StreamMarks marks;
 
     /// <summary>The requests that wait for the coordinator to be ready; null once it is.</summary>
     private List<Action>? early = [];
@@ -29,6 +30,8 @@ internal sealed class SessionCoordinator
         (index, wills) = (new(parts), new(parts));
         Sessions = new(parts, index, wills);
         claims = new(parts, Sessions, index, wills);
+        marks = new(parts);
+        Writer.Completing = marks.Save;
     }
 
     public ClusterSessions Sessions { get; }
@@ -120,12 +123,15 @@ internal sealed class SessionCoordinator
             static all => all.Index().All(static one => one.Item is { Topic: not null } && one.Item.Number == one.Index)) ?? [];
         var indexed = StateChanges.Decode(
             context, topic, StateKeys.Indexed, stored.GetValueOrDefault(StateKeys.Indexed), json.Int64Array, static _ => true);
+        marks.Add(StateChanges.Decode(
+            context, topic, StateKeys.Marks, stored.GetValueOrDefault(StateKeys.Marks), json.StreamMarkArray,
+            static all => Array.TrueForAll(all, static mark => mark is not null))?.Where(mark => mark.Stream < streams.Length) ?? []);
         index.Follow(streams, indexed);
         Sessions.Load(stored);
         var ready = EngineContext.NewSignal();
         wills.Load(stored, ready.Task);
         stored.Clear();
-        context.Run((registry = new(parts, index, Sessions, streams, FindUsedOffsets(streams.Length))).RunAsync());
+        context.Run((registry = new(parts, index, Sessions, marks, streams, FindUsedOffsets(streams.Length))).RunAsync());
         context.Run(index.StoreCheckpointsAsync());
         await context.UntilAsync(() => registry.Streams is not null || Writer.IsStopped);
 
@@ -169,7 +175,8 @@ internal sealed class SessionCoordinator
         link.HeardMs = link.IsClosed ? link.HeardMs : context.UptimeMs;
         switch (message)
         {
-            case LinkPing:
+            case LinkPing ping:
+                marks.Add(ping.Diverged ?? []);
                 link.Channel.Send(message);
                 break;
             case ClaimSession claim:

@@ -23,6 +23,9 @@ internal sealed class StateWriter(EngineContext context, IStateLog log)
     /// <summary>Gets when the append in progress started; null if there is none.</summary>
     public long? WritingSinceMs { get; private set; }
 
+    /// <summary>Gets or sets the last decision of each batch that has records.</summary>
+    public Action? Completing { get; set; }
+
     public void Decide(Action decision) => decisions.Enqueue(decision);
 
     /// <summary>Queues a decision that no client waits for.</summary>
@@ -57,6 +60,11 @@ internal sealed class StateWriter(EngineContext context, IStateLog log)
                 || (Changes.Bytes < BackgroundBytes && background.TryDequeue(out next)))
             {
                 next();
+            }
+
+            if (Changes.Records.Count > 0)
+            {
+                Completing?.Invoke();
             }
 
             var (records, done) = (Changes.Records, results);

@@ -9,7 +9,7 @@ namespace ActorBroker.Mqtt.Coordination;
 /// <remarks>When a partition's offsets change their meaning, its stream is closed, so that no stored offset is misread.</remarks>
 /// <param name="used">The highest offsets in the stored state, by stream.</param>
 internal sealed class StreamRegistry(
-    CoordinatorParts parts, SubscriptionIndex index, ClusterSessions sessions, LogStream[] stored, long[] used)
+    CoordinatorParts parts, SubscriptionIndex index, ClusterSessions sessions, StreamMarks marks, LogStream[] stored, long[] used)
 {
     private const int PollMs = 1000;
     private const int MaxEarlierRecords = 100_000;
@@ -109,9 +109,9 @@ internal sealed class StreamRegistry(
             {
                 var start = await Logs.FindStartAsync(stream.ToPartition());
                 starts[stream.Number] = (start, parts.Context.UptimeMs + TrimMs);
-                if (start > known)
+                if (start > known && index.TrimBelow(stream.Number, start) > 0)
                 {
-                    index.TrimBelow(stream.Number, start);
+                    MqttTrace.RecordsLost(parts.Context.Logger, Math.Max(known, stream.Start), start - 1, $"{stream.ToPartition()}");
                 }
             }
         }
@@ -128,7 +128,10 @@ internal sealed class StreamRegistry(
             reached = Math.Max(reached, Math.Max(used.ElementAtOrDefault(stream.Number), parts.Store.Tail.StartOf(stream)));
             var kept = stream.Origin == facts.Origin ? long.MaxValue : facts.CopiedEnds.GetValueOrDefault(partition.Partition);
             var end = kept == 0 ? 0 : Math.Min(kept, await Logs.FindEndAsync(partition, isStable: false));
-            start = stream.Origin != facts.Origin || end < reached || !isWanted ? end : null;
+
+            // The end alone proves nothing, because producers may have refilled the log.
+            var divergence = stream.Origin == facts.Origin ? await marks.FindDivergenceAsync(stream) : null;
+            start = divergence ?? (stream.Origin != facts.Origin || end < reached || !isWanted ? end : null);
             if (start is { } closed)
             {
                 changes.Add(stream with { End = closed });

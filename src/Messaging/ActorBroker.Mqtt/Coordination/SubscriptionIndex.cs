@@ -118,16 +118,21 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
     }
 
     /// <summary>Removes deleted records from the backlogs that no node is reading, so that they do not take the room of new ones.</summary>
-    public void TrimBelow(int stream, long start)
+    /// <returns>The number of lost messages.</returns>
+    public long TrimBelow(int stream, long start)
     {
+        var total = 0L;
         foreach (var entry in own.Values.Concat(groups.Values).Where(static entry => entry.Session?.Holder is null))
         {
             if ((entry.Session?.Backlog.TrimBelow(stream, start) ?? entry.Group!.TrimBelow(stream, start)) is > 0 and var lost)
             {
                 parts.Context.Counters.Drop(MessageDrop.Retention, lost);
                 hasMoved |= changed.Add(entry);
+                total += lost;
             }
         }
+
+        return total;
     }
 
     /// <summary>Starts reading the records that this node's tail has passed.</summary>

@@ -40,25 +40,39 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
     }
 
     /// <summary>Returns committed records from an offset on; null instead of them if they are deleted up to the next offset.</summary>
-    public async Task<(List<ConsumeResult>? Records, long Next)> ReadRecordsAsync(
-        TopicPartition partition, Guid id, long offset, bool waits)
+    public async Task<(List<ConsumeResult>? Records, LogPosition Next)> ReadRecordsAsync(
+        TopicPartition partition, LogPosition at, bool waits)
     {
         var client = ClientOf(partition, isWriter: false);
         try
         {
-            return await client.ReadAsync(partition, id, offset, waits ? PollMs : 0, stopping).ConfigureAwait(false);
+            // A position without an epoch gets one from the first response, which must therefore not wait.
+            return await client.ReadAsync(partition, at, waits && at.LeaderEpoch >= 0 ? PollMs : 0, stopping).ConfigureAwait(false);
         }
         catch (KafkaException error) when (error.Error == ErrorCode.OffsetOutOfRange)
         {
             var start = await FindStartAsync(partition).ConfigureAwait(false);
-            return start > offset ? (null, start) : throw new IOException($"{partition} ends before offset {offset}", error);
+            if (start > at.Offset)
+            {
+                return (null, at.MoveTo(start));
+            }
+
+            // A leader that does not know the epoch returns the same error.
+            return at.LeaderEpoch >= 0
+                ? ([], await client.ValidateAsync(partition, at with { TopicId = Guid.Empty }, stopping).ConfigureAwait(false))
+                : throw new IOException($"{partition} ends before offset {at.Offset}", error);
         }
     }
 
-    public Task<LogBlock> ReadAsync(LogStream stream, long offset, bool waits) => GuardAsync(
+    public Task<long> ValidateAsync(TopicPartition partition, LogPosition position) => GuardAsync(
+        async () => (await ClientOf(partition, isWriter: false).ValidateAsync(partition, position, stopping).ConfigureAwait(false)).Offset,
+        stopping);
+
+    public Task<LogBlock> ReadAsync(LogStream stream, LogPosition at, bool waits) => GuardAsync(
         async () =>
         {
-            var (records, next) = await ReadRecordsAsync(stream.ToPartition(), stream.TopicId, offset, waits).ConfigureAwait(false);
+            var (records, next) = await ReadRecordsAsync(stream.ToPartition(), at with { TopicId = stream.TopicId }, waits)
+                .ConfigureAwait(false);
             var (messages, omitted) = (new List<MqttMessage>(records?.Count ?? 0), 0);
             foreach (var record in records ?? [])
             {
@@ -71,8 +85,9 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
                 }
             }
 
-            return new LogBlock(offset, next, [.. messages])
+            return new LogBlock(at.Offset, next.Offset, [.. messages])
             {
+                LeaderEpoch = next.LeaderEpoch,
                 IsGone = records is null, InvalidKeys = (records?.Count ?? 0) - messages.Count, OmittedHeaders = omitted,
             };
         },

@@ -10,7 +10,6 @@ internal sealed class LeaderStateLog(ILeaderLog log, TimeProvider time, Cancella
 {
     private const int ReadBytes = 1 << 20;
 
-    private static readonly TimeSpan CommitPoll = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     public bool IsLeader => log.IsServing;
@@ -30,13 +29,10 @@ internal sealed class LeaderStateLog(ILeaderLog log, TimeProvider time, Cancella
 
     public async Task<Dictionary<string, byte[]>> LoadAsync()
     {
-        // The records of earlier leaders that this replica has will all be committed.
         var end = log.EndOffset;
-        do
-        {
-            await PauseAsync(CommitPoll).ConfigureAwait(false);
-        }
-        while (log.StableOffset < end);
+
+        // The replay must not run on the engine's thread.
+        await log.CatchUpAsync(includesPending: true, stopping).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
         Dictionary<string, byte[]> values = [];
         for (var offset = log.StartOffset; offset < end;)

@@ -55,9 +55,9 @@ internal sealed class NodeCluster(
             var (partition, values) = (new TopicPartition(topic, 0), new Dictionary<string, byte[]>());
             for (var (offset, end) = (0L, await logs.FindEndAsync(partition, isStable: true).ConfigureAwait(false)); offset < end;)
             {
-                var (records, next) = await logs.ReadRecordsAsync(partition, Guid.Empty, offset, waits: false).ConfigureAwait(false);
+                var (records, next) = await logs.ReadRecordsAsync(partition, LogPosition.At(offset), waits: false).ConfigureAwait(false);
                 records?.ForEach(record => LeaderStateLog.Apply(values, record.Key.GetValueOrDefault().Span, record.Value?.ToArray()));
-                offset = next > offset ? next : throw new IOException($"the leader returned no records at offset {offset}");
+                offset = next.Offset > offset ? next.Offset : throw new IOException($"the leader returned no records at offset {offset}");
             }
 
             return values;

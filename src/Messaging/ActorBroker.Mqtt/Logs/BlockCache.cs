@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Messages;
 
@@ -109,7 +110,7 @@ internal sealed class BlockCache(EngineContext context, IMessageLogs logs, Messa
         {
             var block = tail.Streams.ElementAtOrDefault(number) is not { } stream ? null
                 : offset >= stream.End ? new(offset, long.MaxValue, [])
-                : await logs.ReadAsync(stream, offset, waits: false);
+                : await logs.ReadAsync(stream, LogPosition.At(offset), waits: false);
             if (block is { IsGone: true })
             {
                 MqttTrace.RecordsLost(context.Logger, offset, block.End - 1, $"{tail.Streams[number].ToPartition()}");

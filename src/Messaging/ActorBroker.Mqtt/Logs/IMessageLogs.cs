@@ -8,8 +8,12 @@ namespace ActorBroker.Mqtt.Logs;
 internal interface IMessageLogs
 {
     /// <summary>Returns the committed messages from an offset on. The block is empty if there are none yet.</summary>
+    /// <remarks>If the log has diverged below the position, the block ends before its start.</remarks>
     /// <param name="waits">Whether to wait a few seconds for a record. One such read runs for each stream.</param>
-    Task<LogBlock> ReadAsync(LogStream stream, long offset, bool waits);
+    Task<LogBlock> ReadAsync(LogStream stream, LogPosition at, bool waits);
+
+    /// <summary>Returns a position's offset, or the lower one at which the log has diverged since.</summary>
+    Task<long> ValidateAsync(TopicPartition partition, LogPosition position);
 
     /// <summary>Returns an offset above every record that was acknowledged before the call.</summary>
     /// <param name="isStable">Whether to stop at the first open transaction, as reads do.</param>
@@ -42,6 +46,9 @@ internal sealed record LogStream(int Number, string Topic, int Partition, Guid T
     public TopicPartition ToPartition() => new(Topic, Partition);
 }
 
+/// <summary>A position that a node has reached. If the log diverges below it, the stream's offsets have changed their meaning.</summary>
+internal sealed record StreamMark(int Stream, int Epoch, long Offset);
+
 /// <param name="Origin">A text that changes when the topic is created again, restored, or switched from a mirror.</param>
 /// <param name="CopiedEnds">The ends of the records that a link or a restore has copied with their offsets, by partition.</param>
 internal sealed record TopicFacts(Guid Id, string Origin, int Partitions, IReadOnlyDictionary<int, long> CopiedEnds);
@@ -51,6 +58,9 @@ internal sealed record LogBlock(long Start, long End, MqttMessage[] Messages)
 {
     /// <summary>Gets whether the records of this range have been deleted.</summary>
     public bool IsGone { get; init; }
+
+    /// <summary>Gets the leader epoch of the position at <see cref="End"/>.</summary>
+    public int LeaderEpoch { get; init; } = LogPosition.NoEpoch;
 
     /// <summary>Gets the number of records whose keys are not topic names.</summary>
     public int InvalidKeys { get; init; }

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using ActorBroker.Mqtt.Core;
 
 namespace ActorBroker.Mqtt.Logs;
@@ -10,8 +11,10 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
     private const int RetryMs = 200;
 
     private readonly Dictionary<int, (string Reason, long SinceMs)> failures = [];
+    private readonly Dictionary<int, StreamMark> marks = [];
+    private readonly HashSet<int> diverged = [];
     private Dictionary<string, LogStream[]> open = [];
-    private Func<LogStream, long?>? findStart;
+    private Func<LogStream, LogPosition?>? findStart;
     private long[] positions = [];
     private long[]? snapshot;
     private TaskCompletionSource<long[]>? nextSync;
@@ -29,6 +32,17 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
     public IEnumerable<string> Problems => failures.Where(failure => context.UptimeMs - failure.Value.SinceMs >= SyncTimeoutMs)
         .Select(failure => $"subscribers get no messages from {Streams[failure.Key].ToPartition()}: {failure.Value.Reason}");
 
+    /// <summary>Gets the positions whose leader epochs are known, by stream.</summary>
+    public IReadOnlyDictionary<int, StreamMark> Marks => marks;
+
+    /// <summary>Gets the positions below which a log has diverged. Their streams wait for the coordinator to close them.</summary>
+    public StreamMark[]? Diverged => diverged.Count == 0 ? null : [.. diverged.Select(stream => marks[stream])];
+
+    /// <summary>Returns the position that the retained messages have reached in a stream; null if it has no epoch.</summary>
+    public StreamMark? FirstMarkOf(LogStream stream) => findStart?.Invoke(stream) is { LeaderEpoch: >= 0 } at && at.Offset >= stream.Start
+        ? new(stream.Number, at.LeaderEpoch, at.Offset)
+        : null;
+
     /// <summary>Returns the open streams of a Kafka topic, by partition.</summary>
     public LogStream[] StreamsOf(string topic) => open.GetValueOrDefault(topic, []);
 
@@ -36,13 +50,13 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
     public long PositionOf(int stream) => stream < positions.Length ? positions[stream] : 0;
 
     /// <summary>Returns the offset at which this node starts, or has started, to read a stream.</summary>
-    public long StartOf(LogStream stream) => Math.Max(stream.Start, findStart?.Invoke(stream) ?? 0);
+    public long StartOf(LogStream stream) => Math.Max(stream.Start, findStart?.Invoke(stream)?.Offset ?? 0);
 
     /// <summary>Returns all positions. The array must not be changed.</summary>
     public long[] Snapshot() => snapshot ??= [.. positions];
 
     /// <param name="start">Returns the offset up to which a stream needs no replay; null if that is unknown.</param>
-    public void Start(Func<LogStream, long?> start)
+    public void Start(Func<LogStream, LogPosition?> start)
     {
         findStart = start;
         Follow(Streams);
@@ -124,13 +138,27 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
         // A stream continues the earlier ones of its partition.
         var partition = Streams[number].ToPartition();
         await context.UntilAsync(() => Streams.Take(number).All(earlier => earlier.ToPartition() != partition || IsRead(earlier)));
+        if (FirstMarkOf(Streams[number]) is { } first)
+        {
+            marks[number] = first;
+        }
+
         while (!IsRead(Streams[number]))
         {
             var startedMs = context.UptimeMs;
             try
             {
-                var block = (await logs.ReadAsync(Streams[number], positions[number], waits: true)).Within(Streams[number]);
+                var block = await ReadNextAsync(number);
                 failures.Remove(number);
+                if (block.LeaderEpoch >= 0)
+                {
+                    marks[number] = new(number, block.LeaderEpoch, block.End);
+                }
+                else
+                {
+                    marks.Remove(number);
+                }
+
                 if (block.End > block.Start)
                 {
                     apply(Streams[number], block);
@@ -145,5 +173,23 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
         }
 
         failures.Remove(number);
+        diverged.Remove(number);
+        marks.Remove(number);
+    }
+
+    private async Task<LogBlock> ReadNextAsync(int number)
+    {
+        // What remains of a closed stream may be in a copy of its topic, which has other epochs.
+        var stream = Streams[number];
+        var epoch = stream.End is null && marks.TryGetValue(number, out var mark) ? mark.Epoch : LogPosition.NoEpoch;
+        var block = await logs.ReadAsync(stream, new(stream.TopicId, epoch, positions[number]), waits: true);
+        if (block.End < block.Start)
+        {
+            diverged.Add(number);
+            throw new IOException($"its log was truncated to offset {block.End}, and the coordinator has not confirmed that yet");
+        }
+
+        diverged.Remove(number);
+        return block.Within(Streams[number]);
     }
 }

@@ -27,9 +27,6 @@ internal sealed class RetainedMessages(EngineContext context)
     public static RetainedMark MarkOf(LogStream stream, long offset) =>
         new(stream.Topic, stream.Partition, stream.Origin, stream.Start, offset);
 
-    public static RetainedMark? MarkOf(RetainedMark[] marks, LogStream stream) =>
-        Array.FindLast(marks, mark => mark == MarkOf(stream, mark.Offset));
-
     public RetainedMark[] DecodeMarks(Dictionary<string, byte[]> stored) => StateChanges.Decode(
         context, context.Options.RetainedTopic, MarksKey, stored.GetValueOrDefault(MarksKey), MqttJson.Default.RetainedMarkArray,
         static marks => Array.TrueForAll(marks, static mark => mark is not null)) ?? [];

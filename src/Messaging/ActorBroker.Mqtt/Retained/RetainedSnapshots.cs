@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.State;
@@ -26,7 +27,7 @@ internal sealed class RetainedSnapshots(EngineContext context, IMqttCluster clus
                 var stored = await cluster.ReadAsync(Topic);
                 var marks = retained.DecodeMarks(stored);
                 retained.Load(stored);
-                tail.Start(stream => RetainedMessages.MarkOf(marks, stream)?.Offset);
+                tail.Start(stream => FindPosition(marks, stream));
             }
             catch (IOException error)
             {
@@ -52,6 +53,12 @@ internal sealed class RetainedSnapshots(EngineContext context, IMqttCluster clus
         }
     }
 
+    /// <summary>The index matters, because a stream and its successor can have the same start after a truncation.</summary>
+    private static LogPosition? FindPosition(RetainedMark[] marks, LogStream stream) =>
+        marks.ElementAtOrDefault(stream.Number) is { } mark && mark with { Epoch = null } == RetainedMessages.MarkOf(stream, mark.Offset)
+            ? new(stream.TopicId, mark.Epoch ?? LogPosition.NoEpoch, mark.Offset)
+            : null;
+
     private async Task KeepAsync(IStateLog log)
     {
         var stored = await log.LoadAsync();
@@ -60,7 +67,7 @@ internal sealed class RetainedSnapshots(EngineContext context, IMqttCluster clus
         // Values from before the stored offsets must never replace later ones.
         await tail.SyncAsync();
         await context.UntilAsync(() => !log.IsLeader || (tail.Streams.Count > 0 && tail.Streams.All(stream =>
-            !(tail.PositionOf(stream.Number) < RetainedMessages.MarkOf(marks, stream)?.Offset)
+            !(tail.PositionOf(stream.Number) < FindPosition(marks, stream)?.Offset)
                 || tail.PositionOf(stream.Number) >= stream.End)));
         retained.Changed =
         [
@@ -83,6 +90,8 @@ internal sealed class RetainedSnapshots(EngineContext context, IMqttCluster clus
     private async Task WriteAsync(IStateLog log, long[] positions)
     {
         var (topics, changes) = (retained.Changed!, new StateChanges());
+        RetainedMark[] marks = [.. tail.Streams.Zip(positions, (stream, offset) =>
+            RetainedMessages.MarkOf(stream, offset) with { Epoch = tail.Marks.GetValueOrDefault(stream.Number)?.Epoch })];
         retained.Changed = [];
         foreach (var topic in topics)
         {
@@ -102,8 +111,7 @@ internal sealed class RetainedSnapshots(EngineContext context, IMqttCluster clus
             }
         }
 
-        changes.Put(
-            RetainedMessages.MarksKey, [.. tail.Streams.Zip(positions, RetainedMessages.MarkOf)], MqttJson.Default.RetainedMarkArray);
+        changes.Put(RetainedMessages.MarksKey, marks, MqttJson.Default.RetainedMarkArray);
         await log.AppendAsync(changes.Records);
     }
 }

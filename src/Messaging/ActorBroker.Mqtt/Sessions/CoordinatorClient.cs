@@ -65,7 +65,7 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
         if (link is not null && nowMs - pingedMs >= PingMs)
         {
             pingedMs = nowMs;
-            link.Sender.Send(new LinkPing());
+            link.Sender.Send(new LinkPing(tail.Diverged));
         }
     }
 

@@ -14,4 +14,5 @@ namespace ActorBroker.Mqtt.State;
 [JsonSerializable(typeof(StoredWill))]
 [JsonSerializable(typeof(LogStream[]))]
 [JsonSerializable(typeof(RetainedMark[]))]
+[JsonSerializable(typeof(StreamMark[]))]
 internal sealed partial class MqttJson : JsonSerializerContext;

@@ -29,7 +29,8 @@ internal abstract record NodeMessage;
 internal sealed record LinkClosed : NodeMessage;
 
 /// <summary>A node's heartbeat, which the coordinator returns.</summary>
-internal sealed record LinkPing : NodeMessage;
+/// <param name="Diverged">See <see cref="MessageTail.Diverged"/>.</param>
+internal sealed record LinkPing(StreamMark[]? Diverged = null) : NodeMessage;
 
 /// <summary>A node's first message to a coordinator, after which it repeats its unanswered requests.</summary>
 /// <param name="Topics">The Kafka topics of the node's rules.</param>

@@ -14,6 +14,9 @@ internal static class StateKeys
 
     /// <summary>The offsets up to which the stored backlogs are complete.</summary>
     public const string Indexed = "indexed";
+
+    /// <summary>The positions that validate the offsets in all other records.</summary>
+    public const string Marks = "marks";
 }
 
 /// <summary>One connection of one run of a node's service.</summary>
@@ -38,4 +41,4 @@ internal sealed record StoredSharedGroup(long[]? Next, BacklogRange[]? Backlog, 
 internal sealed record StoredWill(SavedMessage Message, WriteIntent? Intent);
 
 /// <summary>An offset up to which the retained topic is complete. It names its stream, whose number another topic defines.</summary>
-internal sealed record RetainedMark(string Topic, int Partition, string Origin, long Start, long Offset);
+internal sealed record RetainedMark(string Topic, int Partition, string Origin, long Start, long Offset, int? Epoch = null);

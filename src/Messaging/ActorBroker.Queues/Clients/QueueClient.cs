@@ -11,7 +11,7 @@ internal interface IHolderEndpoint
     /// <remarks>This and <see cref="Charge"/> are called under the client's lock.</remarks>
     SubscribeConsumer? CreateSubscription();
 
-    void Charge(DeliveryNote[] notes);
+    void Charge(DeliverMessages deliveries);
 
     void Deliver(object channel, DeliverMessages deliveries);
 
@@ -226,7 +226,7 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
                     calls.Remove(message.Id, out call);
                     break;
                 case DeliverMessages deliveries when consumers.TryGetValue(deliveries.Holder, out consumer):
-                    consumer.Charge(deliveries.Notes);
+                    consumer.Charge(deliveries);
                     break;
                 case ConsumerEnded end:
                     consumers.Remove(end.Holder, out consumer);

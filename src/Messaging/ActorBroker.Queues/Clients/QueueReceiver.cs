@@ -63,7 +63,7 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
             {
                 if (channel == client.OpenChannel)
                 {
-                    traits = Queue.IsStream ? wanted with { Start = new(reply.Count) } : wanted;
+                    traits = Queue.IsStream ? wanted with { Start = new(reply.Count) { Resumes = reply.Next } } : wanted;
                     client.SetConsumer(id, this);
                     done.SetResult(reply);
                     return;
@@ -157,10 +157,11 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
 
     SubscribeConsumer? IHolderEndpoint.CreateSubscription() => traits is null ? null : new(id, traits, credit, byteCredit);
 
-    void IHolderEndpoint.Charge(DeliveryNote[] notes)
+    void IHolderEndpoint.Charge(DeliverMessages deliveries)
     {
+        var notes = deliveries.Notes;
         (credit, byteCredit) = (credit - notes.Length, byteCredit - notes.Sum(static note => (long)note.Bytes));
-        traits = traits?.Start is null ? traits : traits with { Start = new(notes[^1].Offset + 1) };
+        traits = traits?.Start is null ? traits : traits with { Start = new(notes[^1].Offset + 1) { Resumes = deliveries.Next } };
     }
 
     void IHolderEndpoint.Deliver(object channel, DeliverMessages deliveries) =>

@@ -50,10 +50,6 @@ internal sealed class QueueProgress
     /// <summary>Gets or sets whether a write must succeed before the next delivery, to prove that this node is still the leader.</summary>
     public bool NeedsConfirmation { get; set; }
 
-    /// <summary>Returns whether a state describes records that the log does not have, because it has lost its tail.</summary>
-    public static bool IsAhead(ShareProgressState state, long logEnd) =>
-        state.StartOffset > logEnd || state.Ranges.Any(range => range.Last >= logEnd && (range.IsFinished || range.DeliveryCount > 0));
-
     public bool IsFinished(long offset) => Find(offset).IsFinished;
 
     public bool IsReserved(long offset) => offset < reservedBelow;
@@ -98,6 +94,13 @@ internal sealed class QueueProgress
         Reserve(loadedEnd);
         IsUrgent |= NeedsConfirmation;
         return IsReserved(offset) && !NeedsConfirmation;
+    }
+
+    /// <summary>Returns whether no other leader can have accepted messages. If not, a write is requested that will prove it.</summary>
+    public bool TryConfirm()
+    {
+        IsUrgent |= NeedsConfirmation;
+        return !NeedsConfirmation;
     }
 
     public void Finish(long first, long last)

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Queues.Core;
@@ -34,4 +35,7 @@ internal static partial class QueueTrace
 
     [LoggerMessage(8906, LogLevel.Debug, "The connection to the queues of node {Node} has closed: {Reason}")]
     public static partial void PeerClosed(ILogger logger, int node, string reason);
+
+    [LoggerMessage(8925, LogLevel.Warning, "The {Reader} cannot continue at its position: {Reason}")]
+    public static partial void ReaderMoved(ILogger logger, string reader, LogBreak reason);
 }

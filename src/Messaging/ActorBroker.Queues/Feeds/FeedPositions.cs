@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
+using ActorBroker.Services.Runtime.Logs;
 
 namespace ActorBroker.Queues.Feeds;
 
@@ -13,25 +14,25 @@ internal sealed class FeedPositions(ServiceContext context, string group, string
     private const int RenewalsInRetention = 10;
 
     private readonly long[] sentBefore = new long[partitions];
-    private readonly (long Confirmed, long Sent)?[] stored = new (long, long)?[partitions];
+    private readonly (LogPosition Confirmed, long Sent)?[] stored = new (LogPosition, long)?[partitions];
     private long storedAtMs = context.Time.NowMs();
 
-    /// <summary>Gets the offsets below which all records are confirmed.</summary>
-    public long[] Confirmed { get; } = new long[partitions];
+    /// <summary>Gets the positions below which all records are confirmed.</summary>
+    public LogPosition[] Confirmed { get; } = [.. Enumerable.Repeat(LogPosition.At(0), partitions)];
 
     /// <summary>Gets the offsets below which records may have been published.</summary>
     public long[] Sent { get; } = new long[partitions];
 
-    /// <summary>Returns an offset for each partition of a topic.</summary>
+    /// <summary>Returns the end of each partition of a topic.</summary>
     /// <exception cref="KafkaException">A partition is unavailable.</exception>
-    public static async Task<long[]> ListAsync(ServiceContext context, string topic, int partitions, OffsetSpec spec)
+    public static async Task<OffsetListing[]> ListEndsAsync(ServiceContext context, string topic, int partitions)
     {
-        var specs = Enumerable.Range(0, partitions).ToDictionary(index => new TopicPartition(topic, index), _ => spec);
-        var offsets = new long[partitions];
+        var specs = Enumerable.Range(0, partitions).ToDictionary(index => new TopicPartition(topic, index), static _ => OffsetSpec.Latest);
+        var offsets = new OffsetListing[partitions];
         foreach (var listed in await context.Self.Admin.ListOffsetsAsync(specs, cancellation: context.Stopping).ConfigureAwait(false))
         {
             offsets[listed.Partition.Partition] = listed.Error == ErrorCode.None
-                ? listed.Offset
+                ? listed
                 : throw new KafkaException(listed.Error, $"partition {listed.Partition}");
         }
 
@@ -40,7 +41,16 @@ internal sealed class FeedPositions(ServiceContext context, string group, string
 
     public bool WasSent(ConsumeResult record) => record.Offset < sentBefore[record.Partition.Partition];
 
-    public async Task LoadAsync(CancellationToken cancellation)
+    /// <summary>Marks all records that a reader has returned as confirmed.</summary>
+    public void Confirm(LogReader reader)
+    {
+        foreach (var (partition, position) in reader.Positions)
+        {
+            Confirmed[partition.Partition] = position;
+        }
+    }
+
+    public async Task LoadAsync(Guid topicId, CancellationToken cancellation)
     {
         foreach (var offset in await context.Self.Admin.ListGroupOffsetsAsync(group, cancellation: cancellation).ConfigureAwait(false))
         {
@@ -51,7 +61,7 @@ internal sealed class FeedPositions(ServiceContext context, string group, string
 
             if (offset is { Offset: >= 0, Partition.Partition: var index } && offset.Partition.Topic == topic && index < partitions)
             {
-                Confirmed[index] = offset.Offset;
+                Confirmed[index] = new(topicId, offset.LeaderEpoch, offset.Offset);
                 Sent[index] = sentBefore[index] = long.TryParse(offset.Metadata, CultureInfo.InvariantCulture, out var sent) ? sent : 0;
             }
         }
@@ -69,7 +79,7 @@ internal sealed class FeedPositions(ServiceContext context, string group, string
 
         var offsets = changed.ToDictionary(
             index => new TopicPartition(topic, index),
-            index => new OffsetAndMetadata(Confirmed[index], -1, Sent[index].ToString(CultureInfo.InvariantCulture)));
+            index => Confirmed[index].ToCommit(Sent[index].ToString(CultureInfo.InvariantCulture)));
         foreach (var result in await context.Self.Admin.AlterGroupOffsetsAsync(group, offsets, cancellation).ConfigureAwait(false))
         {
             result.ThrowIfFailed();

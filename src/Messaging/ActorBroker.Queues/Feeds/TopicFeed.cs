@@ -3,11 +3,11 @@ using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
-using ActorBroker.Protocol;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Logs;
 using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Queues.Feeds;
@@ -16,13 +16,11 @@ namespace ActorBroker.Queues.Feeds;
 internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : IDisposable
 {
     private const int MaxBatchRecords = 2000;
-    private const int MaxBatchBytes = 1 << 20;
+    private const int PollMs = 500;
     private const int LastCommitTimeoutMs = 1000;
 
     /// <summary>The failures in a row after which a feed counts as stuck. Fewer are normal during a failover.</summary>
     private const int MinReportedFailures = 3;
-
-    private static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly ServiceContext context = services.Context;
     private readonly CancellationTokenSource stopping = CancellationTokenSource.CreateLinkedTokenSource(services.Context.Stopping);
@@ -32,6 +30,7 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
     private volatile string? loss;
     private volatile bool isDeleted;
     private int failures;
+    private Guid topicId;
 
     public IEnumerable<string> Problems => new[]
     {
@@ -92,16 +91,17 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
         {
             stop.ThrowIfCancellationRequested();
             var topic = context.FindTopic(feed.Topic) ?? throw new IOException("the topic does not exist");
+            if (topicId != Guid.Empty && topicId != topic.TopicId)
+            {
+                OnBreak(new(new(feed.Topic, 0), LogBreakKind.Recreated, -1, 0));
+            }
+
+            topicId = topic.TopicId;
             var callers =
                 FindOwners() is [_, ..] owners ? owners.ConvertAll(CallerOf) : throw new IOException("its bindings have no owner");
             try
             {
                 await ReadAsync(topic, callers, Unchanged, stop).ConfigureAwait(false);
-            }
-            catch (KafkaException error) when (error.Error == ErrorCode.OffsetOutOfRange)
-            {
-                // The next run finds the valid range.
-                await Task.Delay(PollTimeout, context.Time, stop).ConfigureAwait(false);
             }
             finally
             {
@@ -118,38 +118,27 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
     private async Task ReadAsync(StatePartition topic, List<Caller> owners, Func<bool> isUnchanged, CancellationToken stop)
     {
         DemandRead(owners);
-        var positions = await LoadAsync(topic, stop).ConfigureAwait(false);
-        var consumer = new KafkaConsumer(new ConsumerOptions
+        var positions = new FeedPositions(context, group, feed.Topic, topic.PartitionCount);
+        await positions.LoadAsync(topic.TopicId, stop).ConfigureAwait(false);
+        var reader = new LogReader(context, owners[0], group, services.Options.RequestTimeoutMs, OnBreak);
+        await using (reader.ConfigureAwait(false))
         {
-            BootstrapServers = owners[0].BootstrapServers,
-            Connect = owners[0].Connect,
-            ClientId = group,
-            AllowAutoCreateTopics = false,
-            AutoOffsetReset = AutoOffsetReset.None,
-            ReadCommitted = true,
-            FetchMaxBytes = MaxBatchBytes,
-            QueuedMaxBytes = MaxBatchBytes,
-        });
-        await using (consumer.ConfigureAwait(false))
-        {
-            TopicPartition[] partitions =
-                [.. Enumerable.Range(0, topic.PartitionCount).Select(index => new TopicPartition(feed.Topic, index))];
-            consumer.Assign(partitions.Zip(positions.Confirmed, KeyValuePair.Create));
+            await reader.AddAsync(FindStarts(positions), stop).ConfigureAwait(false);
+            positions.Confirm(reader);
             var current = publisher = new(services, feed.Source);
             try
             {
                 while (isUnchanged())
                 {
-                    var records = await PollAsync(consumer, stop).ConfigureAwait(false);
-                    DemandRead(owners);
-                    await PublishAsync(topic, records, positions, current, stop).ConfigureAwait(false);
-                    foreach (var partition in records is [] ? partitions : [])
+                    var records = await reader.PollAsync(MaxBatchRecords, PollMs, stop).ConfigureAwait(false);
+                    if (!reader.Positions.Values.All(position => position.MayBeIn(topic.TopicId)))
                     {
-                        // Transaction markers and aborted records must not look unread.
-                        positions.Confirmed[partition.Partition] = consumer.PositionOf(partition)
-                            ?? positions.Confirmed[partition.Partition];
+                        throw new IOException("the topic was recreated");
                     }
 
+                    DemandRead(owners);
+                    await PublishAsync(records, positions, current, stop).ConfigureAwait(false);
+                    positions.Confirm(reader);
                     (failure, failures) = (null, 0);
                 }
             }
@@ -165,8 +154,7 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
     private void DemandRead(List<Caller> owners) =>
         owners.ForEach(owner => owner.Demand(AclOperation.Read, AclResourceType.Topic, feed.Topic));
 
-    private async Task PublishAsync(
-        StatePartition topic, List<ConsumeResult> records, FeedPositions positions, FeedPublisher target, CancellationToken stop)
+    private async Task PublishAsync(List<ConsumeResult> records, FeedPositions positions, FeedPublisher target, CancellationToken stop)
     {
         foreach (var (partition, offset) in records.Select(static record => (record.Partition.Partition, record.Offset)))
         {
@@ -175,60 +163,52 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
 
         // This also commits the previous batch.
         await positions.StoreAsync(stop).ConfigureAwait(false);
-        await target.PublishAsync(records.Select(record => Convert(topic, record, positions)), stop).ConfigureAwait(false);
-        records.ForEach(record => positions.Confirmed[record.Partition.Partition] = record.Offset + 1);
+        await target.PublishAsync(records.Select(record => Convert(record, positions)), stop).ConfigureAwait(false);
     }
 
-    private static async Task<List<ConsumeResult>> PollAsync(KafkaConsumer consumer, CancellationToken stop)
+    private void OnBreak(LogBreak found)
     {
-        List<ConsumeResult> records = [];
-        for (var bytes = 0L; records.Count < MaxBatchRecords && bytes < MaxBatchBytes;)
+        if (found.Kind != LogBreakKind.Deleted)
         {
-            if (await consumer.ConsumeAsync(records is [] ? PollTimeout : TimeSpan.Zero, stop).ConfigureAwait(false) is not { } record)
-            {
-                break;
-            }
-
-            records.Add(record);
-            bytes += (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0)
-                + record.Headers.Sum(static header => header.Value?.Length ?? 0);
+            QueueTrace.ReaderMoved(services.Logger, feed.Description, found);
+            return;
         }
 
-        return records;
+        loss = $"offsets {found.From} to {found.To - 1} of partition {found.Partition.Partition} were deleted before it read them";
+        QueueTrace.FeedLostRecords(services.Logger, feed.Description, loss);
     }
 
-    private async Task<FeedPositions> LoadAsync(StatePartition topic, CancellationToken stop)
+    /// <summary>Returns the stored positions, or the start of the oldest binding where that is later.</summary>
+    private Dictionary<TopicPartition, LogPosition> FindStarts(FeedPositions positions)
     {
-        var positions = new FeedPositions(context, group, feed.Topic, topic.PartitionCount);
-        await positions.LoadAsync(stop).ConfigureAwait(false);
-        var starts = await FeedPositions.ListAsync(context, feed.Topic, topic.PartitionCount, OffsetSpec.Earliest).ConfigureAwait(false);
-        var ends = await FeedPositions.ListAsync(context, feed.Topic, topic.PartitionCount, OffsetSpec.Latest).ConfigureAwait(false);
-        var bindings = FindBindings();
-        for (var index = 0; index < topic.PartitionCount; index++)
+        var bindings = FindBindings() is [_, ..] found ? found : throw new IOException("it has no bindings");
+        Dictionary<TopicPartition, LogPosition> starts = [];
+        foreach (var (index, confirmed) in positions.Confirmed.Index())
         {
-            var bound = bindings.Select(binding => StartOf(binding, topic, index)).DefaultIfEmpty(ends[index]).Min();
-            var wanted = Math.Max(positions.Confirmed[index], bound);
-            if (wanted < starts[index])
-            {
-                loss = $"offsets {wanted} to {starts[index] - 1} of partition {index} were deleted before it read them";
-                QueueTrace.FeedLostRecords(services.Logger, feed.Description, loss);
-            }
-
-            positions.Confirmed[index] = Math.Max(starts[index], Math.Min(wanted, ends[index]));
+            var partition = new TopicPartition(feed.Topic, index);
+            var bound = bindings.Select(binding => StartOf(binding, partition))
+                .Aggregate(static (oldest, next) => oldest.Covers(next.Offset, next.LeaderEpoch) ? next : oldest);
+            starts[partition] = bound.Covers(confirmed.Offset, confirmed.LeaderEpoch) ? bound : confirmed;
         }
 
-        return positions;
+        return starts;
     }
 
-    /// <summary>Returns a binding's first offset. A new partition and a recreated topic are read from their start.</summary>
-    private long StartOf(BindingDefinition binding, StatePartition topic, int partition) =>
-        binding.Start is not { } start || partition >= start.Offsets.Count ? 0
-        : start.TopicId == topic.TopicId ? start.Offsets[partition]
-        : context.Node.FindMirror(feed.Topic) is { } copy && copy.SourceId == start.TopicId
-            ? Math.Min(start.Offsets[partition], copy.SwitchOffsets.GetValueOrDefault(partition, long.MaxValue))
-            : 0;
+    /// <summary>Returns a binding's first position. A new partition and a recreated topic are read from their start.</summary>
+    private LogPosition StartOf(BindingDefinition binding, TopicPartition partition)
+    {
+        if (binding.Start is not { } start || partition.Partition >= start.Offsets.Count)
+        {
+            return LogPosition.At(0);
+        }
 
-    private FeedRecord Convert(StatePartition topic, ConsumeResult record, FeedPositions positions)
+        var epoch = start.Epochs?.ElementAtOrDefault(partition.Partition) ?? LogPosition.NoEpoch;
+        var stored = new LogPosition(start.TopicId, epoch, start.Offsets[partition.Partition]);
+        var local = stored.TopicId == topicId ? stored : context.Localize(partition, stored);
+        return local.TopicId == topicId ? local : LogPosition.At(0);
+    }
+
+    private FeedRecord Convert(ConsumeResult record, FeedPositions positions)
     {
         var message = MessageDecoder.ToMessage(record.Key?.ToArray(), record.Value?.ToArray() ?? [], record.Headers, defaultKey: "");
         message = message with
@@ -239,7 +219,7 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
             HiddenKeys = [],
             Schedule = null,
         };
-        var (partition, offset) = (record.Partition, record.Offset);
-        return new(partition, offset, message, binding => feed.Includes(binding) && offset >= StartOf(binding, topic, partition.Partition));
+        var (partition, offset, epoch) = (record.Partition, record.Offset, record.LeaderEpoch);
+        return new(partition, offset, message, binding => feed.Includes(binding) && !StartOf(binding, partition).Covers(offset, epoch));
     }
 }

@@ -35,9 +35,12 @@ internal sealed class TopicFeeds(HostServices services)
         try
         {
             var topic = services.Context.FindTopic(feed.Topic) ?? throw QueueException.NoExchange(binding.Source);
-            var ends = await FeedPositions.ListAsync(services.Context, feed.Topic, topic.PartitionCount, OffsetSpec.Latest)
-                .ConfigureAwait(false);
-            return binding with { Start = new(topic.TopicId, ends) };
+            var ends = await FeedPositions.ListEndsAsync(services.Context, feed.Topic, topic.PartitionCount).ConfigureAwait(false);
+            var start = new FeedStart(topic.TopicId, [.. ends.Select(static end => end.Offset)])
+            {
+                Epochs = [.. ends.Select(static end => end.LeaderEpoch)],
+            };
+            return binding with { Start = start };
         }
         catch (Exception error) when (error is KafkaException or OperationCanceledException)
         {

@@ -309,6 +309,7 @@ internal sealed class ActiveEntity : IActiveQueue
         {
             case ChangeEntity change:
                 return changes.TryChange(channel, change, nowMs);
+            case DescribeQueue or RetireQueue when !store.Progress.TryConfirm():
             case DrainConsumer when core.IsWaiting:
             case AwaitMessages when core.PeekReady(Subqueue.Main, nowMs) is null:
                 return false;

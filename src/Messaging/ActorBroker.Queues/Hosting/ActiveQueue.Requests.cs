@@ -141,6 +141,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
     {
         switch (request)
         {
+            case DescribeQueue or RetireQueue when durable?.Progress.TryConfirm() == false:
             case GetMessages when core.MustWait(nowMs):
             case AwaitMessages when !core.HasMessageToGet:
                 return false;

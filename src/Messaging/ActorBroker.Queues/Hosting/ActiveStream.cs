@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
@@ -68,6 +69,8 @@ internal sealed class ActiveStream : IActiveQueue
             CancelConsumer cancel => Cancel(channel, cancel),
             DescribeQueue => new() { Stats = [Stats] },
             PeekMessages peek => Peek(channel, peek.MaxCount),
+            RetireQueue { IfEmpty: true } when log.MayBeReplaced =>
+                PeerReply.Failed(QueueError.Unavailable, $"{stream.Name.AsQueue} is unavailable: its leader may have been replaced"),
             RetireQueue retire => Retire(retire),
             _ => PeerReply.Failed(
                 QueueError.NotImplemented,
@@ -97,7 +100,8 @@ internal sealed class ActiveStream : IActiveQueue
             if (cursor.CanDeliver && cursor.Take() is { Notes.Count: > 0 } batch)
             {
                 counters.Delivered += batch.Notes.Count;
-                cursor.Channel.Notify(new DeliverMessages(holder, [.. batch.Notes]) { Messages = batch.Messages });
+                var next = log.PositionAt(cursor.Position);
+                cursor.Channel.Notify(new DeliverMessages(holder, [.. batch.Notes]) { Messages = batch.Messages, Next = next });
             }
 
             cursor.FinishDrain();
@@ -127,10 +131,22 @@ internal sealed class ActiveStream : IActiveQueue
     private PeerReply Subscribe(HostChannel channel, SubscribeConsumer request)
     {
         cursors.Remove(request.Holder);
-        return Consumers.Any(other => other.IsExclusive || request.Traits.IsExclusive)
-            ? PeerReply.Failed(QueueError.AccessRefused, $"{stream.Name.AsQueue} in exclusive use")
-            : new() { Count = (cursors[request.Holder] = new(log, stream.Name.Name, channel, request)).Position };
+        if (Consumers.Any(other => other.IsExclusive || request.Traits.IsExclusive))
+        {
+            return PeerReply.Failed(QueueError.AccessRefused, $"{stream.Name.AsQueue} in exclusive use");
+        }
+
+        var cursor = cursors[request.Holder] = new(log, stream.Name.Name, channel, request) { OnSkipped = ReportMove };
+        if (request.Traits.Start?.Resumes is { } resumed && resumed.Offset != cursor.Position)
+        {
+            ReportMove(resumed.Offset, cursor.Position);
+        }
+
+        return new() { Count = cursor.Position, Next = log.PositionAt(cursor.Position) };
     }
+
+    private void ReportMove(long from, long to) =>
+        QueueTrace.ReaderMoved(services.Logger, $"consumer of {stream.Name.AsQueue}", LogBreak.Between(new(stream.Topic!, 0), from, to));
 
     /// <summary>No kind of settlement changes a stream.</summary>
     private PeerReply Settle(HostChannel channel, Guid holder, int count, GrantCredit? grant)

@@ -33,18 +33,13 @@ internal sealed class ProgressWriter(
         {
             await RegisterAsync(services, queue.Topic!, log).ConfigureAwait(false);
         }
-        else if (log.EndOffset is var end && QueueProgress.IsAhead(state, end))
-        {
-            // The lost offsets will be reused, and must not look finished.
-            QueueTrace.ProgressReset(services.Logger, queue.Name.AsQueue, end);
-            var start = Math.Min(state.StartOffset, end);
-            await log.ResetProgressAsync(start).ConfigureAwait(false);
-            await log.ReadProgressAsync().ConfigureAwait(false);
-            var kept = state.Ranges.Where(range => range.First < end).Select(range => range with { Last = Math.Min(range.Last, end - 1) });
-            await log.WriteProgressAsync(new(start, 0, [.. kept])).ConfigureAwait(false);
-        }
         else
         {
+            if (state.Break is { } truncation)
+            {
+                QueueTrace.ProgressReset(services.Logger, queue.Name.AsQueue, truncation.To);
+            }
+
             return state;
         }
 
@@ -58,6 +53,12 @@ internal sealed class ProgressWriter(
     public static QueueProgress Resume(HostServices services, QueueDefinition queue, ILeaderLog log, ShareProgressState stored)
     {
         var progress = new QueueProgress(stored.Ranges, log.EndOffset);
+        if (stored.StartOffset >= 0 && log.StartOffset is var start && start > stored.StartOffset)
+        {
+            QueueTrace.ReaderMoved(services.Logger, queue.Name.AsQueue, LogBreak.Between(new(queue.Topic!, 0), stored.StartOffset, start));
+            progress.IsUrgent = true;
+        }
+
         if (services.Context.Node.FindMirror(queue.Topic!)?.SwitchOffsets.GetValueOrDefault(0) is > 0 and var copied)
         {
             progress.AssumeDelivered(Math.Min(copied, log.EndOffset));

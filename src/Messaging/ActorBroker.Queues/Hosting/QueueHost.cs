@@ -87,19 +87,31 @@ internal sealed class QueueHost
 
     private async Task LoadAsync()
     {
-        var loading = log is null || Queue.IsStream ? null : ProgressWriter.LoadAsync(services, Queue, log);
-        await (loading ?? log?.CatchUpAsync() ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var loading = ReadProgressAsync();
+        await ((Task)loading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         mailbox.Post(() =>
         {
             if (stopReason is null && log?.IsServing != false)
             {
-                var stored = loading?.GetAwaiter().GetResult();
+                var stored = loading.GetAwaiter().GetResult();
                 active = Queue.IsStream ? new ActiveStream(services, mailbox, Queue, log!)
                     : Queue.Bus is null ? new ActiveQueue(services, mailbox, Queue, log, stored)
                     : new ActiveEntity(services, mailbox, Queue, log!, stored!);
                 channels.ForEach(static channel => channel.Notify(new QueueOpened()));
             }
         });
+    }
+
+    /// <summary>No channel opens before the end of the log is known, so no request can miss a confirmed message.</summary>
+    private async Task<ShareProgressState?> ReadProgressAsync()
+    {
+        if (log is null)
+        {
+            return null;
+        }
+
+        await log.CatchUpAsync(includesPending: Queue.Bus is not null, services.Context.Stopping).ConfigureAwait(false);
+        return Queue.IsStream ? null : await ProgressWriter.LoadAsync(services, Queue, log).ConfigureAwait(false);
     }
 
     private void Receive(HostChannel channel, PeerMessage message)

@@ -21,6 +21,13 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
         where stats is not null && !entry.Value.IsStopped
         select (entry.Value.Queue, stats);
 
+    /// <summary>Gets the queues that this node leads, and that have records but no counts yet.</summary>
+    public IEnumerable<Guid> Uncounted =>
+        from queue in services.Topology.State.Queues.Values
+        where queue.Topic is not null && hosts.GetValueOrDefault(queue.Id) is not { IsStopped: false, Stats: not null }
+        where services.Outlets.Queues.Locate(queue) == home.Node && Gateway.Inspect(queue.Topic!) is not (true, false)
+        select queue.Id;
+
     public IEnumerable<QueueHost> All => hosts.Values;
 
     private IQueueGateway Gateway => (IQueueGateway)services.Context.Node.Gateway!;

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
@@ -29,6 +30,9 @@ internal sealed class StreamCursor
 
     public bool IsExclusive { get; }
 
+    /// <summary>Gets the callback for a range of offsets that was deleted before the consumer read it.</summary>
+    public Action<long, long>? OnSkipped { get; init; }
+
     public bool IsSubscribed { get; set; } = true;
 
     public int Unacknowledged { get; set; }
@@ -48,8 +52,13 @@ internal sealed class StreamCursor
     /// <summary>Returns the messages that the credit allows, with at most one read of the log.</summary>
     public DeliveryBatch Take()
     {
-        // Retention may have overtaken a slow consumer.
-        if (buffered.Count == 0 && (readEnd = Math.Max(readEnd, log.StartOffset)) < log.StableOffset)
+        if (buffered.Count == 0 && log.StartOffset is var start && start > readEnd)
+        {
+            OnSkipped?.Invoke(readEnd, start);
+            readEnd = start;
+        }
+
+        if (buffered.Count == 0 && readEnd < log.StableOffset)
         {
             buffered = new(Read(readEnd, ChunkBytes, out readEnd));
         }
@@ -86,8 +95,7 @@ internal sealed class StreamCursor
         _ when start == StreamStart.Next => log.StableOffset,
         _ when start == StreamStart.Last => log.StableOffset - 1,
 
-        // A new leader's committed end can lag behind the position of a restored consumer.
-        _ => Math.Min(start.Offset, log.EndOffset),
+        _ => log.Validate(start.Resumes ?? LogPosition.At(start.Offset)),
     });
 
     /// <summary>Returns the offset after the last message that is older than a time.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Model;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
@@ -89,6 +90,12 @@ internal sealed record PeerReply : PeerMessage
 
     public QueueStats[]? Stats { get; init; }
 
+    /// <summary>Gets the queues without statistics that may have messages.</summary>
+    public Guid[]? Uncounted { get; init; }
+
+    /// <summary>Gets the first position of a stream's consumer.</summary>
+    public LogPosition? Next { get; init; }
+
     public ClientSummary[]? Clients { get; init; }
 
     public SyncTopology? Position { get; init; }
@@ -140,7 +147,11 @@ internal sealed record SubscribeConsumer(Guid Holder, ConsumerTraits Traits, lon
 
 internal sealed record GrantCredit(Guid Holder, long Credit, long Bytes) : PeerMessage;
 
-internal sealed record DeliverMessages(Guid Holder, DeliveryNote[] Notes) : PeerMessage;
+internal sealed record DeliverMessages(Guid Holder, DeliveryNote[] Notes) : PeerMessage
+{
+    /// <summary>Gets the position of a stream's consumer after these messages.</summary>
+    public LogPosition? Next { get; init; }
+}
 
 /// <summary>Withdraws a consumer's credit for messages, and completes after the deliveries that were possible with it.</summary>
 internal sealed record DrainConsumer(Guid Holder) : PeerMessage;

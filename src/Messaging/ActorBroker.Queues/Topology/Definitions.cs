@@ -103,7 +103,11 @@ internal sealed record BindingDefinition(
 }
 
 /// <param name="Offsets">The first offset that a binding routes, by partition.</param>
-internal sealed record FeedStart(Guid TopicId, IReadOnlyList<long> Offsets);
+internal sealed record FeedStart(Guid TopicId, IReadOnlyList<long> Offsets)
+{
+    /// <summary>Gets the leader epochs of the offsets; null if an earlier release has created the binding.</summary>
+    public IReadOnlyList<int>? Epochs { get; init; }
+}
 
 /// <param name="Groups">The principal's groups, separated by line feeds.</param>
 internal sealed record BindingOwner(string Principal, string Groups, string Address);

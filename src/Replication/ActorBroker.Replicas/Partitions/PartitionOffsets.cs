@@ -7,8 +7,6 @@ namespace ActorBroker.Replicas.Partitions;
 /// <summary>Finds offsets in a partition's log as it was when this was taken: it stays valid whatever becomes of the replica.</summary>
 public sealed class PartitionOffsets
 {
-    private const int MaxTakeoverPollMs = 100;
-
     private readonly Partition partition;
     private readonly LogView view;
     private readonly LeaderEpoch leaderEpoch;
@@ -62,19 +60,9 @@ public sealed class PartitionOffsets
             return Latest(isolation).Offset;
         }
 
-        for (var pauseMs = 1; ; pauseMs = Math.Min(2 * pauseMs, MaxTakeoverPollMs))
-        {
-            await Task.Delay(pauseMs).ConfigureAwait(false);
-            if (partition.Offsets is not { } current || current.leaderEpoch != leaderEpoch || !partition.IsServing)
-            {
-                return Offset.Unknown;
-            }
-
-            if (!current.IsBehindItsEpoch)
-            {
-                return Offset.Min(current.Latest(isolation).Offset, view.LeaderEpochs.Entries[^1].StartOffset);
-            }
-        }
+        return await KnownEnd.WaitAsync(partition, leaderEpoch, Offset.Zero, CancellationToken.None).ConfigureAwait(false) is { } current
+            ? Offset.Min(current.Latest(isolation).Offset, view.LeaderEpochs.Entries[^1].StartOffset)
+            : Offset.Unknown;
     }
 
     /// <summary>The first local record whose timestamp is not below <paramref name="timestampMs"/>.</summary>
@@ -107,6 +95,10 @@ public sealed class PartitionOffsets
         var end = view.EndOffsetForEpoch(epoch);
         return (end.Epoch, end.EndOffset);
     }
+
+    /// <summary>Returns the offset up to which this log has the records of an epoch's leader; the log end for an unknown epoch.</summary>
+    internal Offset SharedEndWith(LeaderEpoch epoch) =>
+        view.EndOffsetForEpoch(epoch).EndOffset is var end && end != Offset.Unknown ? end : view.LogEndOffset;
 
     /// <summary>Returns the first record of either tier whose timestamp is at least the given one.</summary>
     /// <param name="limitsRecords">Whether <c>max.decompressed.message.bytes</c> applies.</param>

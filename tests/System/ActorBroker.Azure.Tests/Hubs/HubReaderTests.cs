@@ -32,6 +32,42 @@ public sealed class HubReaderTests(AzureClusters clusters)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_checkpoint_from_before_a_truncation_resumes_where_the_logs_diverge()
+    {
+        await using var cluster = await AzureCluster.StartAsync();
+        await using var hub = await CreateAsync(cluster);
+        var producer = hub.KafkaProducer();
+        await Task.WhenAll(Numbers(4).Select(body => producer.ProduceAsync(new ProducerRecord(hub.Name, null, body))));
+        await TakeAsync(hub.Receiver(), 4);
+        await Eventually.Holds(async () =>
+            await cluster.Kafka.Admin.ListGroupOffsetsAsync("_actorbroker-queues-hub-$default") is [{ Offset: 4 }]);
+
+        await cluster.Kafka.Nodes[0].KillAsync();
+        Assert.True(cluster.Kafka.Nodes[0].LoseUnsyncedTail(hub.Name) > 0);
+        await cluster.Kafka.Nodes[0].StartAsync();
+        await hub.SendAsync("v", "w", "x", "y", "z");
+
+        Assert.Equal(["v"], await TakeBodiesAsync(hub.Receiver(EventPosition.FromOffset("3", isInclusive: false))));
+    }
+
+    [Fact]
+    public async Task A_checkpoint_from_a_deleted_hub_starts_at_the_first_event_of_its_successor()
+    {
+        await using var hub = await CreateAsync(clusters.Single);
+        var admin = clusters.Single.Kafka.Admin;
+        await hub.SendAsync("a", "b");
+        await TakeAsync(hub.Receiver(), 2);
+        await Eventually.Holds(async () => await admin.ListGroupOffsetsAsync($"_actorbroker-queues-hub-$default/{hub.Name}") is [_]);
+
+        (await admin.DeleteTopicsAsync([hub.Name]))[0].ThrowIfFailed();
+        (await admin.CreateTopicsAsync([new NewTopic(hub.Name, 1)]))[0].ThrowIfFailed();
+        await hub.SendAsync("x", "y", "z");
+
+        Assert.Equal(["x"], await TakeBodiesAsync(hub.Receiver(EventPosition.FromOffset("1", isInclusive: false))));
+    }
+
+    [Fact]
     public async Task A_reader_starts_after_a_time_even_if_that_is_still_ahead()
     {
         await using var hub = await CreateAsync(clusters.Single);

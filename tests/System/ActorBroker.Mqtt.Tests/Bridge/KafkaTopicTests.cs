@@ -119,4 +119,34 @@ public sealed class KafkaTopicTests : RawTest
         Assert.Equal(["6", "7", "8", "9"], (await (await ConnectAsync(login)).DrainAsync()).Select(static one => one.Payload.Trim()));
         await Cluster.ExpectDroppedAsync("retention", 6);
     }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_session_gets_the_records_that_refill_a_truncated_log()
+    {
+        await StartAsync(1, static options => options.Topic("mqtt"));
+        var login = await OfflineSubscriberAsync(Topic);
+        await ProduceAsync("a", "b", "c", "d");
+        await (await ConnectAsync(login)).ReceiveAsync(4);
+
+        await Kafka.Nodes[0].KillAsync();
+        Assert.True(Kafka.Nodes[0].LoseUnsyncedTail("mqtt") > 0);
+        await Kafka.Nodes[0].StartAsync();
+        await ProduceAsync("u", "v", "w", "x", "y", "z");
+
+        var client = await ConnectAsync(login);
+        var received = "";
+        while (!received.EndsWith('z'))
+        {
+            received += (await client.ReceiveAsync()).Payload;
+        }
+
+        Assert.EndsWith("uvwxyz", received);
+
+        async Task ProduceAsync(params string[] values)
+        {
+            await using var producer = new KafkaProducer(new() { BootstrapServers = Kafka.BootstrapServers });
+            await Task.WhenAll(values.Select(value => producer.ProduceAsync(new("mqtt", Topic, value))));
+        }
+    }
 }

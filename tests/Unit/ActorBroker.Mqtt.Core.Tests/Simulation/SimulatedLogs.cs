@@ -19,6 +19,12 @@ internal sealed class SimulatedPartition
 
     public List<Action> Waiting { get; } = [];
 
+    /// <summary>Gets the offsets at which the earlier leader epochs ended.</summary>
+    public List<long> EpochEnds { get; } = [];
+
+    public long Validate(LogPosition position) => EpochEnds.Skip(position.LeaderEpoch < 0 ? int.MaxValue : position.LeaderEpoch)
+        .Append(position.Offset).Min();
+
     public bool TryAppend(long producerId, int sequence, IReadOnlyList<MqttMessage> messages)
     {
         var expected = sequences.GetValueOrDefault(producerId);
@@ -54,8 +60,12 @@ internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
 {
     private SimulatedTime Time => cluster.Time;
 
-    public Task<LogBlock> ReadAsync(LogStream stream, long offset, bool waits)
+    public Task<long> ValidateAsync(TopicPartition partition, LogPosition position) =>
+        Call(SimulatedNode.Promise<long>(), () => cluster.Partitions[partition.Partition].Validate(position));
+
+    public Task<LogBlock> ReadAsync(LogStream stream, LogPosition start, bool waits)
     {
+        var offset = start.Offset;
         var (partition, result) = (cluster.Partitions[stream.Partition], SimulatedNode.Promise<LogBlock>());
         if (waits && offset >= partition.Records.Count)
         {
@@ -70,6 +80,11 @@ internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
 
         void Respond() => Call(result, () =>
         {
+            if (partition.Validate(start) is var valid && valid < offset)
+            {
+                return new LogBlock(offset, valid, []);
+            }
+
             var (end, omitted) = (Math.Max(offset, Math.Min(partition.Records.Count, offset + Time.Random.Next(1, 30))), 0);
             List<MqttMessage> messages = [];
             for (var at = offset; at < end; at++)
@@ -84,7 +99,7 @@ internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
                 }
             }
 
-            return new LogBlock(offset, end, [.. messages]);
+            return new LogBlock(offset, end, [.. messages]) { LeaderEpoch = partition.EpochEnds.Count };
         });
     }
 

@@ -24,7 +24,8 @@ internal sealed class SimulatedLeader
     public SimulatedLeader(QueueWorld world, SimulatedStore store)
     {
         var state = store.Read();
-        Assert.False(QueueProgress.IsAhead(state, store.End));
+        Assert.True(state.StartOffset <= store.End);
+        Assert.DoesNotContain(state.Ranges, range => range.Last >= store.End && (range.IsFinished || range.DeliveryCount > 0));
         (this.world, this.store, progress) = (world, store, new(state.Ranges, store.End));
         Core = new(world.Settings, state.StartOffset, progress, world.MaxHeld, world.PriorityWindow);
     }
