@@ -51,7 +51,7 @@ internal static partial class HttpParserFuzz
         ("stored record", """{"a": [1, "ä"]}""", CheckStored),
         ("record headers", "Kafka-Key=k\nKafka-Partition=0\nKafka-Timestamp=2026-01-05T10:00:00.5+01:00\nKafka-Header-a=b",
             Text(static text => RawRecordParser.ParseHeaders(Topic, RequestOf(text).Headers))),
-        ("event id", "0:17", Text(static text => ReadPositions.ParseEventId(text, Topic))),
+        ("event id", "0:17", Text(static text => TailEventId.Parse(text, Topic))),
         ("receipt", $"1.{Guid.Empty:N}.0.17.1",
             Text(static text => Require(QueueReceipt.Parse($"{QueueReceipt.Parse(text)}") == QueueReceipt.Parse(text)))),
         ("media type", "application/vnd.kafka.json.v2+json; q=1, */*",

@@ -48,6 +48,6 @@ public sealed partial class CurlGuideTests(RestClusters clusters)
     [GeneratedRegex("```console\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Example();
 
-    [GeneratedRegex("""\n:?|\d{13}|(?<="receipt":")[^"]+|https?://[^/]+""")]
+    [GeneratedRegex("""\n:?|@[0-9a-f]{32}:\d+|\d{13}|(?<="receipt":")[^"]+|https?://[^/]+""")]
     private static partial Regex Varying();
 }

@@ -62,7 +62,8 @@ public sealed class RestReadTests(RestClusters clusters)
             id = lines.Last(static line => line.StartsWith("id: "))[4..];
         }
 
-        Assert.Equal((12, "0:4,1:4,2:4"), (events.Count, id));
+        Assert.Equal(12, events.Count);
+        Assert.Matches(@"^0:4,1:4,2:4@[0-9a-f]{32}:\d+,\d+,\d+$", id);
     }
 
     [Fact]

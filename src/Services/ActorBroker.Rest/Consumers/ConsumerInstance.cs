@@ -121,7 +121,7 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
         RequireState(missing.Count == 0, $"No current assignment for partition {string.Join(", ", missing)}.");
         foreach (var (partition, offset) in offsets)
         {
-            Seek(partition, offset);
+            Seek(partition, new(offset));
         }
     }
 
@@ -163,7 +163,8 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
         {
             try
             {
-                await consumer.CommitAsync(offsets ?? Positions(), cancellation).ConfigureAwait(false);
+                var positions = offsets?.ToDictionary(static one => one.Key, Locate) ?? Positions();
+                await consumer.CommitAsync(positions, cancellation).ConfigureAwait(false);
                 return;
             }
             catch (KafkaException error) when (error.Error is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMemberId
@@ -238,7 +239,7 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
     {
         foreach (var first in records.DistinctBy(static record => record.Partition).IntersectBy(Assignment, static r => r.Partition))
         {
-            Seek(first.Partition, first.Offset);
+            Seek(first.Partition, Locate(new(first.Partition, new(first.Offset))));
         }
     }
 
@@ -324,7 +325,7 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
         }
     }
 
-    private void Seek(TopicPartition partition, long offset)
+    private void Seek(TopicPartition partition, OffsetAndMetadata offset)
     {
         consumer.Seek(partition, offset);
         surplus = surplus?.Partition == partition ? null : surplus;
@@ -336,24 +337,21 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
         Dictionary<TopicPartition, OffsetAndMetadata> positions = [];
         foreach (var partition in Assignment)
         {
-            if (PositionOf(partition) is { } next)
+            if (consumer.FindPosition(partition) is { } next)
             {
-                positions[partition] = new(surplus?.Partition == partition && surplus.Offset + 1 == next ? surplus.Offset : next);
+                var isHeld = surplus?.Partition == partition && surplus.Offset + 1 == next.Offset;
+                positions[partition] = OffsetAndMetadata.Of(isHeld ? next.MoveTo(next.Offset - 1) : next);
             }
         }
 
         return positions;
     }
 
-    private long? PositionOf(TopicPartition partition)
-    {
-        try
-        {
-            return consumer.PositionOf(partition);
-        }
-        catch (KafkaException)
-        {
-            return null; // A rebalance has revoked the partition.
-        }
-    }
+    /// <summary>Adds the topic id and the leader epoch of the returned records, because the API has only offsets.</summary>
+    private OffsetAndMetadata Locate(KeyValuePair<TopicPartition, OffsetAndMetadata> given) =>
+        (consumer.FindConsumed(given.Key) ?? consumer.FindPosition(given.Key)) is { } read
+            ? consumer.ToOffset(given.Key, read.MoveTo(given.Value.Offset), given.Value.Metadata)
+            : given.Value;
+
+    private long? PositionOf(TopicPartition partition) => consumer.FindPosition(partition)?.Offset;
 }

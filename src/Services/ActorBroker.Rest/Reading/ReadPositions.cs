@@ -31,27 +31,6 @@ internal static class ReadPositions
         };
     }
 
-    /// <summary>Formats the next offset of each partition as an event id, such as <c>0:17,1:4</c>.</summary>
-    public static string FormatEventId(Dictionary<TopicPartition, long> next) =>
-        string.Join(',', next.Select(static position => $"{position.Key.Partition}:{position.Value}"));
-
-    public static Dictionary<TopicPartition, long> ParseEventId(string id, TopicDescription topic)
-    {
-        Dictionary<TopicPartition, long> next = [];
-        foreach (var item in id.Split(','))
-        {
-            if (item.Split(':') is not [var left, var right]
-                || !int.TryParse(left, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
-                || !long.TryParse(right, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
-                || !next.TryAdd(new TopicPartition(topic.Name, RestErrors.CheckPartition(topic, partition)), offset))
-            {
-                throw RestErrors.Create(400, "Last-Event-ID must be the id of an event from this tail, such as 0:17,1:4.");
-            }
-        }
-
-        return next;
-    }
-
     public static async Task<ServiceException> OutOfRangeAsync(ServiceRequest request, TopicPartition partition, long offset)
     {
         var start = await request.OffsetAsync(partition, OffsetSpec.Earliest).ConfigureAwait(false);

@@ -6,6 +6,7 @@ using ActorBroker.Http;
 using ActorBroker.Model;
 using ActorBroker.Rest.Common;
 using ActorBroker.Rest.Formats;
+using ActorBroker.Services.Runtime.Logs;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Rest.Reading;
@@ -14,6 +15,7 @@ namespace ActorBroker.Rest.Reading;
 internal sealed class TailRoutes(RestNode node)
 {
     private const int KeepAliveMs = 5000;
+    private const int MaxPollRecords = 100;
     private const int FlushBytes = 64 * 1024;
 
     private static readonly string[] Parameters = ["partition", "offset", "timestamp", "max_records", "format", "key_format"];
@@ -36,17 +38,20 @@ internal sealed class TailRoutes(RestNode node)
         var count = request.Number("max_records", 1) ?? long.MaxValue;
         using var reservation = node.ReserveConsumer();
         using var ended = request.CreateStreamCancellation();
-        var next = await FindStartAsync(request, name).ConfigureAwait(false);
+        var starts = await FindStartAsync(request, name).ConfigureAwait(false);
+        var reader = new LogReader(node.Context, request.Caller, RestNode.ClientId, node.Options.RequestTimeoutMs);
+        await using var closing = reader.ConfigureAwait(false);
+        await reader.AddAsync(starts, ended.Token).ConfigureAwait(false);
+        var next = starts.Keys.ToDictionary(static partition => partition, partition => reader.Positions[partition]);
         var response = request.Http.Response;
         response.ContentType = "text/event-stream";
         response.Headers["X-Accel-Buffering"] = "no";
 
         // An id without data lets a client resume from here even if it disconnects before the first record.
-        await response.WriteAsync($"id: {ReadPositions.FormatEventId(next)}\n\n", ended.Token).ConfigureAwait(false);
-        var consumer = new KafkaConsumer(node.ClientsOf(request).Options);
+        await response.WriteAsync($"id: {FormatId(next, next.Values.First())}\n\n", ended.Token).ConfigureAwait(false);
         try
         {
-            await StreamAsync(request, consumer, next, writer, count, ended.Token).ConfigureAwait(false);
+            await StreamAsync(request, reader, next, writer, count, ended.Token).ConfigureAwait(false);
         }
         catch (Exception error) when (error is KafkaException or ServiceException)
         {
@@ -54,25 +59,23 @@ internal sealed class TailRoutes(RestNode node)
             var json = JsonSerializer.Serialize(new RestError(RestErrors.CodeOf(problem), problem.Message), RestJson.Default.RestError);
             await response.WriteAsync($"event: error\ndata: {json}\n\n", ended.Token).ConfigureAwait(false);
         }
-        finally
-        {
-            await consumer.DisposeAsync().ConfigureAwait(false);
-        }
     }
 
-    private async Task<Dictionary<TopicPartition, long>> FindStartAsync(ServiceRequest request, string name)
+    private async Task<Dictionary<TopicPartition, LogPosition>> FindStartAsync(ServiceRequest request, string name)
     {
         var topic = await node.ClientsOf(request).GetTopicAsync(name, create: false, request.Cancellation).ConfigureAwait(false);
         var partitions = Select(request, topic);
         var given = request.Http.Request.Headers["Last-Event-ID"].ToString() is { Length: > 0 } id
-            ? ReadPositions.ParseEventId(id, topic)
-            : await ReadPositions.ResolveAsync(request, partitions, "latest").ConfigureAwait(false);
-        var next = partitions.ToDictionary(static partition => partition, partition => given.GetValueOrDefault(partition));
+            ? TailEventId.Parse(id, topic)
+            : (await ReadPositions.ResolveAsync(request, partitions, "latest").ConfigureAwait(false))
+                .ToDictionary(static one => one.Key, static one => LogPosition.At(one.Value));
+        var next = partitions.ToDictionary(static partition => partition, partition => given.GetValueOrDefault(partition, LogPosition.At(0)));
         foreach (var (partition, end) in await request.OffsetsAsync(partitions, OffsetSpec.Latest).ConfigureAwait(false))
         {
-            if (next[partition] > end)
+            // Without a topic id, nothing shows where the logs diverge.
+            if (next[partition].TopicId == Guid.Empty && next[partition].Offset > end)
             {
-                throw await ReadPositions.OutOfRangeAsync(request, partition, next[partition]).ConfigureAwait(false);
+                throw await ReadPositions.OutOfRangeAsync(request, partition, next[partition].Offset).ConfigureAwait(false);
             }
         }
 
@@ -80,31 +83,29 @@ internal sealed class TailRoutes(RestNode node)
     }
 
     private async Task StreamAsync(
-        ServiceRequest request, KafkaConsumer consumer, Dictionary<TopicPartition, long> next, RecordJsonWriter writer, long count,
+        ServiceRequest request, LogReader reader, Dictionary<TopicPartition, LogPosition> next, RecordJsonWriter writer, long count,
         CancellationToken cancellation)
     {
         using var buffer = new BodyBuffer();
-        consumer.Assign(next);
         var checkAt = node.Time.NowMs() + KeepAliveMs;
         while (count > 0)
         {
-            var wait = TimeSpan.FromMilliseconds(KeepAliveMs);
-            while (count > 0 && buffer.Length < FlushBytes
-                && await consumer.ConsumeAsync(wait, cancellation).ConfigureAwait(false) is { } record)
+            var records = await reader.PollAsync((int)Math.Min(count, MaxPollRecords), KeepAliveMs, cancellation).ConfigureAwait(false);
+            foreach (var record in records)
             {
-                next[record.Partition] = record.Offset + 1;
+                var position = next[record.Partition] = reader.After(record);
                 var resolved = await writer.WithSchemasAsync(node, request, [record]).ConfigureAwait(false);
-                WriteEvent(buffer, resolved, record, ReadPositions.FormatEventId(next));
-                (wait, count) = (TimeSpan.Zero, count - 1);
+                WriteEvent(buffer, resolved, record, FormatId(next, position));
+                await (buffer.Length < FlushBytes ? Task.CompletedTask : FlushAsync(request, buffer, cancellation)).ConfigureAwait(false);
             }
 
-            if (buffer.Length == 0)
+            if (records is [])
             {
                 buffer.Write(":\n\n"u8);
             }
 
-            await request.Http.Response.Body.WriteAsync(buffer.Written, cancellation).ConfigureAwait(false);
-            buffer.Discard(buffer.Length);
+            count -= records.Count;
+            await FlushAsync(request, buffer, cancellation).ConfigureAwait(false);
             if (node.Time.NowMs() >= checkAt)
             {
                 // Follows added partitions, and ends the stream if the topic was deleted.
@@ -113,13 +114,22 @@ internal sealed class TailRoutes(RestNode node)
                 var added = Select(request, topic).Except(next.Keys).ToList();
                 if (added.Count > 0)
                 {
-                    added.ForEach(partition => next[partition] = 0);
-                    consumer.Assign(next);
+                    added.ForEach(partition => next[partition] = LogPosition.At(0));
+                    await reader.AddAsync(next.IntersectBy(added, static one => one.Key), cancellation).ConfigureAwait(false);
                 }
 
                 checkAt = node.Time.NowMs() + KeepAliveMs;
             }
         }
+    }
+
+    private string FormatId(Dictionary<TopicPartition, LogPosition> next, LogPosition latest) =>
+        TailEventId.Format(next, latest.TopicId, hasEpochs: true);
+
+    private static async Task FlushAsync(ServiceRequest request, BodyBuffer buffer, CancellationToken cancellation)
+    {
+        await request.Http.Response.Body.WriteAsync(buffer.Written, cancellation).ConfigureAwait(false);
+        buffer.Discard(buffer.Length);
     }
 
     private static TopicPartition[] Select(ServiceRequest request, TopicDescription topic) => request.Number("partition", 0) is { } only
