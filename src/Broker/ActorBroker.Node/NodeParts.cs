@@ -6,6 +6,7 @@ using ActorBroker.Engine;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Replicas.Hosting;
 using ActorBroker.Replicas.Metrics;
@@ -157,6 +158,7 @@ internal sealed class NodeParts
         MaxMovesOfRound = options.Cluster.LeaderRebalanceMaxMoves,
         MaxPartitionsPerRequest = options.Topics.MaxPartitionsPerRequest,
         ClusterId = logs.ClusterId,
+        Services = Inventory.Of(options),
         DiskIgnoresCase = logs.IgnoresCase,
         Health = options.Cluster.Health,
         AutoLeaderRebalance = options.Cluster.AutoLeaderRebalance,

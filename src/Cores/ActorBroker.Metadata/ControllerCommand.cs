@@ -13,6 +13,16 @@ public abstract record ControllerCommand
     internal ForwardingHeader? Forwarding { get; init; }
 }
 
+/// <summary>A command that can create, change or delete a topic that has an owner.</summary>
+public abstract record TopicCommand : ControllerCommand
+{
+    /// <summary>
+    /// Gets whether the owners' protection applies. It is false for the node's own services, and in commands of earlier releases,
+    /// which do not distinguish their services from clients.
+    /// </summary>
+    public bool RespectsOwners { get; init; } = true;
+}
+
 /// <summary>A topic to create.</summary>
 /// <param name="Partitions">-1: the broker's default, or as many as there are assignments.</param>
 /// <param name="ReplicationFactor">-1: the broker's default, or that of the assignments.</param>
@@ -26,7 +36,7 @@ public sealed record NewTopic(
     ImmutableSortedDictionary<string, string?> Configs);
 
 /// <summary>Create topics, each for itself. With <paramref name="ValidateOnly"/> nothing is created.</summary>
-public sealed record CreateTopics(ImmutableArray<NewTopic> Topics, bool ValidateOnly) : ControllerCommand
+public sealed record CreateTopics(ImmutableArray<NewTopic> Topics, bool ValidateOnly) : TopicCommand
 {
     /// <summary>Whose quota the partitions count for; null for nobody's.</summary>
     public MutatingClient? Client { get; init; }
@@ -35,7 +45,7 @@ public sealed record CreateTopics(ImmutableArray<NewTopic> Topics, bool Validate
 /// <summary>A topic by its name, or by its id when the name is null.</summary>
 public sealed record TopicReference(string? Name, TopicId TopicId);
 
-public sealed record DeleteTopics(ImmutableArray<TopicReference> Topics) : ControllerCommand
+public sealed record DeleteTopics(ImmutableArray<TopicReference> Topics) : TopicCommand
 {
     /// <inheritdoc cref="CreateTopics.Client"/>
     public MutatingClient? Client { get; init; }
@@ -45,7 +55,7 @@ public sealed record DeleteTopics(ImmutableArray<TopicReference> Topics) : Contr
 /// <param name="Assignments">Replicas of each new partition in order; null: the controller places them.</param>
 public sealed record MorePartitions(string Topic, int Count, ImmutableArray<ImmutableArray<NodeId>>? Assignments);
 
-public sealed record CreatePartitions(ImmutableArray<MorePartitions> Topics, bool ValidateOnly) : ControllerCommand
+public sealed record CreatePartitions(ImmutableArray<MorePartitions> Topics, bool ValidateOnly) : TopicCommand
 {
     /// <inheritdoc cref="CreateTopics.Client"/>
     public MutatingClient? Client { get; init; }
@@ -83,7 +93,7 @@ public sealed record ResourceEdits(ConfigResource Resource, ImmutableArray<Confi
     public ImmutableSortedDictionary<string, string?>? Expected { get; init; }
 }
 
-public sealed record AlterConfigs(ImmutableArray<ResourceEdits> Resources, bool ValidateOnly) : ControllerCommand;
+public sealed record AlterConfigs(ImmutableArray<ResourceEdits> Resources, bool ValidateOnly) : TopicCommand;
 
 /// <summary>Give a broker a block of producer ids. Answered with <see cref="ProducerIdBlock"/>, or with <see cref="VerdictReply"/> when it is not registered with that epoch.</summary>
 public sealed record AllocateProducerIds(NodeId Broker, BrokerEpoch BrokerEpoch) : ControllerCommand;

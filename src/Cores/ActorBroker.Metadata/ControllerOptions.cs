@@ -1,3 +1,4 @@
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 
 namespace ActorBroker.Metadata;
@@ -66,4 +67,7 @@ public sealed record ControllerOptions(
 
     /// <summary>Gets the maximum number of segments in the catalog of tiered storage, which every node holds in memory.</summary>
     internal int MaxRemoteSegments { get; init; } = 1_000_000;
+
+    /// <summary>Gets the services, whose state topics get an owner however they are created.</summary>
+    internal Inventory Services { get; init; } = new([]);
 }

@@ -20,6 +20,9 @@ public sealed record ControllerState(ClusterImage Image, BrokerSessions Sessions
     /// <summary>Gets whether this controller has held the unclean elections that its configuration file allows.</summary>
     internal bool HasElectedUncleanly { get; init; }
 
+    /// <summary>Gets whether this controller has adopted the topics that its predecessors created without an owner.</summary>
+    internal bool HasAdoptedTopics { get; init; }
+
     /// <summary>Gets the index that an earlier decision has built, which may be outdated.</summary>
     internal ReplicaIndex? Replicas { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Node;
@@ -50,6 +51,8 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
 
     public IReadOnlyDictionary<string, string> TopicOverridesOf(string topic) =>
         find()?.Image?.ConfigOf(ConfigResource.Topic(topic)) ?? ImmutableSortedDictionary<string, string>.Empty;
+
+    public TopicOwner? OwnerOf(string topic) => find()?.Image?.OwnerOf(topic);
 
     public IWorkGroup JoinWorkers(WorkKind kind) => find()!.Workers.Join(kind);
 

@@ -45,10 +45,12 @@ internal sealed class MqttService : IConnectionService, IPeerService, IInventory
         var (context, metrics) = (started!, new MqttMetrics(host!.Counters));
         string[] topics = [context.Options.Mqtt.SessionTopic, context.Options.Mqtt.RetainedTopic];
         var ids = Array.ConvertAll(topics, topic => context.FindTopic(topic)?.TopicId);
+        var adoption = new TopicAdoption(context);
         metrics.Register(context);
         host.Start();
         while (!host.Failure.IsCompleted)
         {
+            adoption.Claim(topics.Select(static topic => (topic, TopicOwner.Service(Inventory.Mqtt))));
             await host.AskAsync(metrics.Sample).ConfigureAwait(false);
             await Task.Delay(SampleInterval, context.Time, stopping).ConfigureAwait(false);
             if (context.Node.Health.IsReady

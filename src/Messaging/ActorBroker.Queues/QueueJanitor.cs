@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Queues;
 
@@ -12,7 +14,9 @@ internal sealed class QueueJanitor(QueueService service)
     private const int MinSightings = 3;
 
     private readonly ConcurrentDictionary<object, bool> repairing = [];
+    private readonly TopicAdoption adoption = new(service.Context);
     private Dictionary<object, int> sightings = [];
+    private object? adopted;
 
     public void Sweep()
     {
@@ -26,6 +30,18 @@ internal sealed class QueueJanitor(QueueService service)
         }
 
         sightings = seen;
+        AdoptTopics();
+    }
+
+    private void AdoptTopics()
+    {
+        var queues = service.Topology.State.QueuesByTopic;
+        if (service.Topology.IsCurrent && service.Leader.IsLeader && !ReferenceEquals(queues, adopted))
+        {
+            var owners = queues.Select(static queue => (queue.Key, queue.Value.ToOwner()))
+                .Append((service.Topology.Topic.Name, TopicOwner.Service(Inventory.Queues)));
+            adopted = adoption.Claim(owners) ? queues : null;
+        }
     }
 
     private IEnumerable<(object Subject, Func<Task> Repair)> FindProblems()

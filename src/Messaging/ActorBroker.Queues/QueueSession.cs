@@ -73,6 +73,7 @@ internal sealed partial class QueueSession : IAsyncDisposable
                 QueueArguments.CheckEquivalent(existing, wanted);
             }
 
+            var isRestored = wanted.Topic is { } topic && service.Context.Node.OwnerOf(topic) is { IsQueue: true };
             var state = await service.Topology.ChangeAsync(new(wanted)).ConfigureAwait(false);
             if (state.Queues.GetValueOrDefault(entity) is not { } queue)
             {
@@ -83,8 +84,8 @@ internal sealed partial class QueueSession : IAsyncDisposable
             {
                 Remember(queue);
 
-                // Only the timer of x-expires needs a new queue to be loaded.
-                if (state.SettingsOf(queue).ExpiresMs is null)
+                // Only restored messages and the timer of x-expires need a new queue to be loaded.
+                if (!isRestored && state.SettingsOf(queue).ExpiresMs is null)
                 {
                     return (queue, QueueStats.Empty(queue.Id, Queues.Locate(queue)));
                 }

@@ -35,6 +35,7 @@ internal sealed class ClusterCheckup(
             new("the controllers", async () => await health.ControllersAsync(time, cancellation)),
             new("the metadata version", () => health.UpgradeAsync(cancellation)),
             new("the topics' settings", async () => health.Settings(report.MinInSync = await health.MinInSyncAsync(cancellation))),
+            new("the topics' owners", () => OwnerChecks.RunAsync(admin, topics, cancellation), FindingLevel.Warning),
             new("the cluster links", () => ClusterLinkHealth.RunAsync(admin, cancellation), FindingLevel.Warning),
         ];
         if (!SkipsBrokers)

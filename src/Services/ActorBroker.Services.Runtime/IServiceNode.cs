@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 
@@ -49,6 +50,9 @@ internal interface IServiceNode
 
     /// <summary>Returns the settings that a topic overrides, without I/O; empty if this node does not know the topic.</summary>
     IReadOnlyDictionary<string, string> TopicOverridesOf(string topic) => ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Returns a topic's owner, without I/O; null if it has none, or this node does not know the topic.</summary>
+    TopicOwner? OwnerOf(string topic) => null;
 
     /// <summary>Joins the workers of one kind. On a node without the worker role, the group runs nothing.</summary>
     IWorkGroup JoinWorkers(WorkKind kind) => new LocalWorkGroup(kind);

@@ -42,6 +42,10 @@ internal sealed record SavedTopic(
     string Name, int Generation, Guid TopicId, int ReplicationFactor, Dictionary<string, string> Configs,
     Dictionary<string, string> Inherited, SavedPartition[] Partitions)
 {
+    /// <summary>Gets the stored form of the topic's owner; null if it had none, or an earlier release wrote the run.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Owner { get; init; }
+
     public string? Setting(string name) => Configs.GetValueOrDefault(name) ?? Inherited.GetValueOrDefault(name);
 
     public bool IsCompacted() => Setting("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true;

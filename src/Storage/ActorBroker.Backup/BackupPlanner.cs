@@ -111,7 +111,10 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
             topic.Name, generation, topic.TopicId, topic.Partitions.Min(static partition => partition.Replicas.Count),
             Values(static entry => entry.Source == ConfigSource.TopicConfig),
             Values(static entry => entry.Source != ConfigSource.TopicConfig && InheritedSettings.Contains(entry.Name)),
-            new SavedPartition[topic.Partitions.Count]);
+            new SavedPartition[topic.Partitions.Count])
+        {
+            Owner = TopicOwnership.From(configs.Entries)?.Owner.Text,
+        };
 
         Dictionary<string, string> Values(Func<ConfigEntry, bool> filter) => configs.Entries
             .Where(entry => entry.Value is not null && filter(entry))

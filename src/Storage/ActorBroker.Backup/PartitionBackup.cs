@@ -32,7 +32,8 @@ internal sealed class PartitionBackup(
 
     /// <summary>Returns whether a streams application or a queue deletes the topic's records soon after it has processed them.</summary>
     public static bool IsPurged(SavedTopic topic) =>
-        topic.Name.EndsWith("-repartition", StringComparison.Ordinal) || QueueTopicRules.IsQueue(topic.Name, topic.Configs);
+        topic.Name.EndsWith("-repartition", StringComparison.Ordinal)
+        || QueueTopicRules.IsPurged(TopicOwner.From(topic.Owner), topic.Name, topic.Configs);
 
     /// <param name="onFile">Called after a durable file was added to the topic.</param>
     public async ValueTask RunAsync(DateTimeOffset startedAt, Func<Task> onFile, CancellationToken cancellation)

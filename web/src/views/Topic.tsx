@@ -30,14 +30,15 @@ export function Topic({ name }: { name: string }): JSX.Element {
     const actions = topic && !topic.internal && (
         <>
             {session.value?.sql && <a class="button" href={`/queries${query({ topic: name })}`}>Query in SQL</a>}
-            {!mirror && has("POST", "/topics/{topic}/partitions")
+            {!mirror && !topic.protected && has("POST", "/topics/{topic}/partitions")
                 && <button type="button" onClick={() => setDialog("partitions")}>Add partitions</button>}
             {has("POST", "/balancing") && (
                 <button type="button" onClick={() => go(`/balancing/replication-factor${query({ topic: name })}`)}>Replication factor</button>
             )}
-            {!mirror && has("POST", "/topics/{topic}/delete-records")
+            {!mirror && !topic.protected && has("POST", "/topics/{topic}/delete-records")
                 && <button type="button" onClick={() => setDialog("records")}>Delete records</button>}
-            {has("DELETE", "/topics/{topic}") && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}
+            {(mirror || !topic.protected) && has("DELETE", "/topics/{topic}")
+                && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}
         </>
     );
     const close = () => {
@@ -49,6 +50,7 @@ export function Topic({ name }: { name: string }): JSX.Element {
             {mirror && (
                 <p><Tag>mirror</Tag> Link <a href={route("links", mirror.link, name)}>{mirror.link}</a> makes this topic read-only.</p>
             )}
+            {topic?.owner && <p><Tag>{topic.protected ? "protected" : "owned"}</Tag> This topic stores {topic.owner}.</p>}
             <Tabs label="Topic sections" tabs={tabs} now={now} />
             {now === "messages" ? <Messages topic={name} partitions={topic?.partitions.length ?? null} />
                 : now === "configs" ? <Configs type="topic" name={name} />

@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Cli.Declarations;
@@ -10,12 +11,18 @@ internal sealed class QueueTopicFinder(DeclarationTarget target, CancellationTok
     /// <summary>Returns whether a topic stores a queue, or null if only the console knows and it is unavailable.</summary>
     public async Task<bool?> StoresQueueAsync(string topic)
     {
+        if ((await TopicOwnership.ReadAsync(target.Admin, [topic], cancellation)).TryGetValue(topic, out var recorded))
+        {
+            return recorded.Owner.IsQueue;
+        }
+
+        // The broker or the topic may be from a release that recorded no owners.
         if (!QueueTopicRules.HasQueueName(topic) || !await target.MayHaveStateAsync(Inventory.Queues))
         {
             return false;
         }
 
-        if (QueueTopicRules.IsQueue(topic, await DeclaredTopicPlanner.ReadConfigAsync(target.Admin, topic, cancellation)))
+        if (QueueTopicRules.IsQueue(null, topic, await DeclaredTopicPlanner.ReadConfigAsync(target.Admin, topic, cancellation)))
         {
             return true;
         }

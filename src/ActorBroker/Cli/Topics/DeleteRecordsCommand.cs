@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Cli.Topics;
@@ -54,6 +55,13 @@ internal sealed class DeleteRecordsCommand(CommandContext context)
             {
                 context.Line($"partition: {one.Item.Partition}\t{(one.Succeeded ? $"low_watermark: {one.Item.LowWatermark}" : $"error: {one.Error.KafkaName()}: {one.Error.Message()}")}");
             }
+        }
+
+        // The response has no error messages.
+        var rejected = results.Where(static one => one.Error == ErrorCode.PolicyViolation).Select(static one => one.Item.Partition.Topic);
+        foreach (var (topic, ownership) in await TopicOwnership.ReadAsync(admin, rejected, cancellation))
+        {
+            context.Warn(ownership.IsProtected ? ownership.Owner.Explain(topic, TopicCall.DeleteRecords) : null);
         }
 
         return results.All(static one => one.Succeeded) ? ExitCode.Ok : ExitCode.Failed;

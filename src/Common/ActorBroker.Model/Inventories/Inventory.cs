@@ -94,4 +94,13 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
     /// <summary>Returns the entry by which an object owns a topic; null if the topic is a user's.</summary>
     public InventoryResource? FindOwned(string topic) => Objects.SelectMany(static owner => owner.Resources)
         .FirstOrDefault(resource => resource is { Use: Owns, Type: Topic } && resource.Covers(topic));
+
+    /// <summary>Returns the service whose settings name a topic for its state; null for any other topic.</summary>
+    public TopicOwner? FindOwner(string topic) => (
+        from service in Objects
+        from resource in service.Resources
+        where resource.IsState && resource.Covers(topic)
+        let isDelay = service.Name == Queues && resource.Match == InventoryMatch.Prefix
+        where !isDelay || int.TryParse(topic.AsSpan(resource.Name.Length), out _)
+        select isDelay ? TopicOwner.Delays : TopicOwner.Service(service.Name)).FirstOrDefault();
 }

@@ -1,6 +1,6 @@
 namespace ActorBroker.Model.Inventories;
 
-/// <summary>Recognizes the topics of durable queues, for the parts that cannot read the queues' definitions.</summary>
+/// <summary>Recognizes the topics of durable queues, in metadata and backups of releases that recorded no owners.</summary>
 internal static class QueueTopicRules
 {
     private const string DelayInfix = "-delay-";
@@ -25,9 +25,16 @@ internal static class QueueTopicRules
         name.StartsWith("queue.", StringComparison.Ordinal)
         || (name.StartsWith("vhost.", StringComparison.Ordinal) && name.Contains(".queue.", StringComparison.Ordinal));
 
-    /// <summary>Returns whether a topic stores a queue or delayed messages, so that only finished records are deleted from it.</summary>
+    /// <summary>Returns whether only finished messages are deleted from a topic. Retention deletes those of a stream.</summary>
+    public static bool IsPurged(TopicOwner? owner, string name, IReadOnlyDictionary<string, string> overrides) =>
+        IsQueue(owner, name, overrides)
+        && overrides.GetValueOrDefault("retention.ms") == "-1" && overrides.GetValueOrDefault("retention.bytes") == "-1";
+
+    /// <summary>Returns whether a topic stores a queue, delayed messages or a copy of them.</summary>
+    /// <param name="owner">The recorded owner. Only without one do the name and the settings decide.</param>
     /// <param name="overrides">The settings of the topic, or of its copy.</param>
-    public static bool IsQueue(string name, IReadOnlyDictionary<string, string> overrides) =>
-        (HasQueueName(name) || name.Contains(DelayInfix, StringComparison.Ordinal))
-        && Settings.All(setting => overrides.GetValueOrDefault(setting.Key) == setting.Value);
+    public static bool IsQueue(TopicOwner? owner, string name, IReadOnlyDictionary<string, string> overrides) => owner is not null
+        ? owner.IsQueue || owner == TopicOwner.Copy
+        : (HasQueueName(name) || name.Contains(DelayInfix, StringComparison.Ordinal))
+            && Settings.All(setting => overrides.GetValueOrDefault(setting.Key) == setting.Value);
 }

@@ -13,7 +13,7 @@ internal sealed class QueueGroups(ClusterState cluster, QueueServiceOptions opti
 {
     private readonly string delayPrefix = options.DelayTopicPrefix;
 
-    /// <summary>The topics that only have a queue's name. A queue never adopts an existing topic.</summary>
+    /// <summary>The topics that only have a queue's name. A queue adopts only a topic that has an owner.</summary>
     private readonly ConcurrentDictionary<TopicId, bool> ordinary = [];
 
     /// <summary>Gets or sets the queue service; null if the process hosts none.</summary>
@@ -36,7 +36,7 @@ internal sealed class QueueGroups(ClusterState cluster, QueueServiceOptions opti
     public async Task<ISharedQueue?> FindAsync(SharePartitionKey key)
     {
         var queue = await Finder!(key.GroupId).ConfigureAwait(false);
-        if (queue is null)
+        if (queue is null && cluster.Image.OwnerOf(key.GroupId) is not { IsQueue: true })
         {
             ordinary[key.Partition.TopicId] = true;
         }

@@ -148,7 +148,8 @@ internal static class ClusterLinkDecisions
         var isClosed = link.IsSwitched && !before.MirrorsOf(link.Id).Any(static mirror => mirror.State == MirrorState.Fenced);
         var isRejected = command.Topics.Select(static mirror => mirror.Topic)
             .ToLookup(topic => isClosed || TopicName.IsInternal(topic.Name));
-        var reply = (CreateTopicsReply)topics.Decide(draft, new CreateTopics([.. isRejected[false]], ValidateOnly: false));
+        var creation = new CreateTopics([.. isRejected[false]], ValidateOnly: false) { RespectsOwners = false };
+        var reply = (CreateTopicsReply)topics.Decide(draft, creation);
         foreach (var mirror in command.Topics)
         {
             var (topic, sourceName, sourceId) = mirror;

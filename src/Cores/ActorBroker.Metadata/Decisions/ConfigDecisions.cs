@@ -20,14 +20,20 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
         {
             var verdict = group.Count() > 1
                 ? new Verdict(MetadataError.InvalidRequest, "Each resource must appear at most once.")
-                : TryAlter(draft.Image, group.First(), events);
+                : TryAlter(draft.Image, command, group.First(), events);
             replies.Add((group.Key, verdict));
         }
 
         if (!command.ValidateOnly)
         {
             var modes = draft.Image.Modes;
-            draft.AddRange(events);
+            var isOfOwner = events.ToLookup(static change => IsOwnerSetting(change.Resource, change.Name));
+            draft.AddRange(isOfOwner[false]);
+            foreach (var change in isOfOwner[true])
+            {
+                OwnerRules.Apply(draft, change);
+            }
+
             BrokerModeRules.OnChanged(draft, modes, partitions);
             ApplyRules(draft, events);
             DiscardRemoteData(draft, events);
@@ -73,7 +79,7 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
         }
     }
 
-    private Verdict TryAlter(ClusterImage image, ResourceEdits edits, List<ConfigChanged> events)
+    private Verdict TryAlter(ClusterImage image, AlterConfigs command, ResourceEdits edits, List<ConfigChanged> events)
     {
         var resource = edits.Resource;
         if (ResourceProblem(image, resource) is { } missing)
@@ -107,7 +113,7 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
             }
 
             value = BrokerModes.IsConfig(edit.Name) ? BrokerModes.Format(BrokerModes.Parse(value)) : value;
-            if (value != before.GetValueOrDefault(edit.Name))
+            if (value != before.GetValueOrDefault(edit.Name) || IsOwnerSetting(resource, edit.Name))
             {
                 if ((SchemaValidationSupport.ProblemOf(image, edit.Name, value) ?? BrokerModeRules.ProblemOf(image, edit.Name, value))
                     is { } unsupported)
@@ -119,6 +125,11 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
             }
         }
 
+        if (resource.Type == ConfigResourceType.Topic && OwnerRules.Check(image, command, resource.Name, changes) is { } rejection)
+        {
+            return rejection;
+        }
+
         if (ProblemTogether(image, resource, before, After(before, changes)) is { } problem)
         {
             return problem;
@@ -127,6 +138,9 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
         events.AddRange(changes);
         return Verdict.Ok;
     }
+
+    private static bool IsOwnerSetting(ConfigResource resource, string name) =>
+        resource.Type == ConfigResourceType.Topic && OwnerRules.IsOwnerSetting(name);
 
     private Verdict? ProblemTogether(ClusterImage image, ConfigResource resource, ImmutableSortedDictionary<string, string> before, ImmutableSortedDictionary<string, string> after)
     {
@@ -217,6 +231,7 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
 
         var (error, problem) = resource.Type switch
         {
+            _ when IsOwnerSetting(resource, edit.Name) => (MetadataError.InvalidConfig, OwnerRules.ProblemOf(edit.Name, value)),
             ConfigResourceType.Topic => (MetadataError.InvalidConfig, options.TopicConfigProblem(edit.Name, value)),
             ConfigResourceType.Broker => (MetadataError.InvalidRequest, options.BrokerConfigProblem(edit.Name, value)),
             _ => (MetadataError.None, null), // all of a group's or a subscription's are looked at together

@@ -40,6 +40,12 @@ public sealed class ControllerCore
     public Decision Decide(ControllerState state, ControllerCommand command, MonotonicTime now)
     {
         var draft = new Draft(state, now);
+        if (!draft.HasAdoptedTopics && command is BrokerHeartbeat or TopicCommand)
+        {
+            draft.HasAdoptedTopics = true;
+            OwnerRules.Adopt(draft, options.Services);
+        }
+
         return draft.Answer(Decide(draft, command));
     }
 

@@ -29,6 +29,9 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
     /// <inheritdoc cref="ControllerState.HasElectedUncleanly"/>
     public bool HasElectedUncleanly { get; set; } = before.HasElectedUncleanly;
 
+    /// <inheritdoc cref="ControllerState.HasAdoptedTopics"/>
+    public bool HasAdoptedTopics { get; set; } = before.HasAdoptedTopics;
+
     /// <inheritdoc cref="ControllerReply.ThrottleTimeMs"/>
     public int ThrottleTimeMs { get; set; }
 
@@ -72,5 +75,6 @@ internal sealed class Draft(ControllerState before, MonotonicTime now)
         new ControllerState(Image, Sessions, Steadiness)
         {
             Mutations = Mutations, Balancer = Balancer, Health = Health, Replicas = replicas, HasElectedUncleanly = HasElectedUncleanly,
+            HasAdoptedTopics = HasAdoptedTopics,
         });
 }

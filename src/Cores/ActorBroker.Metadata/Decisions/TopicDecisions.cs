@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Metadata.Decisions;
 
@@ -49,8 +50,8 @@ internal sealed class TopicDecisions(ControllerOptions options)
             taken?.Add(topic.Name);
             replies.Add(new CreatedTopic(topic.Name, topic.Id, assignments.Length, (short)assignments[0].Length, Verdict.Ok));
             events.Add(new TopicCreated(topic.Id, topic.Name));
-            events.AddRange(topic.Configs.Where(config => config.Value is not null).Select(config =>
-                new ConfigChanged(ConfigResource.Topic(topic.Name), config.Key, config.Value)));
+            events.AddRange(OwnerRules.Complete(topic, command, options.Services).Select(config =>
+                OwnerRules.ToStored(topic.Id, new ConfigChanged(ConfigResource.Topic(topic.Name), config.Key, config.Value))));
             events.AddRange(assignments.Select((replicas, index) => Assignments.Begin(draft, topic.Id, index, replicas)));
         }
 
@@ -107,7 +108,8 @@ internal sealed class TopicDecisions(ControllerOptions options)
                 return new Verdict(MetadataError.InvalidConfig, $"Null value not supported for topic configs: {name}");
             }
 
-            if ((options.TopicConfigProblem(name, value) ?? SchemaValidationSupport.ProblemOf(image, name, value)) is { } wrong)
+            var invalid = OwnerRules.IsOwnerSetting(name) ? OwnerRules.ProblemOf(name, value) : options.TopicConfigProblem(name, value);
+            if ((invalid ?? SchemaValidationSupport.ProblemOf(image, name, value)) is { } wrong)
             {
                 return new Verdict(MetadataError.InvalidConfig, wrong);
             }
@@ -177,7 +179,8 @@ internal sealed class TopicDecisions(ControllerOptions options)
             foreach (var reference in group)
             {
                 var verdict = twice.Contains(reference) ? new Verdict(MetadataError.InvalidRequest, reference.Name is null ? "Duplicate topic id." : "Duplicate topic name.")
-                    : topic is not null ? quotas.Take(draft, command.Client, topic.Partitions.Count)
+                    : topic is not null ? OwnerRules.Check(image, command, topic.Name, TopicCall.Delete)
+                        ?? quotas.Take(draft, command.Client, topic.Partitions.Count)
                     : reference.Name is null ? new Verdict(MetadataError.UnknownTopicId, "This server does not host this topic ID.")
                     : new Verdict(MetadataError.UnknownTopic, "This server does not host this topic-partition.");
                 replies.Add(topic is not null && !twice.Contains(reference) ? new DeletedTopic(topic.Name, topic.Id, verdict) : new DeletedTopic(reference.Name, reference.TopicId, verdict));
@@ -185,6 +188,7 @@ internal sealed class TopicDecisions(ControllerOptions options)
                 {
                     draft.Add(new TopicDeleted(topic!.Id));
                     TieringDecisions.Discard(draft, topic.Id);
+                    OwnerRules.OnDeleted(draft, topic.Id);
                 }
             }
         }
@@ -211,7 +215,8 @@ internal sealed class TopicDecisions(ControllerOptions options)
         {
             var verdict = group.Count() > 1
                 ? new Verdict(MetadataError.InvalidRequest, "Duplicate topic name.")
-                : TryGrow(draft, command.Client, linkId, group.First(), events);
+                : OwnerRules.Check(image, command, group.Key, TopicCall.AddPartitions)
+                    ?? TryGrow(draft, command.Client, linkId, group.First(), events);
             replies.Add((group.Key, verdict));
         }
 

@@ -56,10 +56,10 @@ internal sealed class QueueTopics(ServiceContext context, TopologyStore store)
         {
             await RemoveAsync(topic, timeout.Token).ConfigureAwait(false);
         }
-        else if (store.State.QueuesByTopic.ContainsKey(topic))
+        else if (store.State.QueuesByTopic.TryGetValue(topic, out var queue))
         {
             var replicas = context.Options.Cluster.IsClustered ? context.Options.Queues.ReplicationFactor : (short)1;
-            await context.CreateTopicAsync(topic, 1, replicas, CreateSettings(), timeout.Token).ConfigureAwait(false);
+            await context.CreateTopicAsync(topic, 1, replicas, CreateSettings(queue), timeout.Token).ConfigureAwait(false);
         }
     }
 
@@ -91,8 +91,9 @@ internal sealed class QueueTopics(ServiceContext context, TopologyStore store)
         }
     }
 
-    private Dictionary<string, string?> CreateSettings() => new(QueueTopicRules.Settings!)
+    private Dictionary<string, string?> CreateSettings(QueueDefinition queue) => new(QueueTopicRules.Settings!)
     {
+        [TopicOwner.Setting] = queue.ToOwner().Text,
         ["cleanup.policy"] = "delete",
         ["compression.type"] = "producer",
         ["remote.storage.enable"] = "false",

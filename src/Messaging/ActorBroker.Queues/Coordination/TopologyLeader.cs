@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Threading.Channels;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
@@ -127,7 +128,10 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
         var gateway = (IQueueGateway)context.Node.Gateway!;
         var edit = new TopologyEdit(basis, context.Options.Queues, name => gateway.IsTopicNameTaken(name)
             || topics.InProgress.Concat(outcomes.SelectMany(static one => one.Topics))
-                .Any(other => other != name && gateway.TopicNamesCollide(other, name)));
+                .Any(other => other != name && gateway.TopicNamesCollide(other, name)))
+        {
+            HasRestoredTopic = HasRestoredTopic,
+        };
         foreach (var request in batch)
         {
             try
@@ -148,6 +152,21 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
         }
 
         return (edit, outcomes);
+    }
+
+    /// <summary>An entity cannot use a topic without its earlier definition, which has the key to the topic's records.</summary>
+    private bool HasRestoredTopic(QueueDefinition queue)
+    {
+        var owner = context.Node.OwnerOf(queue.Topic!);
+        var topic = context.FindTopic(queue.Topic!);
+        if (owner == queue.ToOwner() && topic is { MirrorLink: not null })
+        {
+            throw new QueueException(
+                QueueError.ResourceLocked, $"{queue.Name.AsQueue} is being restored or mirrored; retry when {queue.Topic} is writable");
+        }
+
+        return queue.Bus is null && topic is { PartitionCount: 1, MirrorLink: null }
+            && (owner == queue.ToOwner() || owner == TopicOwner.UnnamedQueue);
     }
 
     private async Task<bool> TryAppendAsync(TopologyState basis, TopologyEdit edit, SyncTopology end)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Queues.Messages;
 
 namespace ActorBroker.Queues.Topology;
@@ -73,6 +74,11 @@ internal sealed record QueueDefinition(
 
     [JsonIgnore]
     public string Type => IsQuorum ? "quorum" : IsStream ? "stream" : "classic";
+
+    /// <summary>Returns the owner of the queue's topic.</summary>
+    public TopicOwner ToOwner() => Bus is { } entity ? TopicOwner.Entity(entity.Path)
+        : Name.VirtualHost == VirtualHostDefinition.Hidden ? TopicOwner.Delays
+        : TopicOwner.Queue(Name.VirtualHost, Name.Name);
 
     public override string GetKey() => KeyOf("queue", Name.VirtualHost, Name.Name);
 }

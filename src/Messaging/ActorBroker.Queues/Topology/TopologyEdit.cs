@@ -16,6 +16,9 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
 {
     public TopologyState State { get; private set; } = initial;
 
+    /// <summary>Gets a check for whether the existing topic with a new queue's name was restored for that queue.</summary>
+    public Func<QueueDefinition, bool> HasRestoredTopic { get; init; } = static _ => false;
+
     /// <summary>Gets the records, with null for a tombstone.</summary>
     public List<(string Key, Definition? Value)> Records { get; } = [];
 
@@ -101,7 +104,8 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
         QueueArguments.Validate(queue);
         CheckLimit(isNew: true, State.Queues.Count, limits.MaxQueues, "queues");
         var isTaken = queue.Topic is { } topic
-            && (State.QueuesByTopic.ContainsKey(topic) || State.Removals.Contains(topic) || isTopicNameTaken(topic));
+            && (State.QueuesByTopic.ContainsKey(topic) || State.Removals.Contains(topic)
+                || (isTopicNameTaken(topic) && !HasRestoredTopic(queue)));
         Put(isTaken ? queue with { Topic = ResourceNames.Alternative(queue) } : queue);
     }
 

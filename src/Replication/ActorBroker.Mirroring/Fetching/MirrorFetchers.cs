@@ -68,7 +68,8 @@ internal sealed class MirrorFetchers(MirroringContext context)
                     mirror.PartitionOf(index).WithoutIntactTime(), IsWanted: IsFetched(mirror) && !link.IsPaused)
                 {
                     CarriesQueues = image.FindMirror(context.BrokerOptions.Queues.Topic)?.LinkId == link.Id,
-                    IsQueue = QueueTopicRules.IsQueue(mirror.SourceName, image.ConfigOf(ConfigResource.Topic(topic.Name))),
+                    IsQueue = QueueTopicRules.IsPurged(
+                        image.OwnerOf(topic.Name), mirror.SourceName, image.ConfigOf(ConfigResource.Topic(topic.Name))),
                 };
                 led[id] = partitions.GetValueOrDefault(id) ?? new PartitionFetcher(context, id, topic.Name, assignment);
                 led[id].Assign(assignment);

@@ -1,6 +1,7 @@
 using ActorBroker.Metadata;
 using ActorBroker.Mirroring.Source;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ClusterClient = ActorBroker.Client.ClusterClient;
 using KafkaAdmin = ActorBroker.Client.KafkaAdmin;
 using KafkaException = ActorBroker.Client.KafkaException;
@@ -13,6 +14,7 @@ internal sealed class FollowingSession : IDisposable
     private const int MaxCommitters = 16;
 
     private readonly List<ClusterClient> committers = [];
+    private KafkaAdmin? sourceAdmin;
 
     public FollowingSession(MirroringContext context, ClusterLink link)
     {
@@ -73,6 +75,18 @@ internal sealed class FollowingSession : IDisposable
         return reply as TReply ?? throw new KafkaException(Protocol.ErrorCode.InvalidRequest, (reply as VerdictReply)?.Verdict.Message);
     }
 
+    /// <summary>Updates <see cref="LinkScope.Unowned"/>. Calls must not overlap.</summary>
+    public async Task ReadOwnersAsync(Client.ClusterSnapshot source, CancellationToken cancellation)
+    {
+        if (Scope.CarriesQueues)
+        {
+            sourceAdmin ??= new KafkaAdmin(Source.Options);
+            var candidates = source.Topics.Keys.Where(name => QueueTopicRules.HasQueueName(name) && FindMirror(name) is null);
+            var owners = await Client.TopicOwnership.ReadAsync(sourceAdmin, candidates, cancellation).ConfigureAwait(false);
+            Scope.Unowned = [.. owners.Where(static topic => !topic.Value.Owner.IsQueue).Select(static topic => topic.Key)];
+        }
+    }
+
     /// <summary>Records a change that bypasses the request handlers in the log and the audit log.</summary>
     public void Record(string change)
     {
@@ -83,6 +97,7 @@ internal sealed class FollowingSession : IDisposable
     public void Dispose()
     {
         Source.Dispose();
+        sourceAdmin?.Dispose();
         Local.Dispose();
         LocalAdmin.Dispose();
         NodeAdmin.Dispose();

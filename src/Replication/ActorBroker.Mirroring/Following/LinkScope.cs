@@ -25,6 +25,9 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
     /// <summary>Gets or sets the source's topics with MQTT messages. Sessions only refer to them, so they follow the service.</summary>
     public IReadOnlyList<string> MqttTopics { get; set; } = [];
 
+    /// <summary>Gets or sets the source's topics that have a queue's name, but that no queue owns.</summary>
+    public HashSet<string> Unowned { get; set; } = [];
+
     /// <summary>Gets or sets where the source's schemas go; null until the source's topics are known.</summary>
     public SchemaRoute? Schemas { get; set; }
 
@@ -50,7 +53,7 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
         {
             (Inventory.Registry, _) => Schemas is not { Mirror: not null } and not { IsBlocked: true },
             ({ } service, var isState) => isState && Carried.Contains(service),
-            _ => (MatchesPattern(sourceTopic) && !IsSensitive(sourceTopic)) || (CarriesQueues && QueueTopicRules.HasQueueName(name))
+            _ => (MatchesPattern(sourceTopic) && !IsSensitive(sourceTopic)) || (CarriesQueues && IsOfQueue(name))
                 || (Carried.Contains(Inventory.Mqtt) && MqttTopics.Contains(name)),
         };
         return isSelected && !IsInternal(sourceTopic) && !IsInternal(name) ? name : null;
@@ -86,8 +89,10 @@ internal sealed class LinkScope(ClusterLinkSettings settings, BrokerOptions opti
 
     private static Regex WholeName(string pattern) => new($@"\A(?:{pattern})\z", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
 
+    private bool IsOfQueue(string name) => QueueTopicRules.HasQueueName(name) && !Unowned.Contains(name);
+
     public bool IsQueueGroup(string group) =>
-        CarriesQueues && (QueueTopicRules.HasQueueName(group) || FindOwner(InventoryResourceType.Group, group).Service == Inventory.Queues);
+        CarriesQueues && (IsOfQueue(group) || FindOwner(InventoryResourceType.Group, group).Service == Inventory.Queues);
 
     private bool MatchesGroup(string group) =>
         settings.Groups != "" && groups.IsMatch(group) && !IsReserved(InventoryResourceType.Group, group)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ClusterSnapshot = ActorBroker.Client.ClusterSnapshot;
 
 namespace ActorBroker.Mirroring.Following;
@@ -110,6 +111,13 @@ internal sealed class MirrorTopicSync(FollowingSession session)
                 {
                     session.Record($"created the mirror {topic.Name} with {topic.Partitions} partition(s)");
                 }
+                else if (topic.Verdict.Error == MetadataError.InvalidConfig
+                    && chunk.First(one => one.Topic.Name == topic.Name) is var owned && owned.Topic.Configs.ContainsKey(TopicOwner.Setting))
+                {
+                    // A controller of an earlier release does not know owners.
+                    var unowned = owned.Topic with { Configs = owned.Topic.Configs.Remove(TopicOwner.Setting) };
+                    await CreateAsync([owned with { Topic = unowned }], warnings, cancellation).ConfigureAwait(false);
+                }
                 else if (session.FindMirror(topic.Name) is null)
                 {
                     warnings.Add($"Failed to create the mirror {topic.Name}: {topic.Verdict.Message}");
@@ -194,8 +202,21 @@ internal sealed class MirrorTopicSync(FollowingSession session)
         var definition = new NewTopic(
             topic.Name, TopicId.NewRandom(), topic.Source.Partitions.Count, replicas,
             ImmutableSortedDictionary<int, ImmutableArray<NodeId>>.Empty,
-            MirrorSettings.Initial(settings, sourceReplicas, replicas).SetItems(tiering));
+            MirrorSettings.Initial(settings, sourceReplicas, replicas).SetItems(tiering).SetItems(OwnerSettingOf(topic, settings)));
         return new(definition, topic.Source.Name, new TopicId(topic.Source.TopicId));
+    }
+
+    /// <summary>A queue owns its mirror only if the link also carries its definition.</summary>
+    private KeyValuePair<string, string?>[] OwnerSettingOf(FollowedTopic topic, SourceSetting[] settings)
+    {
+        var owner = TopicOwner.From(Array.Find(settings, static setting => setting.Name == TopicOwner.Setting)?.Value);
+        if (owner is { IsQueue: true })
+        {
+            var isCarried = session.Scope.CarriesQueues && topic.Name == topic.Source.Name;
+            return [new(TopicOwner.Setting, (isCarried ? owner : TopicOwner.Copy).Text)];
+        }
+
+        return owner == TopicOwner.Copy || owner == TopicOwner.None ? [new(TopicOwner.Setting, owner.Text)] : [];
     }
 
     private bool IsFollowed(FollowedTopic topic) => session.FindMirror(topic.Name)?.State is MirrorState.Mirroring or MirrorState.Promoting;

@@ -26,6 +26,7 @@ internal sealed class QueueCoverage<T>
     public async Task<T?> OfferAsync(FollowingSession session, T reading, CancellationToken cancellation)
     {
         var source = await session.Catalog.LoadAsync(cancellation).ConfigureAwait(false);
+        await session.ReadOwnersAsync(source, cancellation).ConfigureAwait(false);
         var topics = source.Topics.Values.Where(topic => IsDestination(session, topic.Name)).ToList();
         var mirrored = topics.Where(topic => session.FindMirror(topic.Name)?.SourceId.Value == topic.TopicId);
         var local = await ListEndsAsync(new SourceCatalog(session.Local, session.Context.Cluster.ClusterId), mirrored).ConfigureAwait(false);

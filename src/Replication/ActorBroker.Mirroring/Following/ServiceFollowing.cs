@@ -34,6 +34,7 @@ internal sealed class ServiceFollowing(FollowingSession session)
         (scope.Carried, Hints) = (selection.Carried, selection.Hints);
         scope.Sensitive = [.. inventory.SensitiveTopics().Union(remote.SensitiveTopics()).Union(Inventory.Of(new()).SensitiveTopics())];
         scope.Reserved = [.. ServicesWithOwnState().SelectMany(static service => service.Resources)];
+        await session.ReadOwnersAsync(source, cancellation).ConfigureAwait(false);
         scope.MqttTopics = MqttTopicsOf(remote) is [_, ..] listed ? listed : MqttTopicsOf(inventory);
         if (scope.Carried.Contains(Inventory.Mqtt) && FindUnusedMqttTopics() is { } difference)
         {
@@ -155,7 +156,8 @@ internal sealed class ServiceFollowing(FollowingSession session)
     };
 
     private bool IsQueue(string mirror) =>
-        session.Scope.CarriesQueues && QueueTopicRules.IsQueue(mirror, session.Image.ConfigOf(Metadata.ConfigResource.Topic(mirror)));
+        session.Scope.CarriesQueues && QueueTopicRules.IsQueue(
+            Metadata.TopicOwners.OwnerOf(session.Image, mirror), mirror, session.Image.ConfigOf(Metadata.ConfigResource.Topic(mirror)));
 
     private IEnumerable<InventoryObject> ServicesWithOwnState() => ServiceSelection.Candidates(inventory).Where(service =>
         session.Image.FindTopic(service.StateTopics().First()) is { } topic

@@ -282,7 +282,7 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
 
     private void Reconfigure(ClusterImage image, HashSet<ConfigResource> changed)
     {
-        var affected = changed.Any(static resource => resource.Type == ConfigResourceType.Broker)
+        var affected = changed.Any(static resource => resource.Type == ConfigResourceType.Broker && resource != BalancingLedger.Resource)
             ? replicas.All
             : changed.SelectMany(resource => image.FindTopic(resource.Name) is { } topic ? replicas.Of(topic.Id) : []);
         foreach (var group in affected.GroupBy(partition => partition.Id.Topic))

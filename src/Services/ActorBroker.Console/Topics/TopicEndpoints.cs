@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Figures;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 using ActorBroker.WebConsole.Cluster;
 using ActorBroker.WebConsole.Http;
@@ -67,14 +68,20 @@ internal static class TopicEndpoints
         var places = PlacesAsync(admin, topic, request.Cancellation);
         var picture = request.Watch().LookAsync(request.Cancellation);
         var segments = SegmentsAsync(request, topic);
-        await Task.WhenAll(begins, ends, stable, places, picture, segments).ConfigureAwait(false);
+        var owners = TopicOwnership.ReadAsync(admin, [topic.Name], request.Cancellation);
+        await Task.WhenAll(begins, ends, stable, places, picture, segments, owners).ConfigureAwait(false);
+        var ownership = owners.Result.GetValueOrDefault(topic.Name);
         return new TopicDetails(
             topic.Name,
             new TopicId(topic.TopicId).ToString(),
             request.Services.IsInternal(topic),
             [.. topic.Partitions.Select(partition => Row(new TopicPartition(topic.Name, partition.Partition), partition, begins.Result, ends.Result, stable.Result, places.Result, segments.Result))],
             [.. (picture.Result.Groups ?? []).Where(group => group.Lag.ContainsKey(topic.Name)).Select(group =>
-                new TopicReader(group.Group.Description.GroupId, group.Group.Description.Type, group.Group.Description.State, group.Lag[topic.Name]))]);
+                new TopicReader(group.Group.Description.GroupId, group.Group.Description.Type, group.Group.Description.State, group.Lag[topic.Name]))])
+        {
+            Owner = ownership?.Owner == TopicOwner.None ? null : ownership?.Owner.Description,
+            Protected = ownership?.IsProtected == true,
+        };
     }
 
     private static PartitionRow Row(
@@ -157,6 +164,13 @@ internal static class TopicEndpoints
         }
 
         var results = await request.User.Admin.DeleteRecordsAsync(body.BeforeOffsets.ToDictionary(one => new TopicPartition(topic.Name, one.Key), static one => one.Value), request.Cancellation).ConfigureAwait(false);
+        if (results.Any(static result => result.Error == ErrorCode.PolicyViolation)
+            && (await TopicOwnership.ReadAsync(request.User.Admin, [topic.Name], request.Cancellation).ConfigureAwait(false))
+                .GetValueOrDefault(topic.Name) is { IsProtected: true } ownership)
+        {
+            ProblemException.ThrowIf(ErrorCode.PolicyViolation, ownership.Owner.Explain(topic.Name, TopicCall.DeleteRecords));
+        }
+
         return [.. results.Select(static result => new RecordDeletion(result.Item.Partition.Partition, result.Item.LowWatermark, result.Succeeded ? null : $"{result.Error.KafkaName()}: {result.Error.Message()}"))];
     }
 }

@@ -21,7 +21,14 @@ public sealed record NewTopicBody(string Name, int? Partitions = null, short? Re
 /// <summary>What was made, or would be.</summary>
 public sealed record CreatedTopicRow(string Name, string Id, int Partitions, int ReplicationFactor);
 
-public sealed record TopicDetails(string Name, string Id, bool Internal, IReadOnlyList<PartitionRow> Partitions, IReadOnlyList<TopicReader> Groups);
+public sealed record TopicDetails(string Name, string Id, bool Internal, IReadOnlyList<PartitionRow> Partitions, IReadOnlyList<TopicReader> Groups)
+{
+    /// <summary>Gets a description of the queue, entity or state that the topic stores; null for a user's topic.</summary>
+    public string? Owner { get; init; }
+
+    /// <summary>Gets whether deletions, more partitions and changes to the retention are rejected because of the owner.</summary>
+    public bool Protected { get; init; }
+}
 
 /// <summary>A partition. Offsets are null while nobody leads it.</summary>
 /// <param name="EndOffset">The high watermark.</param>

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
@@ -23,14 +24,29 @@ internal static class ServiceTopics
         this ServiceContext context, string topic, int partitions, short replicas, IEnumerable<KeyValuePair<string, string?>> configs,
         CancellationToken cancellation)
     {
-        // The controller counts brokers that are down, so an outage does not lower the replication factor.
-        for (; context.FindTopic(topic) is null; replicas--)
+        var all = new Dictionary<string, string?>(configs);
+        if (context.Inventory.FindOwner(topic) is { } owner)
         {
-            var all = new Dictionary<string, string?>(configs) { ["min.insync.replicas"] = replicas >= 3 ? "2" : "1" };
+            all[TopicOwner.Setting] = owner.Text;
+        }
+
+        while (context.FindTopic(topic) is null)
+        {
+            all["min.insync.replicas"] = replicas >= 3 ? "2" : "1";
             var created = (await context.Self.Admin
                 .CreateTopicsAsync([new NewTopic(topic, partitions, replicas) { Configs = all }], cancellation: cancellation)
                 .ConfigureAwait(false))[0];
-            if (created.Error != ErrorCode.InvalidReplicationFactor || replicas == 1)
+            if (created.Error == ErrorCode.InvalidReplicationFactor && replicas > 1)
+            {
+                // The controller counts brokers that are down, so an outage does not lower the replication factor.
+                replicas--;
+            }
+            else if (created.Error == ErrorCode.InvalidConfig && all.ContainsKey(TopicOwner.Setting))
+            {
+                // The controller runs an earlier release. The topic is adopted after its upgrade.
+                all.Remove(TopicOwner.Setting);
+            }
+            else
             {
                 KafkaException.ThrowIf(created.Error == ErrorCode.TopicAlreadyExists ? ErrorCode.None : created.Error, created.Message);
                 break;

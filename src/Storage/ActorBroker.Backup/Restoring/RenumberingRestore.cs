@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol.Messages;
 using SchemaValidation = ActorBroker.Model.Configs.SchemaValidation;
 
@@ -21,6 +22,7 @@ internal sealed class RenumberingRestore(BatchClient client, ITransferProgress p
 
     private readonly Dictionary<TopicPartition, PartitionRestore> partitions = [];
     private readonly Dictionary<string, long> producerIds = [];
+    private readonly HashSet<string> unprotected = [];
 
     /// <summary>Returns whether these are the settings of a topic that an interrupted restore has left.</summary>
     public static bool IsUnfinished(IEnumerable<ConfigEntry> configs) =>
@@ -77,6 +79,7 @@ internal sealed class RenumberingRestore(BatchClient client, ITransferProgress p
             static topic => ConfigResource.Topic(topic.Name),
             IReadOnlyList<ConfigChange> (topic) => TopicRestore.ToChanges(
                 LoadingSettings(topic).Keys.Union(topic.Settings.Keys)
+                    .Union(unprotected.Contains(topic.Name) ? [TopicOwner.ProtectionSetting] : [])
                     .ToDictionary(static key => key, key => topic.Settings.GetValueOrDefault(key))));
         foreach (var result in await client.Admin.AlterConfigsAsync(changes, cancellation: cancellation))
         {
@@ -119,6 +122,7 @@ internal sealed class RenumberingRestore(BatchClient client, ITransferProgress p
                 return true;
             },
             cancellation);
+        unprotected.UnionWith(await UnfinishedRestore.UnprotectAsync(client, [topic.Name], cancellation));
     }
 
     private Dictionary<string, string?> LoadingSettings(TopicRestore topic)

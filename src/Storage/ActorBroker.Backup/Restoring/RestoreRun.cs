@@ -20,7 +20,9 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
     {
         var brokers = (await client.Admin.DescribeClusterAsync(cancellation)).Brokers.Count;
         var planner = new TopicPlanner(client, report, request, brokers);
-        var services = new ServiceRestore(backup, report, request, await client.TryReadInventoryAsync(cancellation));
+        var inventory = await client.TryReadInventoryAsync(cancellation);
+        var services = new ServiceRestore(backup, report, request, inventory);
+        var queues = new QueueRestore(client, backup, report, inventory);
         var links = new LinkRestore(client, report, Manifest.Cluster?.Links ?? []);
         Topics.AddRange(request.Topics.Select(Select));
         var records = await InspectAsync(planner, cancellation);
@@ -28,6 +30,7 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
         await links.PlanAsync(Topics, FindObstacleToLinks(), request.IsExplicit, cancellation);
         await services.StopDependentsAsync(Topics, cancellation);
         CheckExisting(services);
+        await queues.PlanAsync(request.IsExplicit ? Topics : [], cancellation);
         await ScanAsync(cancellation);
         await records.CheckAsync(Topics, cancellation);
         foreach (var topic in Topics)
@@ -80,7 +83,7 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
             throw new BackupException($"{error.Message.TrimEnd('.', ' ')}. The restore is incomplete. {advice}");
         }
 
-        await (request.IsExplicit ? Task.CompletedTask : backup.RecordRebuildAsync(client, cancellation));
+        await (request.IsExplicit ? queues.WriteAsync(brokers, cancellation) : backup.RecordRebuildAsync(client, cancellation));
         return report;
     }
 

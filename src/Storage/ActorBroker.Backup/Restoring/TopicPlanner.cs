@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 
@@ -8,7 +9,8 @@ namespace ActorBroker.Backup.Restoring;
 internal sealed class TopicPlanner(BatchClient client, RestoreReport report, RestoreRequest request, int brokers)
 {
     public static string AdviceFor(TopicRestore topic) =>
-        $"Delete it, skip it with --exclude, or restore it under another name with --topic {topic.Saved.Name} --as NAME.";
+        $"Delete it, skip it with --exclude, or restore it under another name with --topic {topic.Saved.Name} --as NAME."
+        + (topic.Existing?.Ownership?.Owner is { IsQueue: true } owner ? $" {owner.AdviceFor(TopicCall.Delete)}" : "");
 
     /// <summary>Returns the target's state; null if the topic does not exist.</summary>
     public async Task<ExistingTopic?> InspectAsync(string name, CancellationToken cancellation)
@@ -65,6 +67,11 @@ internal sealed class TopicPlanner(BatchClient client, RestoreReport report, Res
             report.Warn($"Topic {name} gets min.insync.replicas={topic.ReplicationFactor} to match its replication factor.");
         }
 
+        if (topic.Existing?.Ownership?.Owner is not { IsQueue: true } && OwnerFor(topic) is { } owner)
+        {
+            topic.Settings[TopicOwner.Setting] = owner.Text;
+        }
+
         Override(request.Configs);
         var removed = (topic.Existing?.Configs ?? []).Where(entry => records.IsTemporary(entry.Name))
             .Select(static entry => new KeyValuePair<string, string?>(entry.Name, null));
@@ -92,6 +99,15 @@ internal sealed class TopicPlanner(BatchClient client, RestoreReport report, Res
             }
         }
     }
+
+    /// <summary>A queue's topic under another name is an ordinary topic. The target assigns the owners of its services' topics.</summary>
+    private static TopicOwner? OwnerFor(TopicRestore topic) => TopicOwner.From(topic.Saved.Owner) switch
+    {
+        { IsQueue: true } owner when topic.Name == topic.Saved.Name => owner,
+        { } owner when owner == TopicOwner.Copy => owner,
+        not null when QueueTopicRules.HasQueueName(topic.Name) => TopicOwner.None,
+        _ => null,
+    };
 
     /// <summary>Returns the settings that a new topic would inherit. Errors surface when the real settings are validated.</summary>
     private async Task<Dictionary<string, string?>> ReadDefaultsAsync(string name, CancellationToken cancellation)

@@ -73,7 +73,9 @@ internal sealed class TopicRestore(SavedTopic saved, string name, IReadOnlyList<
             return;
         }
 
-        var changes = new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>> { [ConfigResource.Topic(name)] = ToChanges(values) };
+        // The target is empty, or has only what an interrupted restore has written.
+        var all = Existing.Ownership is { IsProtected: true } ? [.. ToChanges(values), TopicOwnership.Override] : ToChanges(values);
+        var changes = new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>> { [ConfigResource.Topic(name)] = all };
         var altered = (await admin.AlterConfigsAsync(changes, validateOnly, cancellation))[0];
         KafkaException.ThrowIf(altered.Error, $"Failed to configure topic {name}. {altered.Message}");
     }
@@ -83,4 +85,6 @@ internal sealed class TopicRestore(SavedTopic saved, string name, IReadOnlyList<
 internal sealed record ExistingTopic(TopicDescription Description, IReadOnlyList<ConfigEntry> Configs, IReadOnlyList<long> Ends)
 {
     public bool IsWritten => Ends.Any(static end => end > 0);
+
+    public TopicOwnership? Ownership => TopicOwnership.From(Configs);
 }

@@ -23,6 +23,7 @@ internal static class UnfinishedRestore
 
     public static async Task DeleteAsync(BatchClient client, IReadOnlyCollection<string> names, CancellationToken cancellation)
     {
+        await UnprotectAsync(client, names, cancellation);
         foreach (var result in names.Count > 0 ? await client.Admin.DeleteTopicsAsync(names, cancellation) : [])
         {
             if (result.Error != ErrorCode.UnknownTopicOrPartition)
@@ -30,5 +31,21 @@ internal static class UnfinishedRestore
                 KafkaException.ThrowIf(result.Error, $"Failed to delete topic {result.Item}. {result.Message}");
             }
         }
+    }
+
+    /// <summary>Lifts the owners' protection from unfinished topics, and returns those that have such an owner.</summary>
+    public static async Task<IEnumerable<string>> UnprotectAsync(
+        BatchClient client, IEnumerable<string> names, CancellationToken cancellation)
+    {
+        var changes = (await TopicOwnership.ReadAsync(client.Admin, names, cancellation))
+            .Where(static topic => topic.Value.Owner.NeedsProtection)
+            .ToDictionary(
+                static topic => ConfigResource.Topic(topic.Key), static IReadOnlyList<ConfigChange> (_) => [TopicOwnership.Override]);
+        foreach (var result in await client.Admin.AlterConfigsAsync(changes, cancellation: cancellation))
+        {
+            KafkaException.ThrowIf(result.Error, $"Failed to configure topic {result.Item.Name}. {result.Message}");
+        }
+
+        return changes.Keys.Select(static topic => topic.Name);
     }
 }

@@ -17,7 +17,8 @@ internal sealed class ConfigEditor(Broker broker)
 {
     private LiveOptions Live => broker.Live;
 
-    public async Task<IReadOnlyList<ConfigAnswer>> ApplyAsync(IEnumerable<ResourceEdits> resources, bool validateOnly)
+    /// <param name="isNode">Whether one of the node's own services makes the changes.</param>
+    public async Task<IReadOnlyList<ConfigAnswer>> ApplyAsync(IEnumerable<ResourceEdits> resources, bool validateOnly, bool isNode = false)
     {
         var answers = new List<ConfigAnswer>();
         var forController = ImmutableArray.CreateBuilder<ResourceEdits>();
@@ -50,7 +51,8 @@ internal sealed class ConfigEditor(Broker broker)
 
         if (forController.Count > 0)
         {
-            answers.AddRange(await AskController(new AlterConfigs(forController.ToImmutable(), validateOnly)).ConfigureAwait(false));
+            var command = new AlterConfigs(forController.ToImmutable(), validateOnly) { RespectsOwners = !isNode };
+            answers.AddRange(await AskController(command).ConfigureAwait(false));
         }
 
         var stored = answers.Where(answer => !validateOnly && answer.Error == ErrorCode.None)

@@ -61,11 +61,22 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
                 broker.Cluster.Image.Topics.Keys.Any(topic => !context.Allows(AclOperation.Describe, Resource.Topic(topic)))));
         }
 
+        var image = broker.Cluster.Image;
+        if ((ConfigResourceType)resource.ResourceType == ConfigResourceType.Topic && image.FindTopic(resource.ResourceName) is { } found)
+        {
+            if (image.OwnerOf(found.Name) is { } owner)
+            {
+                AddIfRequested(TopicOwner.Setting, ConfigType.String, () => owner.Text, isListed: true);
+                var isProtected = owner.NeedsProtection && !image.IsUnprotected(found.Id);
+                AddIfRequested(TopicOwner.ProtectionSetting, ConfigType.Boolean, () => isProtected ? "true" : "false", isListed: true);
+            }
+        }
+
         return result;
 
-        void AddIfRequested(string name, ConfigType type, Func<string> value)
+        void AddIfRequested(string name, ConfigType type, Func<string> value, bool isListed = false)
         {
-            if (resource.ConfigurationKeys?.Contains(name) == true)
+            if (resource.ConfigurationKeys is { Count: > 0 } keys ? keys.Contains(name) : isListed)
             {
                 result.Configs.Add(new()
                 {

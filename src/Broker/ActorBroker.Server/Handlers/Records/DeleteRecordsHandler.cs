@@ -1,3 +1,4 @@
+using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Protocol;
@@ -10,7 +11,7 @@ namespace ActorBroker.Server.Handlers;
 /// <summary>
 /// DeleteRecords, versions 0 to 2: moves log start offsets up (KIP-107); -1 means up to the high watermark. Errors:
 /// OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION for internal topics, NOT_LEADER_OR_FOLLOWER,
-/// POLICY_VIOLATION for compacted topics and mirrors, KAFKA_STORAGE_ERROR,
+/// POLICY_VIOLATION for compacted topics, mirrors and the topics of queues, KAFKA_STORAGE_ERROR,
 /// REQUEST_TIMED_OUT if an in-sync replica does not confirm the new offset in time.
 /// </summary>
 public sealed class DeleteRecordsHandler(Broker broker) : AsyncApiHandler<DeleteRecordsRequest>(DeleteRecordsRequest.MinVersion, DeleteRecordsRequest.MaxVersion)
@@ -44,6 +45,11 @@ public sealed class DeleteRecordsHandler(Broker broker) : AsyncApiHandler<Delete
         if (TopicName.IsInternal(topic) && error is not (ErrorCode.UnknownTopicOrPartition or ErrorCode.TopicAuthorizationFailed))
         {
             error = ErrorCode.InvalidTopicException;
+        }
+
+        if (error == ErrorCode.None && !context.Connection.IsNode && broker.Cluster.Image.ProtectorOf(topic) is not null)
+        {
+            error = ErrorCode.PolicyViolation;
         }
 
         if (error != ErrorCode.None)

@@ -33,7 +33,11 @@ public sealed class CreateTopicsHandler(Broker broker) : AsyncApiHandler<CreateT
                 .ConvertAll(topic => Failed(topic.Name, ErrorCode.TopicAuthorizationFailed, null));
         var asked = request.Topics.DistinctBy(topic => topic.Name).ToDictionary(topic => topic.Name);
         var twofold = request.Topics.Where(HasPartitionTwice).Select(topic => topic.Name).ToHashSet();
-        var command = new CreateTopics([.. request.Topics.Where(topic => !twofold.Contains(topic.Name)).Select(ToNewTopic)], request.ValidateOnly) { Client = context.MutatingClient(FirstStrictVersion) };
+        var command = new CreateTopics([.. request.Topics.Where(topic => !twofold.Contains(topic.Name)).Select(ToNewTopic)], request.ValidateOnly)
+        {
+            Client = context.MutatingClient(FirstStrictVersion),
+            RespectsOwners = !context.Connection.IsNode,
+        };
         var answer = await broker.AskController<CreateTopicsReply>(command, request.TimeoutMs).ConfigureAwait(false);
         if (answer.Reply is not { } reply)
         {

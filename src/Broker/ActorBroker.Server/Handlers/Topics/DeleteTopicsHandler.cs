@@ -44,7 +44,11 @@ public sealed class DeleteTopicsHandler(Broker broker) : AsyncApiHandler<DeleteT
 
         // Those named twice go to the controller as they are: it refuses them.
         var wrong = asked.Where(topic => Problem(topic) is not null).ToList();
-        var command = new DeleteTopics([.. asked.Where(topic => Problem(topic) is null)]) { Client = context.MutatingClient(FirstStrictVersion) };
+        var command = new DeleteTopics([.. asked.Where(topic => Problem(topic) is null)])
+        {
+            Client = context.MutatingClient(FirstStrictVersion),
+            RespectsOwners = !context.Connection.IsNode,
+        };
         var answer = await broker.AskController<DeleteTopicsReply>(command, request.TimeoutMs).ConfigureAwait(false);
         if (answer.Reply is not { } reply)
         {
