@@ -145,6 +145,48 @@ public sealed class ReassignmentTests
         Assert.Equal(MetadataError.InvalidReplicationFactor, reply.Partitions[0].Verdict.Error);
     }
 
+    [Theory]
+    [InlineData("1")]
+    [InlineData("2")]
+    public void A_smaller_assignment_keeps_the_removed_copy_until_its_own_replicas_are_in_sync(string minIsr)
+    {
+        var controller = TestController.With(3, null, ("min.insync.replicas", minIsr));
+        controller.Fence(3);
+
+        controller.Reassign("t", 1, 3);
+        Assert.Equal("leader 1 isr 1,2 removing 2", controller.Partition().Form());
+
+        controller.Start(3);
+        controller.ProposeIsr([1, 2, 3]);
+        Assert.Equal("leader 1 isr 1,3", controller.Partition().Form());
+    }
+
+    [Fact]
+    public void A_replica_that_is_down_can_be_removed_immediately()
+    {
+        var controller = TestController.With(3, null, ("min.insync.replicas", "2"));
+        controller.Fence(3);
+
+        controller.Reassign("t", 1, 2);
+
+        Assert.Equal("leader 1 isr 1,2", controller.Partition().Form());
+    }
+
+    [Theory]
+    [InlineData(null, "leader 1 isr 1,3 removing 3")]
+    [InlineData(new[] { 1, 4 }, "leader 1 isr 1,3 adding 4 removing 2,3")]
+    public void An_abandoned_move_keeps_the_copy_that_writes_depend_on(int[]? target, string expected)
+    {
+        var controller = OnFirstTwo();
+        controller.Configure("min.insync.replicas", "2");
+        controller.Reassign("t", 3, 4);
+        controller.ProposeIsr([1, 3]);
+
+        Assert.True(controller.Reassign("t", target).IsOk);
+
+        Assert.Equal(expected, controller.Partition().Form());
+    }
+
     private static TestController OnFirstTwo()
     {
         var controller = TestController.With(4);

@@ -119,7 +119,8 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
     private void MaybeCompleteReassignment()
     {
         ImmutableArray<NodeId> staying = [.. Isr.Except(Removing)];
-        if ((Adding.IsEmpty && Removing.IsEmpty) || !staying.Any(mayLead) || Adding.Except(staying).Any())
+        if ((Adding.IsEmpty && Removing.IsEmpty) || !staying.Any(mayLead) || Adding.Except(staying).Any()
+            || DeletesNeededCopy(staying))
         {
             return;
         }
@@ -127,6 +128,17 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
         Isr = staying;
         Replicas = [.. Replicas.Except(Removing)];
         (Adding, Removing) = ([], []);
+    }
+
+    /// <summary>
+    /// A complete copy stays until the target has <c>min.insync.replicas</c>, and as many replicas in sync as the origin has
+    /// (KAFKA-15665). A target whose replicas are all in sync is always enough.
+    /// </summary>
+    private bool DeletesNeededCopy(ImmutableArray<NodeId> staying)
+    {
+        var complete = Isr.Union(EligibleWith(Isr)).ToList();
+        var needed = Math.Min(Replicas.Length - Removing.Length, Math.Max(minIsr, Isr.Except(Adding).Count(mayLead)));
+        return complete.Intersect(Removing).Any() && staying.Count(mayLead) < needed;
     }
 
     /// <summary>

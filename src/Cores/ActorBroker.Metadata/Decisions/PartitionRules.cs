@@ -146,10 +146,10 @@ internal sealed class PartitionRules(ControllerOptions options)
         }
     }
 
-    /// <summary>Elects leaders for the partitions of a returning broker that have none.</summary>
+    /// <summary>Elects leaders for the partitions of a returning broker that have none, and completes moves that waited for it.</summary>
     public void ElectMissingLeaders(Draft draft, NodeId id)
     {
-        foreach (var (topic, partition) in draft.PartitionsOf(id, static partition => partition.Leader == NodeId.None))
+        foreach (var (topic, partition) in draft.PartitionsOf(id, static one => one.Leader == NodeId.None || one.IsReassigning))
         {
             draft.Add(Change(draft, topic, partition).Build());
         }

@@ -65,7 +65,9 @@ internal sealed class ReassignmentDecisions(PartitionRules partitions)
                 $"The replication factor would change from {partition.Replicas.Except(partition.Removing).Count()} to {target.Length}, which the request does not allow.");
         }
 
-        var kept = partition.Isr.Intersect(origin.Union(target)).Any(draft.Image.IsActive) ? origin : partition.Replicas;
+        var kept = partition.Isr.Intersect(origin.Union(target)).Any(draft.Image.IsActive)
+            ? origin.AddRange(NeededAdditions(draft, topic, partition, [.. origin.Union(target)]))
+            : partition.Replicas;
         var change = partitions.Change(draft, topic, partition);
         change.Adding = [.. target.Except(kept)];
         change.Removing = [.. kept.Except(target)];
@@ -92,10 +94,20 @@ internal sealed class ReassignmentDecisions(PartitionRules partitions)
                 + $"([{string.Join(',', partition.Isr)}]), and unclean elections are not enabled.");
         }
 
-        change.Replicas = [.. partition.Replicas.Except(partition.Adding)];
-        change.Isr = inSync;
-        (change.Adding, change.Removing) = ([], []);
+        // The copies that the origin still needs leave when it has caught up. An unclean election gives them up.
+        ImmutableArray<NodeId> origin = [.. partition.Replicas.Except(partition.Adding)];
+        var isUnclean = change.Election == LeaderElection.Unclean && !inSync.Any(draft.Image.IsActive);
+        change.Adding = [];
+        change.Removing = isUnclean ? [] : NeededAdditions(draft, topic, partition, origin);
+        change.Replicas = [.. origin, .. change.Removing];
+        change.Isr = [.. partition.Isr.Intersect(change.Replicas)];
         draft.Add(change.Build());
         return Verdict.Ok;
     }
+
+    /// <summary>Returns the complete copies of an abandoned move without which too few replicas would be in sync.</summary>
+    private ImmutableArray<NodeId> NeededAdditions(Draft draft, TopicImage topic, PartitionImage partition, ImmutableArray<NodeId> kept) =>
+        partition.Isr.Intersect(kept).Count(draft.Image.IsActive) >= Math.Min(partitions.MinIsrOf(draft.Image, topic.Name), kept.Length)
+            ? []
+            : [.. partition.Isr.Union(partition.Elr).Except(kept)];
 }
