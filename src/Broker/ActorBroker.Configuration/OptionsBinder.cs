@@ -44,6 +44,7 @@ internal static class OptionsBinder
             ClientMetrics = MonitoringBinder.Bind(read, options.ClientMetrics),
             Groups = options.Groups with { Consumer = options.Groups.Consumer with { MigrationPolicy = GroupBinder.ReadMigration(read) } },
             Storage = Storage(read, options.Storage),
+            ReplicationChoices = read.Given.Aggregate(ReplicationChoices.None, static (all, given) => all | ChoiceOf(given.Name)),
             FirstUsers = SaslBinder.Users(read, "first-users"),
             AkkaHocon = AkkaSection.Print(settings, problems),
         };
@@ -54,6 +55,18 @@ internal static class OptionsBinder
 
         return options;
     }
+
+    private static ReplicationChoices ChoiceOf(string key) => key switch
+    {
+        "topics.default-replication-factor" => ReplicationChoices.Topics,
+        "topics.defaults.min.insync.replicas" or "first-min-insync-replicas" => ReplicationChoices.MinInSync,
+        "groups.offsets-topic.replication-factor" => ReplicationChoices.Offsets,
+        "transactions.state-topic.replication-factor" => ReplicationChoices.Transactions,
+        "transactions.state-topic.min-insync-replicas" => ReplicationChoices.TransactionsMinInSync,
+        "share-groups.state-topic.replication-factor" => ReplicationChoices.Shares,
+        "share-groups.state-topic.min-insync-replicas" => ReplicationChoices.SharesMinInSync,
+        _ => ReplicationChoices.None,
+    };
 
     private static NodeOptions Node(SettingsReader read, NodeOptions options)
     {

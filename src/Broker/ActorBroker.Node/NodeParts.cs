@@ -62,7 +62,10 @@ internal sealed class NodeParts
         var live = new LiveOptions(options, cluster);
         FollowCordons(logs, live);
         var identity = new BrokerIdentity(
-            options.Node.Id, logs.ClusterId, Guid.NewGuid(), options.Node.Rack, BrokerEpochFile.Previous(logs), [.. logs.Directories.Select(directory => directory.State.Id.Value)]);
+            options.Node.Id, logs.ClusterId, Guid.NewGuid(), options.Node.Rack, BrokerEpochFile.Previous(logs), [.. logs.Directories.Select(directory => directory.State.Id.Value)])
+        {
+            Replication = ReplicationDefaults.Of(options),
+        };
         var ledger = options.Cluster.IsClustered ? new DurabilityLedger(logs, identity.IncarnationId) : null;
         if (ledger?.Report is { } report)
         {
@@ -159,6 +162,7 @@ internal sealed class NodeParts
         MaxPartitionsPerRequest = options.Topics.MaxPartitionsPerRequest,
         ClusterId = logs.ClusterId,
         Services = Inventory.Of(options),
+        Replication = ReplicationDefaults.Of(options),
         DiskIgnoresCase = logs.IgnoresCase,
         Health = options.Cluster.Health,
         AutoLeaderRebalance = options.Cluster.AutoLeaderRebalance,
@@ -184,6 +188,11 @@ internal sealed class NodeParts
         var joined = await lifecycle.Ask<BrokerLifecycleActor.Joined>(new BrokerLifecycleActor.Join([.. all]), Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
         BrokerEpochFile.Write(Start.Logs, joined.Epoch);
         Ledger?.OnRegistered();
+        if (Start.Options.Cluster.IsClustered)
+        {
+            await FoundingBrokers.WaitAsync(Start, Broker.Cluster).WaitAsync(stop).ConfigureAwait(false);
+        }
+
         return joined.Epoch;
     }
 

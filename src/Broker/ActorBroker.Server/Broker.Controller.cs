@@ -185,7 +185,8 @@ public sealed partial class Broker
     /// <summary>Creates the audit topic if it is missing. Like the offsets topic, it has to survive the loss of a broker.</summary>
     internal Task EnsureAuditTopic(string name) => EnsureTopics([name], name =>
     {
-        var wanted = Math.Max(Options.Topics.DefaultReplicationFactor, Options.Groups.OffsetsTopicReplicationFactor);
+        var effective = ReplicationDefaults.Apply(Options, cluster.Image);
+        var wanted = Math.Max(effective.Topics.DefaultReplicationFactor, effective.Groups.OffsetsTopicReplicationFactor);
         return NewTopic(name, -1, (short)Math.Clamp(cluster.Image.Brokers.Count, 1, wanted), new Dictionary<string, string>());
     });
 
@@ -283,7 +284,7 @@ public sealed partial class Broker
 
     private NewTopic NewTopic(string name)
     {
-        var (count, replication, settings) = InternalTopics.LayoutOf(name, Options);
+        var (count, replication, settings) = InternalTopics.LayoutOf(name, ReplicationDefaults.Apply(Options, cluster.Image));
         return NewTopic(name, count, replication, settings);
     }
 

@@ -190,6 +190,7 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
                 TrackedIncarnations = identity.TrackedIncarnations,
                 UnsyncedTopics = identity.UnsyncedTopics,
                 TruncatedPartitions = identity.TruncatedPartitions,
+                Replication = identity.Replication,
                 CordonedDirs = standing.Cordoned,
                 Features = Feature.Ranges,
             };

@@ -20,4 +20,7 @@ public sealed record BrokerIdentity(
 
     /// <inheritdoc cref="RegisterBroker.TruncatedPartitions"/>
     public ImmutableArray<string> TruncatedPartitions { get; init; } = [];
+
+    /// <inheritdoc cref="RegisterBroker.Replication"/>
+    internal ReplicationDefaults? Replication { get; init; }
 }

@@ -70,4 +70,7 @@ public sealed record ControllerOptions(
 
     /// <summary>Gets the services, whose state topics get an owner however they are created.</summary>
     internal Inventory Services { get; init; } = new([]);
+
+    /// <summary>Gets what this node's settings leave to the cluster; null to always use <see cref="DefaultReplicationFactor"/>.</summary>
+    internal ReplicationDefaults? Replication { get; init; }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 
 namespace ActorBroker.Metadata;
 
@@ -15,4 +16,9 @@ public sealed partial record RegisterBroker
 
     /// <summary>Gets the partitions that lost records in recovery, as <c>topic-index</c>. <c>*</c> means all.</summary>
     public ImmutableArray<string> TruncatedPartitions { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    /// <summary>Gets what the broker's settings leave to the cluster; null from an earlier release.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal ReplicationDefaults? Replication { get; init; }
 }

@@ -43,6 +43,7 @@ internal sealed class ClusterCheckup(
             var directories = admin.DescribeLogDirsAsync(cancellation: cancellation);
             checks.AddRange(
                 new("the listeners", () => health.AuthenticationAsync(cancellation)),
+                new("the replication defaults", () => ReplicationChecks.RunAsync(admin, cluster, cancellation), FindingLevel.Warning),
                 new("the services", async () => await ServiceChecks.OfBrokersAsync(admin, cluster.Brokers, cancellation)),
                 new("tiered storage", async () => await TieringHealth.RunAsync(admin, cluster.Brokers, cancellation)),
                 new("the disks", async () =>

@@ -53,14 +53,19 @@ public static class NodeChecks
 
     private static IEnumerable<Finding> Settings(BrokerOptions options)
     {
-        if (Default(options, MinInSync) is { } least && least > options.Topics.DefaultReplicationFactor)
+        // A cluster decides the factors that are not set, and doctor checks its result.
+        bool IsFinal(ReplicationChoices setting) => !options.Cluster.IsClustered || options.ReplicationChoices.HasFlag(setting);
+
+        if (Default(options, MinInSync) is { } least && least > options.Topics.DefaultReplicationFactor
+            && IsFinal(ReplicationChoices.Topics))
         {
             yield return Finding.Warning(
                 $"new topics have only {options.Topics.DefaultReplicationFactor} replica(s), although {MinInSync} is {least}",
                 $"Raise default.replication.factor to at least {least}, or lower {MinInSync}");
         }
 
-        if (options.Transactions.StateTopicMinInSyncReplicas > options.Transactions.StateTopicReplicationFactor)
+        if (options.Transactions.StateTopicMinInSyncReplicas > options.Transactions.StateTopicReplicationFactor
+            && IsFinal(ReplicationChoices.Transactions))
         {
             yield return Finding.Problem(
                 $"__transaction_state has {options.Transactions.StateTopicReplicationFactor} replica(s), but transactions need "
@@ -68,7 +73,7 @@ public static class NodeChecks
                 "Raise transaction.state.log.replication.factor, or lower transaction.state.log.min.isr");
         }
 
-        if (options.Cluster.Voters.Count >= 3 && options.Groups.OffsetsTopicReplicationFactor == 1)
+        if (options.Cluster.Voters.Count >= 3 && options.Groups.OffsetsTopicReplicationFactor == 1 && IsFinal(ReplicationChoices.Offsets))
         {
             yield return Finding.Warning(
                 "the cluster has several nodes, but group state and offsets have only one replica",

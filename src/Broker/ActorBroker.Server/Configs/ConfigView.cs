@@ -30,7 +30,9 @@ public sealed class ConfigView(LiveOptions live)
 
     /// <summary>The effective settings of this broker, under Kafka's names.</summary>
     public IEnumerable<DescribedConfig> OfThisBroker(ClusterImage image) =>
-        BrokerConfigs.Describe(live.Started, OwnSettings(image), image.ConfigOf(ConfigResource.AllBrokers)).Where(IsListed)
+        BrokerConfigs.Describe(
+                ReplicationDefaults.Apply(live.Started, image), OwnSettings(image), image.ConfigOf(ConfigResource.AllBrokers))
+            .Where(IsListed)
             .Select(config => config.Name == BrokerTimestampAfter
                 ? WithClusterDefault(config, image, ImmutableDictionary<string, string>.Empty)
                 : config);

@@ -56,10 +56,13 @@ public sealed record BrokerOptions
 
     /// <summary>
     /// The min.insync.replicas that a new cluster stores as its default for all brokers. It has no effect once the cluster has had a
-    /// broker, so it does not change existing topics. A node's own min.insync.replicas above 1 replaces it.
+    /// broker, so it does not change existing topics. A node's own min.insync.replicas above 1 replaces it. If neither is set, a new
+    /// cluster of three brokers stores 2, unless default.replication.factor is set below 3.
     /// </summary>
     [NodeSetting("first-min-insync-replicas", Min = 1)]
     public int FirstMinInSyncReplicas { get; init; } = 1;
+
+    internal ReplicationChoices ReplicationChoices { get; init; }
 
     [NodeSection("delegation-tokens")]
     public DelegationTokenOptions DelegationTokens { get; init; } = new();

@@ -19,7 +19,10 @@ public sealed record TopicOptions
     [NodeSetting("max-partitions-per-request", Min = 1, Note = "hard-coded to the same value in Kafka")]
     public int MaxPartitionsPerRequest { get; init; } = 10_000;
 
-    /// <summary>The default replication factor for a new topic; at most the number of brokers.</summary>
+    /// <summary>
+    /// The default replication factor for a new topic; at most the number of brokers. Unless it is set, a cluster that was created by
+    /// 0.6.0 or later uses 3 once it has three brokers.
+    /// </summary>
     [NodeSetting("default-replication-factor", Min = 1, Kafka = "default.replication.factor")]
     public short DefaultReplicationFactor { get; init; } = 1;
 

@@ -38,6 +38,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
                 TopicConfigs.Find(TopicConfigNames.MessageTimestampAfterMaxMs)!.Default);
         }
 
+        ReplicationDefaultRules.OnRegistered(draft, options.Replication, command.Replication, isNewCluster);
         if (!isRepeated)
         {
             BrokerModeRules.OnRegistered(draft, command);

@@ -132,7 +132,9 @@ internal sealed class TopicDecisions(ControllerOptions options)
         }
 
         var count = CountOf(topic);
-        var replication = topic.ReplicationFactor == -1 ? options.DefaultReplicationFactor : topic.ReplicationFactor;
+        var replication = topic.ReplicationFactor == -1
+            ? options.Replication?.FactorIn(image) ?? options.DefaultReplicationFactor
+            : topic.ReplicationFactor;
         verdict = Assignments.CheckCounts(image, count, replication);
         if (verdict.IsOk)
         {

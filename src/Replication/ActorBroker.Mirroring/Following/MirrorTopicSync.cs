@@ -195,7 +195,7 @@ internal sealed class MirrorTopicSync(FollowingSession session)
     {
         // A partition that is being reassigned lists extra replicas.
         var sourceReplicas = topic.Source.Partitions.Min(static partition => partition.Replicas.Count);
-        var defaultReplicas = session.Context.BrokerOptions.Topics.DefaultReplicationFactor;
+        var defaultReplicas = ReplicationDefaults.Of(session.Context.BrokerOptions).FactorIn(session.Image);
         var replicas = MirrorTopicPlanner.ReplicasOf(session.Image, sourceReplicas, defaultReplicas);
         var tiering = PlanTiering(topic, settings, ImmutableDictionary<string, string>.Empty, warnings)
             .Select(static change => KeyValuePair.Create(change.Name, change.Value));
