@@ -50,6 +50,7 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
 
         if (journal is not null)
         {
+            journal.AssumesRestored = options.Cluster.Quorum.AssumeRestored;
             await start.StartPart(JournalReplicaActor.Create(journal, cluster, PolicyOf(options.Cluster.Quorum), start.Time), "journal").ConfigureAwait(false);
         }
 

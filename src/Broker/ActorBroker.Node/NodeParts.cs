@@ -65,6 +65,7 @@ internal sealed class NodeParts
             options.Node.Id, logs.ClusterId, Guid.NewGuid(), options.Node.Rack, BrokerEpochFile.Previous(logs), [.. logs.Directories.Select(directory => directory.State.Id.Value)])
         {
             Replication = ReplicationDefaults.Of(options),
+            FindLogChanges = image => LogCensus.Take(logs, image, options.Node.Id),
         };
         var ledger = options.Cluster.IsClustered ? new DurabilityLedger(logs, identity.IncarnationId) : null;
         if (ledger?.Report is { } report)

@@ -191,6 +191,8 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
                 UnsyncedTopics = identity.UnsyncedTopics,
                 TruncatedPartitions = identity.TruncatedPartitions,
                 Replication = identity.Replication,
+                Logs = identity.FindLogChanges?.Invoke(cluster.Image),
+                ImageVersion = cluster.Image.Version,
                 CordonedDirs = standing.Cordoned,
                 Features = Feature.Ranges,
             };

@@ -258,6 +258,7 @@ public sealed partial class ControllerActor : UntypedPersistentActor, IWithTimer
     private void TellOfLost(Decided decided)
     {
         var decision = decided.Decision;
+        LossTrace.Report(log, decision);
         setup.Metrics.ElectedUncleanly(decision.Events.Count(static change => change is PartitionChanged { LeaderRecoveryState: LeaderRecoveryState.Recovering }));
         foreach (var fenced in decision.Events.OfType<BrokerChanged>().Where(static change => change.Fenced == true))
         {

@@ -46,6 +46,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
     private bool isFlushDue;
     private bool isTakingSnapshot;
     private bool isFullLogged;
+    private bool isOriginOutdated;
     private int snapshotBackoff;
     private (SnapshotOffered Offer, IActorRef From, SnapshotDownload Download)? incoming;
 
@@ -57,7 +58,20 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
         this.time = time;
         snapshots = new SnapshotServer(journal);
         var (promised, outline) = journal.Load();
-        acceptor = new JournalAcceptor(journal.Self, promised, outline);
+        acceptor = new JournalAcceptor(journal.Self, promised, outline)
+        {
+            IsRestored = outline.Voters?.Voters.Length > 1 && (journal.AssumesRestored || journal.Origin.IsCopy),
+        };
+        isOriginOutdated = acceptor.IsRestored;
+        if (isOriginOutdated)
+        {
+            LossTrace.JournalRestored(log, journal.Space.Directory);
+        }
+        else
+        {
+            journal.Origin.Renew();
+        }
+
         Receive<JournalAppend>(OnAppend);
         Receive<JournalRequest>(request => Step(request, default));
         Receive<Flush>(_ => OnFlush());
@@ -139,6 +153,12 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
         if (pending.Count == 0)
         {
             journal.SetCommitted(acceptor.Committed);
+        }
+
+        if (isOriginOutdated && acceptor.IsCurrent)
+        {
+            isOriginOutdated = false;
+            journal.Origin.Renew();
         }
     }
 

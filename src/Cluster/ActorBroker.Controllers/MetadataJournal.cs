@@ -4,6 +4,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
 using ActorBroker.Storage;
+using ActorBroker.Storage.Checkpoints;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Reading;
@@ -77,6 +78,11 @@ public sealed class MetadataJournal
     internal long BytesSinceSnapshot => Snapshot is { } stored ? log.View.BytesBetween(stored.Position.Offset, log.View.LogEndOffset) : log.View.SizeInBytes;
 
     internal JournalSpace Space { get; }
+
+    internal OriginMarker Origin => new(Files, log.Directory.Path);
+
+    /// <summary>Gets or sets whether the journal counts as restored from a copy, whatever <see cref="Origin"/> shows.</summary>
+    internal bool AssumesRestored { get; set; }
 
     /// <summary>Gets or sets what the journal holds or is about to hold. The writer sets it; any thread may read it.</summary>
     internal JournalOutline Outline { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = JournalOutline.Empty;

@@ -89,11 +89,14 @@ public sealed partial class QuorumJournal
         }
     }
 
-    private static string Text(AwaitedPromises awaited) =>
+    private string Text(AwaitedPromises awaited) =>
         $"metadata cannot be changed yet: {AwaitedPromises.Sentence(awaited.Missing)}. "
         + (awaited.IsFounding
             ? "A new cluster needs all controllers in actorbroker.cluster.voters for its first start: start the missing controllers, "
                 + "or correct the list on all nodes"
+            : proposer.RestoredVoters.Any()
+            ? $"Controller {string.Join(", ", proposer.RestoredVoters)} was restored from a copy, so start the missing controllers. "
+                + "If they are lost, stop the restored node and run actorbroker storage accept-loss"
             : "A majority of the controllers is needed: start the missing controllers, or check the network between the nodes");
 
     private void Run(ImmutableArray<ProposerEffect> effects)

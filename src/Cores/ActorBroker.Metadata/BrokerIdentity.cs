@@ -23,4 +23,7 @@ public sealed record BrokerIdentity(
 
     /// <inheritdoc cref="RegisterBroker.Replication"/>
     internal ReplicationDefaults? Replication { get; init; }
+
+    /// <inheritdoc cref="RegisterBroker.Logs"/>
+    internal Func<ClusterImage, LogChanges>? FindLogChanges { get; init; }
 }

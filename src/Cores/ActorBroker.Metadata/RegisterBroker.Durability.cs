@@ -21,4 +21,12 @@ public sealed partial record RegisterBroker
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal ReplicationDefaults? Replication { get; init; }
+
+    /// <summary>Gets the logs that the broker has lost or regained; null from an earlier release.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal LogChanges? Logs { get; init; }
+
+    /// <summary>Gets the version of the broker's metadata, which a controller has too unless it has lost its journal.</summary>
+    public long ImageVersion { get; init; }
 }

@@ -33,6 +33,7 @@ internal sealed class ClusterCheckup(
         List<Check> checks =
         [
             new("the controllers", async () => await health.ControllersAsync(time, cancellation)),
+            new("the offline partitions", () => LossChecks.RunAsync(admin, topics, cancellation)),
             new("the metadata version", () => health.UpgradeAsync(cancellation)),
             new("the topics' settings", async () => health.Settings(report.MinInSync = await health.MinInSyncAsync(cancellation))),
             new("the topics' owners", () => OwnerChecks.RunAsync(admin, topics, cancellation), FindingLevel.Warning),

@@ -27,6 +27,7 @@ public sealed class LogManager : IDisposable
 
     private readonly FileHandleCache handles;
     private readonly FlushPool flushes;
+    private readonly NodeVolumes volumes;
     private readonly Lock createGate = new();
     private readonly SpaceReserve[] reserves;
     private volatile bool isTicked;
@@ -48,6 +49,7 @@ public sealed class LogManager : IDisposable
             : [];
         handles = new FileHandleCache(reserves.Length > 0 ? new ReservingFileSystem(files, reserves) : files, options.MaxOpenFiles);
         flushes = new FlushPool(options.FlushThreads);
+        volumes = new NodeVolumes(files, options.Directories);
     }
 
     /// <summary>The cluster that the directories belong to.</summary>
@@ -67,6 +69,9 @@ public sealed class LogManager : IDisposable
     /// <summary>Gets whether any directory is on a file system that ignores the case of names.</summary>
     internal bool IgnoresCase => directories.Exists(static directory => directory.IgnoresCase);
 
+    /// <summary>Gets whether all configured directories could be read at the start.</summary>
+    internal bool IsComplete => notFound is null;
+
     /// <summary>All logs, in no order.</summary>
     public IReadOnlyCollection<PartitionLog> Logs => (IReadOnlyCollection<PartitionLog>)logs.Values;
 
@@ -81,6 +86,7 @@ public sealed class LogManager : IDisposable
         try
         {
             manager.OpenDirectories();
+            manager.volumes.Remember(manager.directories, static _ => true);
             manager.LoadLogs();
             if (manager.reserves.Length > 0)
             {
@@ -361,6 +367,7 @@ public sealed class LogManager : IDisposable
 
         disposed = true;
         StopFlushing();
+        volumes.Remember(directories, directory => directory.State.IsOffline || volumes.MayHoldLogs(directory.Path));
         foreach (var directory in directories)
         {
             directory.Use(d =>
@@ -443,6 +450,7 @@ public sealed class LogManager : IDisposable
     private void OpenDirectories()
     {
         Array.ForEach([.. options.Directories.Select(Path.GetFullPath)], RestoreMetaProperties);
+        volumes.ThrowIfAnyMissing();
         ClusterId = options.ClusterId ?? FindClusterId() ?? options.NewClusterId ?? TopicId.NewRandom().ToString();
         Exception? failure = null;
         foreach (var path in options.Directories)

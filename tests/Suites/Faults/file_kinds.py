@@ -11,7 +11,7 @@ GUARD = ".actorbroker_guard-0.*-delete"
 DIRECTORY_FILES = (
     "meta.properties", ".lock", ".kafka_cleanshutdown", "broker-epoch", "cluster-image",
     "recovery-point-offset-checkpoint", "replication-offset-checkpoint", "log-start-offset-checkpoint", "cleaner-offset-checkpoint",
-    ".actorbroker_durability", ".actorbroker_boot", ".actorbroker_lost", ".actorbroker_journal",
+    ".actorbroker_durability", ".actorbroker_boot", ".actorbroker_lost", ".actorbroker_journal", ".actorbroker_origin",
     ".actorbroker_commit_0", ".actorbroker_commit_1", GUARD,
     ".actorbroker_reserve", ".actorbroker_probe", ".actorbroker_status",
     ".actorbroker_history", ".actorbroker_history_10s", ".actorbroker_history_5m",

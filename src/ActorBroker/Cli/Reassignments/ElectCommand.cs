@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Diagnosis;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 
@@ -25,6 +26,9 @@ internal sealed class ElectCommand(CommandContext context)
     private readonly Option<bool> all = CommonOptions.Flag("--all-topic-partitions", "All partitions of the cluster.");
     private readonly Option<string?> file = CommonOptions.Text(
         "--path-to-json-file", "file", "A JSON file that lists the partitions: {\"partitions\":[{\"topic\":\"t\",\"partition\":0}]}.");
+    private readonly Option<bool> lost = CommonOptions.Flag(
+        "--lost", "The partitions that have lost their only complete copy, of --topic or of all topics.");
+
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     public static Command Build(CommandContext context)
@@ -32,7 +36,7 @@ internal sealed class ElectCommand(CommandContext context)
         var self = new ElectCommand(context);
         var command = new Command("elect", "Trigger leader elections for partitions.")
         {
-            self.type, self.topic, self.partition, self.all, self.file, self.yes, self.access, self.json,
+            self.type, self.topic, self.partition, self.all, self.lost, self.file, self.yes, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -41,7 +45,8 @@ internal sealed class ElectCommand(CommandContext context)
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var unclean = CommonOptions.Required(arguments, type).Equals(Unclean, StringComparison.OrdinalIgnoreCase);
-        var partitions = Partitions(arguments);
+        await using var admin = access.Admin(arguments);
+        var partitions = arguments.GetValue(lost) ? await FindLostAsync(admin, arguments, unclean, cancellation) : Partitions(arguments);
         if (unclean)
         {
             await context.ConfirmAsync(
@@ -50,7 +55,6 @@ internal sealed class ElectCommand(CommandContext context)
                 cancellation);
         }
 
-        await using var admin = access.Admin(arguments);
         var results = await admin.Partitions.ElectLeadersAsync(partitions, unclean, cancellation);
         if (arguments.GetValue(json))
         {
@@ -62,6 +66,21 @@ internal sealed class ElectCommand(CommandContext context)
         }
 
         return results.All(static one => one.Succeeded || one.Error == ErrorCode.ElectionNotNeeded) ? ExitCode.Ok : ExitCode.Failed;
+    }
+
+    private async Task<IReadOnlyCollection<TopicPartition>> FindLostAsync(
+        KafkaAdmin admin, ParseResult arguments, bool unclean, CancellationToken cancellation)
+    {
+        if (!unclean || arguments.GetValue(all) || arguments.GetValue(partition) is not null || arguments.GetValue(file) is not null)
+        {
+            throw CommandException.Usage($"{lost.Name} needs {type.Name} {Unclean}, and can only be narrowed with {topic.Name}.");
+        }
+
+        var name = arguments.GetValue(topic);
+        var topics = (await admin.ListTopicsAsync(includeInternal: true, cancellation)).Where(one => name is null || one.Name == name);
+        return await LossChecks.ReadAsync(admin, topics, cancellation) is [_, ..] losses
+            ? losses.ConvertAll(static loss => loss.Partition)
+            : throw new CommandException($"no partition of {name ?? "the cluster"} has lost its only copy. Run actorbroker doctor.");
     }
 
     private IReadOnlyCollection<TopicPartition>? Partitions(ParseResult arguments)

@@ -5,6 +5,9 @@ using ActorBroker.Client;
 using ActorBroker.Diagnosis;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Node.Status;
+using ActorBroker.Storage;
+using ActorBroker.Storage.Checkpoints;
+using ActorBroker.Storage.Files;
 using BrokerOptions = ActorBroker.Model.Options.BrokerOptions;
 using DiskCondition = ActorBroker.Model.DiskCondition;
 
@@ -42,6 +45,7 @@ internal sealed class DoctorCommand(CommandContext context)
         if (options is not null)
         {
             found.AddRange(Node(options, report));
+            found.AddRange(report?.Phase == NodePhase.Serving ? [] : Losses(options));
         }
 
         var settings = access.Settings(arguments).Admin();
@@ -91,6 +95,29 @@ internal sealed class DoctorCommand(CommandContext context)
         foreach (var finding in NodeChecks.Of(options, NodeChecks.MaxOpenFilesOf(report?.Process), NodeChecks.FreeBytes))
         {
             yield return finding;
+        }
+    }
+
+    /// <summary>Returns the losses for which a node waits for the operator's consent.</summary>
+    private static IEnumerable<Finding> Losses(BrokerOptions options)
+    {
+        var files = RealFileSystem.Instance;
+
+        // --data-dir names only one of the directories.
+        var paths = options.Storage.DataDirs is [var only]
+            ? [.. DirectoryRoster.Read(files, [only]).Directories.Select(static one => one.Path).Union([only])]
+            : options.Storage.DataDirs;
+        var volumes = new NodeVolumes(files, paths);
+        foreach (var missing in volumes.FindMissing())
+        {
+            yield return Finding.Problem($"the volume that the node used at {missing.Path} is missing", volumes.Advice);
+        }
+
+        foreach (var path in paths.Where(path => new OriginMarker(files, path).IsCopy))
+        {
+            yield return Finding.Warning(
+                $"{path} was restored from a copy, so its controller cannot complete a majority",
+                $"Start all other controllers. If one is lost, stop this node and run: {volumes.AcceptCommand}");
         }
     }
 

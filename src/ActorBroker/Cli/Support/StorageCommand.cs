@@ -41,6 +41,7 @@ internal sealed class StorageCommand
         new StorageFormatCommand(context).Format(),
         new StorageFormatCommand(context).Info(),
         new RecoverMetadataCommand(context).Build(),
+        new AcceptLossCommand(context).Build(),
     };
 
     private Command ExportVerb() => Verb(

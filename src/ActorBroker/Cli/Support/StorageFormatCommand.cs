@@ -3,6 +3,7 @@ using ActorBroker.Cli.Options;
 using ActorBroker.Configuration;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Storage;
 using ActorBroker.Storage.Checkpoints;
 using ActorBroker.Storage.Files;
 
@@ -87,6 +88,12 @@ internal sealed class StorageFormatCommand(CommandContext context)
             {
                 throw new CommandException($"Log directory {directory} is already formatted. Use --ignore-formatted to skip it.");
             }
+        }
+
+        var volumes = new NodeVolumes(RealFileSystem.Instance, options.Storage.DataDirs);
+        if (volumes.FindMissing() is [var missing, ..])
+        {
+            throw new CommandException($"The volume that this node used at {missing.Path} is missing. {volumes.Advice}");
         }
 
         foreach (var directory in unformatted)

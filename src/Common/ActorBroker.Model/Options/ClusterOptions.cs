@@ -288,6 +288,13 @@ public sealed record QuorumOptions
     public long SnapshotMaxRecords { get; init; } = 50_000;
 
     /// <summary>
+    /// Whether this controller starts as if it was restored from a copy: it completes no majority until all controllers, or a majority
+    /// without it, are running. Set it to restore a snapshot of a volume or a machine, which the node cannot detect.
+    /// </summary>
+    [NodeSetting("assume-restored")]
+    public bool AssumeRestored { get; init; }
+
+    /// <summary>
     /// The base interval of the quorum protocol. An idle controller sends a heartbeat every 2 ticks, a response times out after 5, and a
     /// controller that cannot reach a majority steps down after 40. A standalone node ticks at most once per second.
     /// </summary>

@@ -44,7 +44,10 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
             BrokerModeRules.OnRegistered(draft, command);
             NoteBreak(draft, existing);
             draft.Sessions = draft.Sessions.Begin(command.Id, draft.Now);
+            LossRules.RemoveOutdated(draft);
+            LossRules.WithdrawMissing(draft, partitions, command.Id, command.Logs);
             partitions.OnRestarted(draft, command.Id, existing is null ? null : new RestartLoss(command, existing));
+            LossRules.RestoreReturned(draft, command.Id, command.Logs);
         }
 
         return new BrokerRegistration(epoch);
@@ -67,6 +70,15 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
                 MetadataError.InconsistentClusterId,
                 $"Broker {command.Id} has data from cluster {cluster}, but this is cluster {expected}. Check its data directories and "
                 + "the addresses of its voters.");
+        }
+
+        if (command.ImageVersion > draft.Image.Version)
+        {
+            return new Verdict(
+                MetadataError.InvalidRequest,
+                $"Broker {command.Id} has version {command.ImageVersion} of the metadata, but the controller has only version "
+                + $"{draft.Image.Version}. Stop all nodes and restore the controllers' data directories. To accept the loss, move "
+                + "cluster-image out of the broker's data directory instead.");
         }
 
         if (FeatureDecisions.ProblemOf(draft.Image, command.Features) is { } level)

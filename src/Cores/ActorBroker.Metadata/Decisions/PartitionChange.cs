@@ -26,6 +26,9 @@ internal enum RecordLoss
 
     /// <summary>A log directory is another one: everything in it.</summary>
     Everything,
+
+    /// <summary>The broker reports that the partition's log is gone.</summary>
+    Log,
 }
 
 /// <summary>
@@ -230,7 +233,7 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
 
     private bool IsInService(NodeId id) => IsGoodLeader(id) && Modes.Of(id) == BrokerMode.Normal;
 
-    /// <summary>The last leader of a partition without one, unless its records are gone. A replica that is alone leads again whatever it has.</summary>
+    /// <summary>The last leader of a partition without one, unless its records are gone. A single replica leads again if it has a log.</summary>
     private ImmutableArray<NodeId> LastKnown(NodeId leader)
     {
         if (leader != NodeId.None || !keepsElr)
@@ -239,6 +242,6 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
         }
 
         var last = before.Leader != NodeId.None ? [before.Leader] : before.LastKnownElr;
-        return Loss == RecordLoss.Everything && Replicas.Length > 1 ? last.Remove(Removed) : last;
+        return Loss == RecordLoss.Log || (Loss == RecordLoss.Everything && Replicas.Length > 1) ? last.Remove(Removed) : last;
     }
 }

@@ -93,14 +93,14 @@ internal sealed class PartitionRules(ControllerOptions options)
         }
     }
 
-    private static bool IsCandidate(PartitionImage partition, NodeId id) =>
+    public static bool IsCandidate(PartitionImage partition, NodeId id) =>
         partition.Isr.Contains(id) || partition.Elr.Contains(id) || partition.LastKnownElr.Contains(id);
 
     /// <param name="mayStayInIsr">
     /// Leaves the removal to the leader, whose proposal proves that it is running. Until then the high watermark waits
     /// for the replica. Below <c>min.insync.replicas</c> this is unnecessary, because the replica moves to the ELR.
     /// </param>
-    private void Withdraw(Draft draft, TopicImage topic, PartitionImage partition, NodeId id, RecordLoss loss, bool mayStayInIsr)
+    public void Withdraw(Draft draft, TopicImage topic, PartitionImage partition, NodeId id, RecordLoss loss, bool mayStayInIsr)
     {
         var change = Change(draft, topic, partition);
         var stays = mayStayInIsr && options.EligibleLeaderReplicas && partition.Isr.Length > MinIsrOf(draft.Image, topic.Name);

@@ -77,6 +77,12 @@ public sealed class JournalAcceptor(JournalReplica self, ControllerEpoch promise
 
     public JournalReplica Self => self;
 
+    /// <summary>Gets whether the journal was restored from a copy, and no controller has confirmed it since.</summary>
+    internal bool IsRestored { get => field && !isConfirmed; init; }
+
+    /// <summary>Gets whether a controller has found the journal complete, and all of it is on disk.</summary>
+    internal bool IsCurrent => isConfirmed && writtenToken == flushedToken;
+
     /// <summary>Requests of older epochs are refused.</summary>
     public ControllerEpoch Promised { get; private set; } = promised;
 
@@ -146,7 +152,8 @@ public sealed class JournalAcceptor(JournalReplica self, ControllerEpoch promise
         var effects = ImmutableArray.CreateBuilder<AcceptorEffect>(2);
         MaybePromise(prepare.Epoch, prepare.Proposer.Node, effects);
         proposer = prepare.Proposer;
-        effects.Add(new ReplyToProposer(new Promise(self, prepare.Epoch, Outline, isConfirmed ? Committed : Offset.Zero)));
+        var confirmed = isConfirmed ? Committed : Offset.Zero;
+        effects.Add(new ReplyToProposer(new Promise(self, prepare.Epoch, Outline, IsRestored ? Offset.Unknown : confirmed)));
         return effects.ToImmutable();
     }
 

@@ -53,7 +53,9 @@ public abstract record JournalReply(JournalReplica From, ControllerEpoch Epoch);
 
 /// <summary>The acceptor refuses older epochs from now on.</summary>
 /// <param name="Outline">What it holds. Not all of it needs to be on its disk yet: only <see cref="Accepted"/> says that.</param>
-/// <param name="Committed">Zero until a controller has found the journal complete since the acceptor started.</param>
+/// <param name="Committed">
+/// Zero until a controller has found the journal complete since the acceptor started, or unknown if it was restored from a copy.
+/// </param>
 public sealed record Promise(JournalReplica From, ControllerEpoch Epoch, JournalOutline Outline, Offset Committed) : JournalReply(From, Epoch)
 {
     public override string ToString() => $"Promise {Epoch} by {From}: {Outline} committed {Committed}";

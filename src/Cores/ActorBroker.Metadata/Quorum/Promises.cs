@@ -37,7 +37,7 @@ internal sealed class Promises(ProposerTerm term)
 
         var newest = Newest();
         var isElected = newest.Outline.Voters is { } voters
-            ? byNode.Values.Count(promise => voters.Contains(promise.From)) >= voters.Majority
+            ? byNode.Values.Count(promise => voters.Contains(promise.From)) >= voters.Majority && !DependsOnCopy(voters)
             : term.Options.Members.All(Has) && !(newest.Outline.IsEmpty && Replacements().Any());
         return isElected ? newest : null;
     }
@@ -46,6 +46,10 @@ internal sealed class Promises(ProposerTerm term)
     public bool IsConclusive(Promise newest) => newest.Outline.Voters is not { } voters
         || voters.Voters.All(voter => Has(voter.Node))
         || byNode.Values.Count(promise => voters.Contains(promise.From) && promise.Committed > Offset.Zero) >= voters.Majority;
+
+    /// <summary>Returns the nodes whose journals were restored from copies.</summary>
+    public IEnumerable<NodeId> Restored() =>
+        byNode.Values.Where(static promise => promise.Committed == Offset.Unknown).Select(static promise => promise.From.Node);
 
     /// <summary>Returns the nodes that have replaced a damaged journal and have not regained their vote.</summary>
     public IEnumerable<NodeId> Replacements() => byNode.Values
@@ -64,4 +68,8 @@ internal sealed class Promises(ProposerTerm term)
     public Offset EndOf(NodeId node) => byNode.TryGetValue(node, out var promise) ? promise.Outline.EndOffset : Offset.Unknown;
 
     private Promise Newest() => byNode.Values.Aggregate((left, right) => right.Outline.IsNewerThan(left.Outline) ? right : left);
+
+    /// <summary>A restored voter may have forgotten a batch that it committed together with a voter that has not promised.</summary>
+    private bool DependsOnCopy(VoterSet voters) => !voters.Voters.All(voter => Has(voter.Node))
+        && byNode.Values.Count(promise => voters.Contains(promise.From) && promise.Committed != Offset.Unknown) < voters.Majority;
 }

@@ -24,6 +24,9 @@ public interface IFileSystem
 
     bool DirectoryExists(string path);
 
+    /// <summary>Returns a value that differs between a file and its copies; null if the file system has none.</summary>
+    string? IdentityOf(string path) => null;
+
     /// <summary>Creates the directory and its missing parents.</summary>
     void CreateDirectory(string path);
 

@@ -36,6 +36,8 @@ public sealed partial class RealFileSystem : IFileSystem
         return new RealFile(path, OpenHandle(path, fileMode, access));
     }
 
+    public string? IdentityOf(string path) => FileIdentity.Of(path);
+
     public bool FileExists(string path) => File.Exists(path);
 
     public bool DirectoryExists(string path) => Directory.Exists(path);

@@ -32,6 +32,8 @@ internal sealed class ReservingFileSystem(IFileSystem files, SpaceReserve[] rese
         }
     }
 
+    public string? IdentityOf(string path) => files.IdentityOf(path);
+
     public bool FileExists(string path) => files.FileExists(path);
 
     public bool DirectoryExists(string path) => files.DirectoryExists(path);

@@ -64,6 +64,11 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         var image = broker.Cluster.Image;
         if ((ConfigResourceType)resource.ResourceType == ConfigResourceType.Topic && image.FindTopic(resource.ResourceName) is { } found)
         {
+            AddIfRequested(LostPartitionsEntry.Name, ConfigType.List, () => LostPartitionsEntry.Format(
+                from partition in found.Partitions
+                let holder = LostPartitions.FindBroker(image, found, partition)
+                where holder is not null
+                select (partition.Index, holder.Value.Value)));
             if (image.OwnerOf(found.Name) is { } owner)
             {
                 AddIfRequested(TopicOwner.Setting, ConfigType.String, () => owner.Text, isListed: true);

@@ -1,0 +1,35 @@
+using ActorBroker.Client;
+using ActorBroker.Model;
+using LostPartitionsEntry = ActorBroker.Model.Configs.LostPartitionsEntry;
+
+namespace ActorBroker.Diagnosis;
+
+/// <summary>Finds the partitions that are offline because a broker has lost their last complete copy.</summary>
+internal static class LossChecks
+{
+    public static async Task<List<(TopicPartition Partition, int Broker)>> ReadAsync(
+        KafkaAdmin admin, IEnumerable<TopicDescription> topics, CancellationToken cancellation)
+    {
+        var offline = topics.Where(static topic => topic.Partitions.Any(static partition => partition.Leader < 0))
+            .Select(static topic => ConfigResource.Topic(topic.Name));
+        List<(TopicPartition, int)> found = [];
+        foreach (var topic in await admin.DescribeConfigsAsync(offline, [LostPartitionsEntry.Name], cancellation: cancellation))
+        {
+            KafkaException.ThrowIf(topic.Error, $"Failed to read the settings of topic {topic.Resource.Name}.");
+            found.AddRange(topic.Entries.SelectMany(static entry => LostPartitionsEntry.Parse(entry.Value))
+                .Select(loss => (new TopicPartition(topic.Resource.Name, loss.Partition), loss.Broker)));
+        }
+
+        return found;
+    }
+
+    public static async Task<IEnumerable<Finding>> RunAsync(
+        KafkaAdmin admin, IEnumerable<TopicDescription> topics, CancellationToken cancellation) =>
+        from loss in await ReadAsync(admin, topics, cancellation)
+        group loss.Partition by (loss.Partition.Topic, loss.Broker) into lost
+        select Finding.Problem(
+            $"broker {lost.Key.Broker} has lost the only complete copy of {string.Join(", ", lost)}",
+            "Restart the broker with its previous volume, or delete the topic and run actorbroker restore. To continue without the "
+            + $"records, run actorbroker elect --election-type unclean --lost --topic {lost.Key.Topic} instead")
+            with { Topic = lost.Key.Topic };
+}
