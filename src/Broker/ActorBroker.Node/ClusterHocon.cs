@@ -74,7 +74,8 @@ internal static class ClusterHocon
     private static string Of(BrokerOptions options, IEnumerable<string> workKinds)
     {
         var cluster = options.Cluster;
-        var roles = Roles(options.Node).Concat(WorkerRoles.Of(options, workKinds));
+        var roles = Roles(options.Node).Concat(WorkerRoles.Of(options, workKinds))
+            .Concat(options.Node.Roles.HasFlag(NodeRoles.Broker) ? [] : MemberFeatures.Roles);
         return string.Create(CultureInfo.InvariantCulture, $$"""
             akka.actor.provider = cluster
             # Each node connects to the others itself: one that they cannot reach under the address that it advertises does not become a member.

@@ -84,6 +84,7 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
                 Regularly = [.. Regularly(options.Cluster), .. TokenSweeps(start)],
                 Metrics = Metrics(start, cluster),
                 Balancing = () => live.Current.Balancing,
+                OtherNodes = () => MemberFeatures.Read(system, options.Cluster.Voters.Select(static voter => voter.Id)),
             };
             ControllerPersistence.Of(system).Provide(setup);
             var settings = ClusterSingletonManagerSettings.Create(system).WithRole(ControllerRole).WithRemovalMargin(RemovalMargin);

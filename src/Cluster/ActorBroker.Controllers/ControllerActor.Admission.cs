@@ -26,6 +26,7 @@ public sealed partial class ControllerActor
             return Unchanged(ControllerSupervisor.Refusal("the request expired before it reached the controller"));
         }
 
+        command = command is UpdateFeatures update ? update with { OtherNodes = setup.OtherNodes?.Invoke() } : command;
         var decision = core.Decide(speculative, command, now);
         var receipt = tracked is null ? null : CommandReceipt.Of(tracked.Id, decision.Reply);
         var stored = decision.Events.IsEmpty ? null : receipt;

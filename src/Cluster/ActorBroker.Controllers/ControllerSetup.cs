@@ -51,6 +51,9 @@ public sealed record ControllerSetup(
     /// <summary>Gets the source of the current balancing settings.</summary>
     internal Func<BalancingOptions> Balancing { get; init; } = static () => new BalancingOptions();
 
+    /// <summary>Gets the source of <see cref="UpdateFeatures.OtherNodes"/>; null on a standalone node.</summary>
+    internal Func<IReadOnlyDictionary<NodeId, ImmutableArray<FeatureRange>>>? OtherNodes { get; init; }
+
     /// <summary>The setup of a quorum of one.</summary>
     public static ControllerSetup Alone(NodeId node, MetadataJournal journal, ClusterState cluster, Func<ControllerCore> core, TimeProvider time) =>
         new(node, ImmutableDictionary<NodeId, string>.Empty.Add(node, JournalPath), journal, cluster, core, time)

@@ -172,7 +172,14 @@ public enum FeatureChange : sbyte
 public sealed record FeatureUpdate(string Name, short Level, FeatureChange Change);
 
 /// <summary>Change the levels of features: all or none. Answered with <see cref="VerdictReply"/>.</summary>
-public sealed record UpdateFeatures(ImmutableArray<FeatureUpdate> Updates, bool ValidateOnly) : ControllerCommand;
+public sealed record UpdateFeatures(ImmutableArray<FeatureUpdate> Updates, bool ValidateOnly) : ControllerCommand
+{
+    /// <summary>
+    /// Gets the levels that the controllers and workers support; empty for a node that is down or reports none. The active
+    /// controller adds them.
+    /// </summary>
+    internal IReadOnlyDictionary<NodeId, ImmutableArray<FeatureRange>>? OtherNodes { get; init; }
+}
 
 /// <summary>A member of a proposed ISR.</summary>
 /// <param name="Epoch">The epoch with which it fetched from or acknowledged to the leader; -1: unknown, not checked (KIP-903).</param>

@@ -9,7 +9,7 @@ internal static class FeatureDecisions
     {
         foreach (var update in command.Updates)
         {
-            if (ProblemOf(draft.Image, update) is { } problem)
+            if ((ProblemOf(draft.Image, update) ?? ProblemOfOtherNodes(draft.Image, command, update)) is { } problem)
             {
                 return new VerdictReply(
                     new Verdict(MetadataError.InvalidUpdateVersion,
@@ -86,6 +86,19 @@ internal static class FeatureDecisions
             : update.Level < current && IsInUse(image, feature)
                 ? $"it is at {current} and cannot be downgraded, because the metadata may contain records that older versions cannot read"
             : update.Level > current ? ProblemOfBrokers(image, feature, update.Level)
+            : null;
+    }
+
+    /// <summary>Nodes without the broker role apply the metadata too, but have no registration.</summary>
+    private static string? ProblemOfOtherNodes(ClusterImage image, UpdateFeatures command, FeatureUpdate update)
+    {
+        var feature = Feature.All.Single(feature => feature.Name == update.Name);
+        var behind = command.OtherNodes?
+            .Where(node => !image.Brokers.ContainsKey(node.Key) && feature.RangeOf(node.Value).Max < update.Level)
+            .Where(node => !image.UnregisteredControllers.Contains(node.Key)).Select(static node => node.Key).Order().ToList();
+        return update.Level > image.LevelOf(feature) && behind is [_, ..]
+            ? $"controller or worker {string.Join(", ", behind)} is down or has not reported support for it. Start it with this "
+                + "version, and remove any controller that is permanently gone from cluster.voters"
             : null;
     }
 
