@@ -186,7 +186,10 @@ public sealed class BrokerNode : IAsyncDisposable
         {
             while (!await RunIncarnation().ConfigureAwait(false))
             {
-                NodeTrace.Expelled(logger);
+                if (!current!.HasFoundCluster)
+                {
+                    NodeTrace.Expelled(logger);
+                }
             }
 
             ready.TrySetCanceled();

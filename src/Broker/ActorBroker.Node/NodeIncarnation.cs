@@ -47,6 +47,7 @@ internal sealed class NodeIncarnation : IDisposable
     private readonly NodeWorkers workers;
     private readonly Func<NodeEnding> ending;
     private readonly JournalRepair? journalRepair;
+    private readonly ClusterIdDiscovery discovery;
     private MetadataJournal? journal;
     private volatile ActorSystem? actors;
 
@@ -82,6 +83,7 @@ internal sealed class NodeIncarnation : IDisposable
                 : null;
             journalRepair?.CheckFiles();
             logs = NodeStorage.Open(options, environment, metrics);
+            discovery = new ClusterIdDiscovery(options, logs);
         }
         catch
         {
@@ -95,6 +97,9 @@ internal sealed class NodeIncarnation : IDisposable
     }
 
     public string ClusterId => logs.ClusterId;
+
+    /// <summary>Gets whether the node has to start again with the cluster id of its voters.</summary>
+    public bool HasFoundCluster => discovery.Found.IsCompletedSuccessfully;
 
     /// <summary>The addresses that are open; empty until the node serves.</summary>
     public IReadOnlyList<BoundListener> Listeners { get; private set; } = [];
@@ -156,6 +161,7 @@ internal sealed class NodeIncarnation : IDisposable
         var node = system.ActorOf(ActorProps.Of(() => new NodeActor()), "node");
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         _ = system.WhenTerminated.ContinueWith(_ => ended.Cancel(), TaskScheduler.Default);
+        _ = discovery.Found.ContinueWith(_ => ended.Cancel(), stop, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
         if (resolved.Cluster.IsClustered)
         {
             // A node that was removed releases its clients first, without waiting for its actors to stop.
@@ -199,6 +205,15 @@ internal sealed class NodeIncarnation : IDisposable
         }
 
         var isStopped = stop.IsCancellationRequested;
+        if (HasFoundCluster)
+        {
+            var clusterId = await discovery.Found.ConfigureAwait(false);
+            discovery.Adopt(clusterId);
+            logs.Close();
+            NodeTrace.ClusterIdAdopted(logger, clusterId);
+            return isStopped;
+        }
+
         // A controller that could not replay its damaged journal starts again, and then copies it from the other voters.
         var canRepair = journal?.Damage is not null && options.Cluster.Voters.Count > 1;
         if (!isStopped && !canRepair && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterDowningReason)
@@ -235,6 +250,7 @@ internal sealed class NodeIncarnation : IDisposable
     {
         AlternateCookie = resolved.Cluster.AlternateCookie,
         Tls = tls?.Peers,
+        OnOtherCluster = discovery.IsWanted ? discovery.OnOtherCluster : null,
     };
 
     private void EndMetrics()
@@ -250,6 +266,7 @@ internal sealed class NodeIncarnation : IDisposable
         journal = journalRepair?.Open(logs, start.Time);
         var metadata = await MetadataParts.StartAsync(
             start, journal, () => new ControllerCore(NodeParts.RulesOf(options, logs)), stop).ConfigureAwait(false);
+        discovery.OnJoined();
         status.Follow(() => metadata.Cluster.Image);
         if (options.Cluster.IsClustered)
         {

@@ -47,6 +47,9 @@ internal static partial class NodeTrace
         "failed to reload the certificates for TLS between nodes: {Problem}. The previous certificates remain in use.")]
     public static partial void PeerCertificateNotReloaded(ILogger logger, string problem);
 
+    [LoggerMessage(14, LogLevel.Information, "this node has no data, and joins cluster {ClusterId}, to which its voters belong")]
+    public static partial void ClusterIdAdopted(ILogger logger, string clusterId);
+
     [LoggerMessage(20, LogLevel.Information, "set min.insync.replicas to {Replicas} as the new cluster's default")]
     public static partial void FirstMinInSyncReplicasStored(ILogger logger, int replicas);
 

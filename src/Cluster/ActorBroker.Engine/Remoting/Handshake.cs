@@ -87,6 +87,11 @@ internal sealed class Handshake(PeerSetup peer, bool isDialler, Objection? objec
 
         if (theirs.ClusterId != peer.ClusterId)
         {
+            if (isDialler)
+            {
+                peer.OnOtherCluster?.Invoke(theirs.Node, theirs.ClusterId);
+            }
+
             // The dialler is to learn which cluster it has met.
             var refusal = Refuse(Reason.Cluster);
             return isDialler ? refusal : [own.Bytes, .. refusal];
@@ -124,6 +129,9 @@ internal sealed class Handshake(PeerSetup peer, bool isDialler, Objection? objec
             $"it uses version {theirs.Version} of the inter-node handshake, but this node uses version {Hello.OurVersion}: run "
             + "compatible broker versions",
         Reason.Version => "it uses a different version of the inter-node handshake: run compatible broker versions",
+        Reason.Cluster when theirs is not null && peer.OnOtherCluster is not null && isDialler =>
+            $"it belongs to cluster {theirs.ClusterId}, not to {peer.ClusterId}. A node without data adopts the id that most of its "
+            + "voters have; if this persists, check actorbroker.cluster.voters",
         Reason.Cluster when theirs is not null && isDialler =>
             $"this node has data from cluster {peer.ClusterId}, but this is cluster {theirs.ClusterId}. Check its data directories and "
             + "actorbroker.cluster.voters",

@@ -25,6 +25,12 @@ public sealed class PeerSetup(NodeId node, string clusterId, string cookie) : Se
     /// <summary>Gets a second cookie that nodes which connect to this node may prove instead; empty for none.</summary>
     public string AlternateCookie { get; init; } = "";
 
+    /// <summary>
+    /// Gets the callback of a node without data for the node id and the cluster id of a peer that it has dialled, and that belongs
+    /// to another cluster. It is null if the node's cluster id is final.
+    /// </summary>
+    internal Action<NodeId, string>? OnOtherCluster { get; init; }
+
     /// <summary>Gets the key with which this node proves itself when it connects.</summary>
     internal byte[] Key { get; } = Encoding.UTF8.GetBytes(cookie);
 
