@@ -12,7 +12,7 @@ internal static class LogCensus
     {
         var previous = image.Brokers.GetValueOrDefault(node)?.LogDirs ?? [];
         var current = logs.Directories.Select(static directory => directory.State.Id.Value).ToList();
-        var hasLostDirectory = previous.Except(current).Any();
+        var hasLostDirectory = logs.HasGivenUpDirectory || previous.Except(current).Any();
         var hasOtherDirectories = hasLostDirectory || current.Except(previous).Any();
         List<string> missing = [];
         List<string> returned = [];

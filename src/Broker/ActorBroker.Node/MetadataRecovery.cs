@@ -16,7 +16,7 @@ internal sealed class MetadataRecovery(Action<string> print)
     /// <exception cref="InvalidDataException">A later release has written the journal.</exception>
     public void Run(IReadOnlyList<string> dataDirectories)
     {
-        using var recovery = new JournalRecovery(RealFileSystem.Instance, dataDirectories);
+        using var recovery = new JournalRecovery(RealFileSystem.Instance, dataDirectories, mayBeMissing: IsForced);
         Report(recovery);
         if (IsDryRun)
         {

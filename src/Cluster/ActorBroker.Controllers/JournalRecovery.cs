@@ -24,7 +24,8 @@ internal sealed class JournalRecovery : IDisposable
     /// <exception cref="IOException">A directory is in use, is not a controller's, or cannot be read.</exception>
     /// <exception cref="CorruptFileException">A meta.properties is damaged.</exception>
     /// <exception cref="InvalidDataException">A later release has written the journal.</exception>
-    public JournalRecovery(IFileSystem files, IReadOnlyList<string> logDirectories)
+    /// <param name="mayBeMissing">Whether to continue if the directory with the journal is lost.</param>
+    public JournalRecovery(IFileSystem files, IReadOnlyList<string> logDirectories, bool mayBeMissing = false)
     {
         this.files = files;
         try
@@ -32,6 +33,7 @@ internal sealed class JournalRecovery : IDisposable
             var owners = logDirectories.ToDictionary(directory => directory, Lock);
             home = logDirectories.FirstOrDefault(directory => files.DirectoryExists(Path.Combine(directory, JournalName)))
                 ?? logDirectories.FirstOrDefault(directory => files.FileExists(Path.Combine(directory, JournalCheckpointFile.Name)))
+                ?? (mayBeMissing ? logDirectories[0] : null)
                 ?? throw new IOException($"{string.Join(", ", logDirectories)} has no {JournalName}. Specify a controller's directories");
             var owner = owners[home];
             checkpoint = new JournalCheckpointFile(files, home, owner.DirectoryId.Value).Read()

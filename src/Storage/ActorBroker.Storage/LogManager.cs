@@ -72,6 +72,9 @@ public sealed class LogManager : IDisposable
     /// <summary>Gets whether all configured directories could be read at the start.</summary>
     internal bool IsComplete => notFound is null;
 
+    /// <inheritdoc cref="NodeVolumes.HasGivenUpAny"/>
+    internal bool HasGivenUpDirectory { get; private set; }
+
     /// <summary>All logs, in no order.</summary>
     public IReadOnlyCollection<PartitionLog> Logs => (IReadOnlyCollection<PartitionLog>)logs.Values;
 
@@ -451,6 +454,7 @@ public sealed class LogManager : IDisposable
     {
         Array.ForEach([.. options.Directories.Select(Path.GetFullPath)], RestoreMetaProperties);
         volumes.ThrowIfAnyMissing();
+        HasGivenUpDirectory = volumes.HasGivenUpAny();
         ClusterId = options.ClusterId ?? FindClusterId() ?? options.NewClusterId ?? TopicId.NewRandom().ToString();
         Exception? failure = null;
         foreach (var path in options.Directories)

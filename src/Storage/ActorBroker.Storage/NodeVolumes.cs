@@ -14,10 +14,13 @@ internal sealed class NodeVolumes(IFileSystem files, IEnumerable<string> configu
 
     public string AcceptCommand => $"actorbroker storage accept-loss {string.Join(' ', paths.Select(static path => $"--data-dir {path}"))}";
 
+    /// <summary>Returns whether an operator has given up a directory since the node last ran.</summary>
+    public bool HasGivenUpAny() => DirectoryRoster.Read(files, paths).Directories.Any(static one => one.IsGivenUp);
+
     /// <summary>Returns the remembered directories that are at none of the configured paths. It changes nothing.</summary>
     public List<RememberedDirectory> FindMissing()
     {
-        var remembered = DirectoryRoster.Read(files, paths).Directories;
+        var remembered = DirectoryRoster.Read(files, paths).Directories.Where(static one => !one.IsGivenUp).ToList();
         var ids = remembered is [] ? [] : Array.ConvertAll(paths, TryReadId);
 
         // A directory that cannot be read stays offline, and one that has only lost its meta.properties gets a new id.
@@ -39,7 +42,8 @@ internal sealed class NodeVolumes(IFileSystem files, IEnumerable<string> configu
     public void Forget(IReadOnlyCollection<RememberedDirectory> lost)
     {
         var before = DirectoryRoster.Read(files, paths);
-        var after = new DirectoryRoster(before.Generation + 1, [.. before.Directories.Except(lost)]);
+        var after = new DirectoryRoster(
+            before.Generation + 1, [.. before.Directories.Select(one => lost.Contains(one) ? one with { Id = TopicId.Zero } : one)]);
         foreach (var path in paths.Where(path => DirectoryRoster.ExistsIn(files, path)))
         {
             after.Write(files, path);

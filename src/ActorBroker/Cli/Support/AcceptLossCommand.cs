@@ -52,7 +52,7 @@ internal sealed class AcceptLossCommand(CommandContext context)
         if (missing is not [] && !paths.Exists(static path => Directory.Exists(Path.Combine(path, $"{TopicName.ClusterMetadata}-0"))))
         {
             context.Warn("no remaining directory has a metadata journal. If this node is the only controller, run actorbroker storage "
-                + "recover-metadata before you start it, or it sets all remaining partitions aside.");
+                + "recover-metadata --force on the remaining directories before you start it, or it sets their partitions aside.");
         }
 
         if (arguments.GetValue(json))

@@ -12,7 +12,7 @@ internal sealed class RecoverMetadataCommand(CommandContext context)
         "--data-dir", "directory", "A data directory of the stopped node. Specify all of its directories.");
     private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Show what can be recovered without changing anything.");
     private readonly Option<bool> force = CommonOptions.Flag(
-        "--force", "Recover one of several controllers. Its metadata then replaces that of all others.");
+        "--force", "Recover without a journal, or one of several controllers. Its metadata then replaces that of all others.");
 
     public Command Build()
     {

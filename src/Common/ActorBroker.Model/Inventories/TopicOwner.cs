@@ -100,7 +100,7 @@ internal sealed record TopicOwner(string Text)
         };
         return (Parts, call) switch
         {
-            (["service", Inventory.Mqtt], _) => "Use actorbroker mqtt to delete sessions and retained messages.",
+            (["service", Inventory.Mqtt], _) => "Use actorbroker mqtt --end-session or --delete-retained to delete from it.",
             (["service" or "delays", ..], _) => "Use actorbroker queues --delete or --delete-vhost to delete queues.",
             (_, TopicCall.Delete) => $"Use actorbroker queues --delete --queue {queue} to delete it.",
             (_, TopicCall.DeleteRecords) => $"Use actorbroker queues --purge --queue {queue} to delete its messages.",

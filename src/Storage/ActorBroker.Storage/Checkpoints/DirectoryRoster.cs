@@ -7,7 +7,10 @@ using ActorBroker.Storage.Files;
 namespace ActorBroker.Storage.Checkpoints;
 
 /// <summary>A data directory as the node last used it.</summary>
-internal sealed record RememberedDirectory(TopicId Id, string Path);
+internal sealed record RememberedDirectory(TopicId Id, string Path)
+{
+    public bool IsGivenUp => Id == TopicId.Zero;
+}
 
 /// <summary>The data directories of a node that may hold logs. Each directory has a copy. See docs/formats/log-directory.md.</summary>
 /// <param name="Generation">Grows with each change, because an offline directory misses changes.</param>
