@@ -116,6 +116,10 @@ class Cluster:
         shutil.rmtree(self.data(node))
         snapshot.rename(self.data(node))
 
+    def accept_loss(self, node: int) -> None:
+        """Lets a restored node complete a majority of the controllers."""
+        subprocess.run([self._program, "storage", "accept-loss", "--data-dir", self.data(node)], check=True, capture_output=True)
+
     def output(self, node: int) -> str:
         return self._log(node).read_text(errors="replace")
 

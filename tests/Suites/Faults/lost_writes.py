@@ -52,6 +52,7 @@ def older_directory_with_one_peer(trial: Trial) -> None:
     """The candidate timeout exceeds the test's deadlines, so the partitions must return without waiting for the third node."""
     node, ledgers = crash_and_restore(trial)
     present, absent = trial.random.sample(peers_of(node), 2)
+    trial.cluster.accept_loss(node)
     trial.cluster.start(node, present)
     verify_all(ledgers)
     append_to_all(ledgers)
@@ -63,6 +64,7 @@ def older_directory_starts_first(trial: Trial) -> None:
     """The restored node runs without its peers for longer than the default candidate timeout."""
     cluster = trial.cluster
     node, ledgers = crash_and_restore(trial)
+    cluster.accept_loss(node)
     cluster.start(node)
     retry(lambda: require(cluster.data(node, ".actorbroker_status").exists(), f"node {node} does not open its directory"))
     observe(cluster.any_broker, 12)  # Fails if the node exits.

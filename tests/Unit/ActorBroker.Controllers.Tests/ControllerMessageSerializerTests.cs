@@ -24,6 +24,14 @@ public sealed class ControllerMessageSerializerTests : IAsyncLifetime
     public void Every_command_and_reply_has_a_wire_form() =>
         Assert.Equal(All.Select(type => type.Name).Order(), ControllerMessageSerializer.Types.Select(type => type.Name).Order());
 
+    [Fact]
+    public void A_broker_of_an_earlier_release_can_delete_the_topics_of_its_queues()
+    {
+        var read = ControllerMessageSerializer.Decode("""{"Topics":[],"Client":null}"""u8.ToArray(), nameof(DeleteTopics));
+
+        Assert.False(Assert.IsType<DeleteTopics>(read).RespectsOwners);
+    }
+
     [Theory]
     [MemberData(nameof(Messages))]
     public void A_message_is_the_same_after_the_wire(Type type)

@@ -155,4 +155,13 @@ public sealed class RegistrationTests
         Assert.Equal([new NodeId(2)], controller.Image.Brokers.Keys);
         Assert.Equal(MetadataError.BrokerNotRegistered, again.Verdict.Error);
     }
+
+    [Fact]
+    public void A_controller_that_has_lost_metadata_rejects_a_broker_that_still_has_it()
+    {
+        var controller = TestController.With(1);
+        var ahead = new RegisterBroker(new NodeId(2), Guid.NewGuid(), [], null) { ImageVersion = controller.Image.Version + 1 };
+
+        Assert.Contains("restore the controllers' data", controller.Do<BrokerRegistration>(ahead).Verdict.Message);
+    }
 }

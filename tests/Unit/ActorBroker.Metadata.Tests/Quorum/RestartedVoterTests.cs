@@ -52,6 +52,18 @@ public sealed class RestartedVoterTests
     }
 
     [Fact]
+    public void A_restored_voter_completes_no_majority_until_the_last_voter_has_promised()
+    {
+        proposer.Step(PromiseOf(0, isConfirmed: true));
+        proposer.Step(Prepare(new JournalAcceptor(Replicas[1], new(1), Old) { IsRestored = true }));
+        Tick(10 * GraceTicks);
+
+        var effects = proposer.Step(new Promise(Replicas[2], Epoch, Old.Append(Later), Offset.Zero));
+
+        Assert.Equal(new SendRequest(Replicas[2].Node, new Pull(Epoch, Old.End)), Assert.Single(effects));
+    }
+
+    [Fact]
     public void A_failover_among_confirmed_voters_does_not_wait()
     {
         proposer.Step(PromiseOf(0, isConfirmed: true));

@@ -34,8 +34,29 @@ public sealed class QueuePruningTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_owner_decides_without_the_console()
+    {
+        await RunAsync("configs", "--alter", "--topic", "queue.jobs", "--delete-config", "file.delete.delay.ms");
+
+        var run = await PruneAsync("[]", $"{Url}missing");
+
+        Assert.Equal(["- topic clicks", "- topic queue.plain"], run.Out.Split('\n').Where(static line => line.StartsWith('-')));
+    }
+
+    [Fact]
+    public async Task New_topics_that_collide_fail_a_dry_run()
+    {
+        var run = await CommandRun.Of(
+            "topics: [{ name: a.b }, { name: a_b }]\n", ["apply", "-f", "-", "--dry-run", "-b", kafka.BootstrapServers]);
+
+        Assert.Contains("collides with topic a.b", run.Error);
+    }
+
+    [Fact]
     public async Task Without_the_console_a_doubtful_topic_is_kept()
     {
+        await RunAsync("configs", "--alter", "--topic", "queue.plain", "--delete-config", "actorbroker.owner");
+
         var run = await PruneAsync("[]", $"{Url}missing");
 
         Assert.Equal(["- topic clicks"], run.Out.Split('\n').Where(static line => line.StartsWith('-')));
