@@ -1123,6 +1123,8 @@ export interface components {
             internal: boolean;
             partitions: components["schemas"]["PartitionRow"][];
             groups: components["schemas"]["TopicReader"][];
+            owner?: string | null;
+            protected?: boolean;
         };
         TopicReader: {
             group: string;

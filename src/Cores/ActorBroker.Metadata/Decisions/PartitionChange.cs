@@ -233,7 +233,7 @@ internal sealed class PartitionChange(TopicId topic, PartitionImage before, int 
 
     private bool IsInService(NodeId id) => IsGoodLeader(id) && Modes.Of(id) == BrokerMode.Normal;
 
-    /// <summary>The last leader of a partition without one, unless its records are gone. A single replica leads again if it has a log.</summary>
+    /// <summary>The last leader of an offline partition, unless its records are gone. A single replica only needs a log.</summary>
     private ImmutableArray<NodeId> LastKnown(NodeId leader)
     {
         if (leader != NodeId.None || !keepsElr)
