@@ -14,13 +14,13 @@ public abstract record ControllerCommand
 }
 
 /// <summary>A command that can create, change or delete a topic that has an owner.</summary>
-public abstract record TopicCommand : ControllerCommand
+internal interface ITopicCommand
 {
     /// <summary>
     /// Gets whether the owners' protection applies. It is false for the node's own services, and in commands of earlier releases,
     /// which do not distinguish their services from clients.
     /// </summary>
-    public bool RespectsOwners { get; init; } = true;
+    bool RespectsOwners { get; }
 }
 
 /// <summary>A topic to create.</summary>
@@ -36,8 +36,11 @@ public sealed record NewTopic(
     ImmutableSortedDictionary<string, string?> Configs);
 
 /// <summary>Create topics, each for itself. With <paramref name="ValidateOnly"/> nothing is created.</summary>
-public sealed record CreateTopics(ImmutableArray<NewTopic> Topics, bool ValidateOnly) : TopicCommand
+public sealed record CreateTopics(ImmutableArray<NewTopic> Topics, bool ValidateOnly) : ControllerCommand, ITopicCommand
 {
+    /// <inheritdoc/>
+    public bool RespectsOwners { get; init; } = true;
+
     /// <summary>Whose quota the partitions count for; null for nobody's.</summary>
     public MutatingClient? Client { get; init; }
 }
@@ -45,8 +48,11 @@ public sealed record CreateTopics(ImmutableArray<NewTopic> Topics, bool Validate
 /// <summary>A topic by its name, or by its id when the name is null.</summary>
 public sealed record TopicReference(string? Name, TopicId TopicId);
 
-public sealed record DeleteTopics(ImmutableArray<TopicReference> Topics) : TopicCommand
+public sealed record DeleteTopics(ImmutableArray<TopicReference> Topics) : ControllerCommand, ITopicCommand
 {
+    /// <inheritdoc/>
+    public bool RespectsOwners { get; init; } = true;
+
     /// <inheritdoc cref="CreateTopics.Client"/>
     public MutatingClient? Client { get; init; }
 }
@@ -55,8 +61,11 @@ public sealed record DeleteTopics(ImmutableArray<TopicReference> Topics) : Topic
 /// <param name="Assignments">Replicas of each new partition in order; null: the controller places them.</param>
 public sealed record MorePartitions(string Topic, int Count, ImmutableArray<ImmutableArray<NodeId>>? Assignments);
 
-public sealed record CreatePartitions(ImmutableArray<MorePartitions> Topics, bool ValidateOnly) : TopicCommand
+public sealed record CreatePartitions(ImmutableArray<MorePartitions> Topics, bool ValidateOnly) : ControllerCommand, ITopicCommand
 {
+    /// <inheritdoc/>
+    public bool RespectsOwners { get; init; } = true;
+
     /// <inheritdoc cref="CreateTopics.Client"/>
     public MutatingClient? Client { get; init; }
 }
@@ -93,7 +102,11 @@ public sealed record ResourceEdits(ConfigResource Resource, ImmutableArray<Confi
     public ImmutableSortedDictionary<string, string?>? Expected { get; init; }
 }
 
-public sealed record AlterConfigs(ImmutableArray<ResourceEdits> Resources, bool ValidateOnly) : TopicCommand;
+public sealed record AlterConfigs(ImmutableArray<ResourceEdits> Resources, bool ValidateOnly) : ControllerCommand, ITopicCommand
+{
+    /// <inheritdoc/>
+    public bool RespectsOwners { get; init; } = true;
+}
 
 /// <summary>Give a broker a block of producer ids. Answered with <see cref="ProducerIdBlock"/>, or with <see cref="VerdictReply"/> when it is not registered with that epoch.</summary>
 public sealed record AllocateProducerIds(NodeId Broker, BrokerEpoch BrokerEpoch) : ControllerCommand;

@@ -62,17 +62,12 @@ internal sealed class DeclaredTopicPlanner(DeclarationTarget target, ApplyPlan p
     /// <summary>Checks new topics against each other. Only the controller knows whether its disk ignores case.</summary>
     private async Task CheckCollisionsAsync(IEnumerable<DeclaredTopic> created)
     {
-        foreach (var similar in created.GroupBy(static topic => topic.Name.Replace('.', '_'), StringComparer.OrdinalIgnoreCase))
+        foreach (var similar in created.GroupBy(static topic => topic.Name, StringComparer.OrdinalIgnoreCase))
         {
             foreach (var (index, topic) in similar.Index().Skip(1))
             {
                 await plan.TryAsync(topic.Line, $"topic {topic.Name}", async () =>
                 {
-                    if (similar.Take(index).FirstOrDefault(other => Model.TopicName.Collides(other.Name, topic.Name)) is { } first)
-                    {
-                        throw new DeclarationException(topic.Line, $"it collides with topic {first.Name}. Rename one of them.");
-                    }
-
                     var together = similar.Take(index + 1).Select(static one => new NewTopic(one.Name, 1, 1));
                     var results = await Admin.CreateTopicsAsync([.. together], validateOnly: true, cancellation);
                     results.First(result => result.Item.Name == topic.Name).ThrowIfFailed();

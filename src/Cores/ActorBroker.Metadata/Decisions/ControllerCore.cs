@@ -40,7 +40,7 @@ public sealed class ControllerCore
     public Decision Decide(ControllerState state, ControllerCommand command, MonotonicTime now)
     {
         var draft = new Draft(state, now);
-        if (!draft.HasAdoptedTopics && command is BrokerHeartbeat or TopicCommand)
+        if (!draft.HasAdoptedTopics && command is BrokerHeartbeat or ITopicCommand)
         {
             draft.HasAdoptedTopics = true;
             OwnerRules.Adopt(draft, options.Services);

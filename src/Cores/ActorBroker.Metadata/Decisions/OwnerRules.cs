@@ -15,13 +15,13 @@ internal static class OwnerRules
         : bool.TryParse(value, out _) ? null : $"Invalid value for {name}: expected true or false.";
 
     /// <summary>Returns the rejection of a call on a protected topic; null if the call is allowed.</summary>
-    public static Verdict? Check(ClusterImage image, TopicCommand command, string topic, TopicCall call) =>
+    public static Verdict? Check(ClusterImage image, ITopicCommand command, string topic, TopicCall call) =>
         command.RespectsOwners && image.ProtectorOf(topic) is { } owner
             ? new Verdict(MetadataError.PolicyViolation, owner.Explain(topic, call))
             : null;
 
     /// <summary>Returns the rejection of changes to a topic's settings. A change to a safe value is always allowed.</summary>
-    public static Verdict? Check(ClusterImage image, TopicCommand command, string topic, List<ConfigChanged> changes)
+    public static Verdict? Check(ClusterImage image, ITopicCommand command, string topic, List<ConfigChanged> changes)
     {
         if (!command.RespectsOwners || image.ProtectorOf(topic) is not { } owner || changes.Exists(LiftsProtection))
         {
@@ -39,7 +39,7 @@ internal static class OwnerRules
     }
 
     /// <summary>Returns a new topic's settings, with its owner and the values that shield it from cluster-wide defaults.</summary>
-    public static ImmutableSortedDictionary<string, string?> Complete(NewTopic topic, TopicCommand command, Inventory services)
+    public static ImmutableSortedDictionary<string, string?> Complete(NewTopic topic, ITopicCommand command, Inventory services)
     {
         var owner = services.FindOwner(topic.Name) ?? TopicOwner.From(topic.Configs.GetValueOrDefault(TopicOwner.Setting))
             ?? (command.RespectsOwners && QueueTopicRules.HasQueueName(topic.Name) ? TopicOwner.None : null);

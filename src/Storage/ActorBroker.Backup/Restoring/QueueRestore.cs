@@ -12,6 +12,8 @@ namespace ActorBroker.Backup.Restoring;
 /// <param name="target">The target's services; null if it has none, or the principal may not read them.</param>
 internal sealed class QueueRestore(BatchClient client, IBackupReader backup, RestoreReport report, Inventory? target)
 {
+    private const int RemovalPolls = 100;
+    private const int RemovalBackoffMs = 100;
     private const string Fallback = "A queue gets its messages when a client declares it again, but a Service Bus entity does not.";
 
     private readonly SavedTopic? source =
@@ -35,6 +37,13 @@ internal sealed class QueueRestore(BatchClient client, IBackupReader backup, Res
         await ReadSavedAsync(cancellation);
         queues = saved.FindQueues();
         var live = await TryReadLiveAsync(cancellation);
+        for (var poll = 0; poll < RemovalPolls && candidates.Exists(topic => live?.ContainsKey($"removal/{topic.Name}") == true); poll++)
+        {
+            // A queue's topic is deleted shortly after the queue.
+            await Task.Delay(RemovalBackoffMs, cancellation);
+            live = await TryReadLiveAsync(cancellation);
+        }
+
         foreach (var topic in candidates)
         {
             var queue = queues.GetValueOrDefault(topic.Name);

@@ -25,12 +25,12 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
         var queues = new QueueRestore(client, backup, report, inventory);
         var links = new LinkRestore(client, report, Manifest.Cluster?.Links ?? []);
         Topics.AddRange(request.Topics.Select(Select));
+        await queues.PlanAsync(request.IsExplicit ? Topics : [], cancellation);
         var records = await InspectAsync(planner, cancellation);
         services.Select(Topics);
         await links.PlanAsync(Topics, FindObstacleToLinks(), request.IsExplicit, cancellation);
         await services.StopDependentsAsync(Topics, cancellation);
         CheckExisting(services);
-        await queues.PlanAsync(request.IsExplicit ? Topics : [], cancellation);
         await ScanAsync(cancellation);
         await records.CheckAsync(Topics, cancellation);
         foreach (var topic in Topics)
@@ -169,6 +169,13 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
                 throw new BackupException(
                     $"Topic {topic.Name} exists with a partition count of {existing.Ends.Count}, not {topic.Logs.Count}. "
                         + TopicPlanner.AdviceFor(topic));
+            }
+
+            if (!report.OffsetsPreserved && request.Includes(RestoreParts.Groups) && !RenumberingRestore.IsUnfinished(existing.Configs)
+                && existing.Ownership?.Owner is { IsQueue: true })
+            {
+                throw new BackupException(
+                    $"Topic {topic.Name} belongs to a queue, whose progress cannot be renumbered. {TopicPlanner.AdviceFor(topic)}");
             }
 
             if (topic.Progress is not null || topic.IsLoaded)

@@ -69,11 +69,10 @@ public sealed class OwnedQueueTests : IAsyncLifetime
     [InlineData("", false)]
     [InlineData(" --renumber", false)]
     [InlineData("", true)]
-    [InlineData(" --renumber", true)]
     public async Task A_deleted_queue_is_restored_with_its_binding(string options, bool isDeclaredAgain)
     {
         await RunAsync($"backup --dir {backup}");
-        await user.Channel.QueueDeleteAsync("jobs");
+        await DeleteQueueAsync();
         await RunAsync($"backup --dir {backup}");
         await (isDeclaredAgain ? user.DeclareAsync("jobs") : Task.CompletedTask);
 
@@ -98,8 +97,8 @@ public sealed class OwnedQueueTests : IAsyncLifetime
     public async Task Without_its_definition_a_restored_queue_gets_its_messages_when_it_is_declared()
     {
         await RunAsync($"backup --dir {backup} --topic {Jobs}");
-        await user.Channel.QueueDeleteAsync("jobs");
-        await RunAsync($"restore --dir {backup}");
+        await DeleteQueueAsync();
+        await RunAsync($"restore --dir {backup} --topic {Jobs}");
 
         Assert.Equal(2u, (await user.Channel.QueueDeclareAsync("jobs", true, false, false)).MessageCount);
     }
@@ -142,6 +141,12 @@ public sealed class OwnedQueueTests : IAsyncLifetime
         await client.DeclareAsync("unrelated");
         await client.SendAsync("work", "", "routed", new());
         Assert.Equal("a b routed", await client.TakeTextAsync("jobs", 3));
+    }
+
+    private async Task DeleteQueueAsync()
+    {
+        await user.Channel.QueueDeleteAsync("jobs");
+        await Eventually.Holds(() => East.Nodes[0].Image!.FindTopic(Jobs) is null);
     }
 
     private async Task RunAsync(string command) => await new LinksShell(East).RunAsync(command);

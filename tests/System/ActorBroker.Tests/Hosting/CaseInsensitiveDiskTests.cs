@@ -40,6 +40,14 @@ public sealed class CaseInsensitiveDiskTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task New_names_that_collide_in_a_file_fail_its_dry_run()
+    {
+        var run = await node.Run("topics: [{ name: bills }, { name: Bills }]\n", "apply", "-f", "-", "--dry-run");
+
+        Assert.Contains("'Bills' collides with topic 'bills'", run.Error);
+    }
+
+    [Fact]
     public async Task A_deleted_topic_frees_its_other_spellings()
     {
         await node.Run("", "topics", "delete", "orders");

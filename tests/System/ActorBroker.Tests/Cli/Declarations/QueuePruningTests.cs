@@ -44,15 +44,6 @@ public sealed class QueuePruningTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task New_topics_that_collide_fail_a_dry_run()
-    {
-        var run = await CommandRun.Of(
-            "topics: [{ name: a.b }, { name: a_b }]\n", ["apply", "-f", "-", "--dry-run", "-b", kafka.BootstrapServers]);
-
-        Assert.Contains("collides with topic a.b", run.Error);
-    }
-
-    [Fact]
     public async Task Without_the_console_a_doubtful_topic_is_kept()
     {
         await RunAsync("configs", "--alter", "--topic", "queue.plain", "--delete-config", "actorbroker.owner");
