@@ -1123,7 +1123,7 @@ export interface components {
             internal: boolean;
             partitions: components["schemas"]["PartitionRow"][];
             groups: components["schemas"]["TopicReader"][];
-            owner?: string | null;
+            owner?: null | string;
             protected?: boolean;
         };
         TopicReader: {
