@@ -10,6 +10,8 @@ internal sealed class Site(TestKafka kafka) : IAsyncDisposable
     /// <summary>These only shorten waits and shrink the services' topics. No setting changes what may be lost.</summary>
     private static readonly Dictionary<string, string> Settings = new()
     {
+        ["akka.cluster.gossip-interval"] = "200ms",
+        ["akka.cluster.leader-actions-interval"] = "100ms",
         ["auto.create.topics.enable"] = "false",
         ["auto.leader.rebalance.enable"] = "false",
         ["broker.heartbeat.interval.ms"] = "200",

@@ -31,8 +31,12 @@ internal static class NodeEvents
         await scene.HoldAsync();
         await Task.WhenAll(leader.KillAsync(), follower.KillAsync());
         await leader.StartAsync();
-        await Eventually.Holds(async () => (await site.Admin.ListTopicsAsync(includeInternal: true))
-            .SelectMany(topic => topic.Partitions).All(partition => partition.Leader > 0 && partition.Leader != follower.Id));
+        await Eventually.Holds(async () =>
+        {
+            await Task.Delay(Flow.Backoff);
+            return (await site.Admin.ListTopicsAsync(includeInternal: true)).SelectMany(topic => topic.Partitions)
+                .All(partition => partition.Leader > 0 && partition.Leader != follower.Id);
+        });
         using (var held = new CancellationTokenSource(TimeSpan.FromSeconds(4)))
         {
             await scene.StepAsync("count", async flow =>

@@ -58,12 +58,20 @@ internal sealed class HostedConsumerFlow() : Flow("hosted", "Hosted consumer", F
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration["Kafka:bootstrap.servers"] = Site.Kafka.BootstrapServers;
         builder.Configuration["Kafka:auto.offset.reset"] = "earliest";
-        builder.Services.AddSingleton(Ledger).AddSingleton<ILoggerFactory>(Scene.Log);
+        builder.Services.AddSingleton(Ledger).AddSingleton<ILoggerFactory>(Scene.Log).AddSingleton<IHostLifetime, EmbeddedLifetime>();
         builder.Services.AddActorBrokerClient(builder.Configuration.GetSection("Kafka"));
         builder.Services.AddActorBrokerConsumer<Handler>(Name, [Name]);
         var host = builder.Build();
         await host.StartAsync();
         return host;
+    }
+
+    /// <summary>The default lifetime would swallow the signals that stop the whole test.</summary>
+    private sealed class EmbeddedLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class Handler(Ledger ledger) : IRecordHandler

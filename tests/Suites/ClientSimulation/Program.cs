@@ -3,7 +3,7 @@ using ClientSimulation;
 
 var (first, seeds, repeats, printTrace) = (1, 100, 1, false);
 var client = Path.Combine(AppContext.BaseDirectory, "ActorBroker.Client.dll");
-var concurrency = 6 * Environment.ProcessorCount;
+var concurrency = 8 * Environment.ProcessorCount;
 foreach (var option in args.Where(argument => argument != "--services").Chunk(2))
 {
     switch (option)
