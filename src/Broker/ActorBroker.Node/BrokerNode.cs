@@ -177,7 +177,7 @@ public sealed class BrokerNode : IAsyncDisposable
 
     /// <summary>Checks the system's wall clock against the cluster's. A test's clock is meant to jump.</summary>
     private static Clocks ClocksOf(BrokerOptions options, Clocks clocks) =>
-        clocks.Policy == TimeProvider.System ? clocks with { Policy = ClusterClock.For(options, clocks.Policy) } : clocks;
+        clocks.Policy == TimeProvider.System ? clocks with { Policy = NodeClock.For(options, clocks.Policy) } : clocks;
 
     private async Task RunAsync()
     {

@@ -1,5 +1,3 @@
-using ActorBroker.Model.Options;
-
 namespace ActorBroker.Model;
 
 /// <summary>
@@ -31,13 +29,6 @@ internal sealed class ClusterClock(TimeProvider local, long maxOffsetMs) : TimeP
     public override long TimestampFrequency => local.TimestampFrequency;
 
     private long MonotonicMs => (long)local.GetElapsedTime(0).TotalMilliseconds;
-
-    /// <summary>Returns the clock that a node uses. A standalone node and a dedicated controller trust the machine's.</summary>
-    public static TimeProvider For(BrokerOptions options, TimeProvider machine) =>
-        options.Cluster is { IsClustered: true, Health.MaxClockOffsetMs: > 0 and var maxOffsetMs }
-        && (options.Node.Roles.HasFlag(NodeRoles.Broker) || options.Node.IsWorker)
-            ? new ClusterClock(machine, maxOffsetMs)
-            : machine;
 
     /// <summary>Accepts the cluster's time, unless the response that carried it was too slow to be meaningful.</summary>
     /// <param name="clusterTimeMs">The time at which the controller handled the request, in milliseconds since 1970.</param>

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorBroker.Model;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
@@ -28,7 +27,7 @@ internal sealed class NodeServices : IAsyncDisposable
     /// <param name="checksClock">False for a test's clock, which is meant to jump.</param>
     public NodeServices(BrokerOptions options, ServiceEntry[] catalog, TimeProvider time, ILoggerFactory loggers, bool checksClock = true)
     {
-        time = checksClock ? ClusterClock.For(options, time) : time;
+        time = checksClock ? NodeClock.For(options, time) : time;
         (Options, Catalog, Time, this.loggers, logger) = (options, catalog, time, loggers, loggers.CreateLogger("ActorBroker.Console"));
         var isBroker = options.Node.Roles.HasFlag(NodeRoles.Broker);
         services = Array.FindAll(catalog, service => service.IsEnabled && (isBroker || options.Node.IsWorker));

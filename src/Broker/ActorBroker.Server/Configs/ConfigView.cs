@@ -28,6 +28,16 @@ public sealed class ConfigView(LiveOptions live)
             BrokerConfigs.TopicDefaults(image.ConfigOf(ConfigResource.AllBrokers)))
         .Select(config => config.Name == TimestampAfter ? WithClusterDefault(config, image, overrides) : config);
 
+    /// <summary>Returns all settings of an existing topic.</summary>
+    internal IEnumerable<DescribedConfig> OfTopic(ClusterImage image, string topic)
+    {
+        var defaults = QueueTopicDefaults.Of(image, topic, live.In(image).Topics.Defaults);
+        return OfTopic(image, image.ConfigOf(ConfigResource.Topic(topic))).Select(config =>
+            config.Source != ConfigSource.DynamicTopic && defaults.TryGetValue(config.Name, out var value)
+                ? config with { Value = value, Source = ConfigSource.Default, Synonyms = [new(config.Name, value, ConfigSource.Default)] }
+                : config);
+    }
+
     /// <summary>The effective settings of this broker, under Kafka's names.</summary>
     public IEnumerable<DescribedConfig> OfThisBroker(ClusterImage image) =>
         BrokerConfigs.Describe(
@@ -50,6 +60,11 @@ public sealed class ConfigView(LiveOptions live)
         var overrides = image.ConfigOf(ConfigResource.Topic(topic));
         var defaults = new Dictionary<string, string>(live.In(image).Topics.Defaults);
         defaults.TryAdd(TimestampAfter, ClusterDefaults.TimestampAfterMaxMs(image, overrides, defaults));
+        foreach (var (name, value) in QueueTopicDefaults.Of(image, topic, defaults))
+        {
+            defaults[name] = value;
+        }
+
         return TopicConfig.From(overrides, defaults);
     }
 

@@ -105,7 +105,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             case ConfigResourceType.Topic when image.FindTopic(name) is null:
                 return (ErrorCode.UnknownTopicOrPartition, $"The topic '{name}' does not exist.", []);
             case ConfigResourceType.Topic:
-                return (ErrorCode.None, null, broker.Configs.OfTopic(image, image.ConfigOf(ConfigResource.Topic(name))));
+                return (ErrorCode.None, null, broker.Configs.OfTopic(image, name));
             case ConfigResourceType.Broker when name == "":
                 return (ErrorCode.None, null, ConfigView.OfAllBrokers(image));
             case ConfigResourceType.Broker when name == broker.NodeId.ToString():
