@@ -16,6 +16,18 @@ internal abstract class ServiceBusFlow(string name, string title) : Flow(name, t
 
     protected virtual string ReceiverPath => Name;
 
+    /// <summary>An attempt that has timed out may have created the entity.</summary>
+    protected static async Task EnsureAsync(Task creation)
+    {
+        try
+        {
+            await creation;
+        }
+        catch (ServiceBusException error) when (error.Reason == ServiceBusFailureReason.MessagingEntityAlreadyExists)
+        {
+        }
+    }
+
     protected override async Task WriteAsync(string body, CancellationToken cancellation)
     {
         var client = await ConnectAsync();
@@ -46,9 +58,9 @@ internal sealed class BusQueueFlow() : ServiceBusFlow("entity", "Service Bus que
 {
     public override string[] Topics => [$"queue.{Name}"];
 
-    protected override Task CreateAsync(CancellationToken cancellation) => Administration.CreateQueueAsync(
+    protected override Task CreateAsync(CancellationToken cancellation) => EnsureAsync(Administration.CreateQueueAsync(
         new CreateQueueOptions(Name) { LockDuration = LockDuration, DefaultMessageTimeToLive = Lifetime, AutoDeleteOnIdle = Lifetime },
-        cancellation);
+        cancellation));
 
     protected override async Task<long?> CountAsync(CancellationToken cancellation) =>
         (await (await ReceiverAsync()).PeekMessagesAsync(100, 0, cancellation)).Count;
@@ -64,9 +76,9 @@ internal sealed class SubscriptionFlow() : ServiceBusFlow("events", "Service Bus
 
     protected override async Task CreateAsync(CancellationToken cancellation)
     {
-        await Administration.CreateTopicAsync(Name, cancellation);
-        await Administration.CreateSubscriptionAsync(
-            new CreateSubscriptionOptions(Name, "all") { LockDuration = LockDuration }, cancellation);
+        await EnsureAsync(Administration.CreateTopicAsync(Name, cancellation));
+        await EnsureAsync(Administration.CreateSubscriptionAsync(
+            new CreateSubscriptionOptions(Name, "all") { LockDuration = LockDuration }, cancellation));
         await Eventually.Holds(async () =>
         {
             var all = (await Site.Admin.ListTopicsAsync(cancellation: cancellation)).Select(topic => topic.Name);
