@@ -71,6 +71,28 @@ public sealed class QueuePositionTests
     }
 
     [Fact]
+    public async Task A_queues_progress_in_lost_records_is_discarded_although_the_log_was_refilled()
+    {
+        await using var cluster = await AmqpCluster.StartAsync(1, static options => options.Topic("t"));
+        foreach (var value in (string[])["a", "b", "c", "d", "e"])
+        {
+            await ProduceAsync(cluster, [value]);
+        }
+
+        using var first = ((IQueueGateway)cluster.Kafka.Nodes[0].Gateway).OpenLog("t")!;
+        await first.ResetProgressAsync(0);
+        await first.ReadProgressAsync();
+        await first.WriteProgressAsync(new(0, 4, [new(1, 4, IsFinished: true, 1)]));
+
+        await TruncateAsync(cluster);
+
+        using var second = ((IQueueGateway)cluster.Kafka.Nodes[0].Gateway).OpenLog("t")!;
+        var progress = (await second.ReadProgressAsync())!;
+        Assert.Equal([new(1, 1, IsFinished: true, 1)], progress.Ranges);
+        Assert.Equal(new(new("t", 0), LogBreakKind.Truncated, 5, 2), progress.Break);
+    }
+
+    [Fact]
     public async Task A_leader_without_a_high_watermark_neither_counts_nor_deletes()
     {
         await using var cluster = await AmqpCluster.StartAsync(3, static options => options

@@ -137,6 +137,16 @@ public abstract class JdbcSinkTests(TestDatabase database) : JdbcTestBase(databa
     }
 
     [Fact]
+    public async Task An_earlier_releases_offsets_table_gains_the_position_column()
+    {
+        await SqlAsync("CREATE TABLE @t_offsets (connector VARCHAR(255), topic VARCHAR(255), kafka_partition INT, next_offset BIGINT, "
+            + "PRIMARY KEY (connector, topic, kafka_partition))");
+        await using var sink = Sink("auto.create=true|offsets.table=@t_offsets");
+        await sink.WriteAsync(Row(1, "a"));
+        Assert.StartsWith("1|1@", await SqlAsync("SELECT next_offset, log_position FROM @t_offsets"));
+    }
+
+    [Fact]
     public async Task Evolution_adds_optional_columns_and_those_with_defaults()
     {
         await using var sink = Sink("auto.create=true|auto.evolve=true", tolerant: true);

@@ -41,6 +41,11 @@ public sealed class HdfsSinkTests(HdfsFixture hdfs) : IClassFixture<HdfsFixture>
     [InlineData(SinkFault.LostResponse)]
     public Task EveryRecordIsStoredOnce(SinkFault fault) => Scenarios.EveryRecordIsStoredOnceAsync(fault);
 
+    [HdfsTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task EarlierFilesDoNotHideReusedOffsets(bool isRecreated) => Scenarios.EarlierFilesDoNotHideReusedOffsetsAsync(isRecreated);
+
     [HdfsFact]
     public Task ACommitOfManyFilesIsFinishedByTheSuccessor() => Scenarios.ACommitOfManyFilesIsFinishedByTheSuccessorAsync();
 

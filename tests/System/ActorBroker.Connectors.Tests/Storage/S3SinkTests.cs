@@ -46,6 +46,11 @@ public sealed class S3SinkTests(S3Fixture fixture) : IClassFixture<S3Fixture>
     [Fact]
     public Task ACommitOfSeveralDirectoriesIsMovedAwayWhole() => Scenarios.ACommitOfSeveralDirectoriesIsMovedAwayWholeAsync();
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task EarlierFilesDoNotHideReusedOffsets(bool isRecreated) => Scenarios.EarlierFilesDoNotHideReusedOffsetsAsync(isRecreated);
+
     [Fact]
     public Task TheFilesOfARecreatedTopicStay() => Scenarios.TheFilesOfARecreatedTopicStayAsync();
 

@@ -129,6 +129,31 @@ internal sealed class StoreScenarios(Func<string[], StoreSite> create)
         Assert.Equal(["0", "1", "10", "11", "2", "3", "4", "5"], await site.LinesAsync());
     }
 
+    public async Task EarlierFilesDoNotHideReusedOffsetsAsync(bool isRecreated)
+    {
+        var site = create(["flush.size=3"]);
+        site.Group.TopicId = "old";
+        await using var first = await site.Group.JoinAsync();
+        await first.WriteAsync(Numbers(0, 6));
+        SinkRecord[] later = [.. Enumerable.Range(1, 3).Select(offset => Entry(offset, new(null, offset + 6L)))];
+        if (isRecreated)
+        {
+            site.Group.TopicId = "new";
+            site.Group.Committed.Clear();
+        }
+        else
+        {
+            // The task dies with this record in memory.
+            await first.WriteAsync(later[0]);
+            Assert.Equal(1, site.Group.Committed[Origin].Offset);
+        }
+
+        await using var second = await site.Group.JoinAsync();
+        await second.WriteAsync(later);
+
+        Assert.Equal(["0", "1", "2", "3", "4", "5", "7", "8", "9"], (await site.LinesAsync()).Order());
+    }
+
     public async Task AFileLargerThanTheBudgetIsUploadedInPartsAsync()
     {
         var site = create(["flush.size=14"]);

@@ -44,7 +44,8 @@ internal sealed class SinkPositions(KafkaConsumer consumer, TopicPartition parti
     /// <summary>Moves the consumer. A bare offset gets the checkpoint's epoch first, because it usually comes from there.</summary>
     public void Seek(LogPosition target)
     {
-        var epoch = target.LeaderEpoch >= 0 ? target.LeaderEpoch
+        // A sink seeks to 0 in a recreated topic, whose leader would not know the earlier epochs.
+        var epoch = target.LeaderEpoch >= 0 || target.Offset == 0 ? target.LeaderEpoch
             : Checkpoint?.Position.MoveTo(target.Offset) is { LeaderEpoch: >= 0 } committed ? committed.LeaderEpoch
             : Locate(target.Offset).LeaderEpoch;
         reached = target with { LeaderEpoch = epoch };
