@@ -41,8 +41,12 @@ public sealed record Feature(string Name, short MinLevel, short MaxLevel, short 
     public static ImmutableArray<Feature> All { get; } =
         [GroupVersion, ShareVersion, StreamsVersion, TransactionVersion, MetadataVersion, MirrorVersion, TieringVersion, .. Constant];
 
+    /// <summary>Gets the support for whole positions in a REST tail's event id. Brokers register it, but it has no level.</summary>
+    internal static Feature TailIdVersion { get; } = new("tail.id.version", 0, 1, 0);
+
     /// <summary>What this program knows, as its registration says it.</summary>
-    public static ImmutableArray<FeatureRange> Ranges { get; } = [.. All.Select(static feature => new FeatureRange(feature.Name, feature.MinLevel, feature.MaxLevel))];
+    public static ImmutableArray<FeatureRange> Ranges { get; } =
+        [.. All.Append(TailIdVersion).Select(static feature => new FeatureRange(feature.Name, feature.MinLevel, feature.MaxLevel))];
 
     /// <summary>The levels that a broker knows.</summary>
     /// <param name="told">What its registration says; nothing from version 0.1.0, which knew what stands for no level.</param>

@@ -36,8 +36,8 @@ internal static class TailEventId
                 throw Invalid();
             }
 
-            // A recreated topic can have fewer partitions.
-            if (position.MayBeIn(topic.TopicId))
+            // A recreated topic can have fewer partitions than an id lists.
+            if (position.TopicId == Guid.Empty)
             {
                 RestErrors.CheckPartition(topic, partition);
             }

@@ -48,7 +48,8 @@ internal sealed class TailRoutes(RestNode node)
         response.Headers["X-Accel-Buffering"] = "no";
 
         // An id without data lets a client resume from here even if it disconnects before the first record.
-        await response.WriteAsync($"id: {FormatId(next, next.Values.First())}\n\n", ended.Token).ConfigureAwait(false);
+        var id = TailEventId.Format(next, next.Values.First().TopicId, node.Context.Node.SupportsTailPositions);
+        await response.WriteAsync($"id: {id}\n\n", ended.Token).ConfigureAwait(false);
         try
         {
             await StreamAsync(request, reader, next, writer, count, ended.Token).ConfigureAwait(false);
@@ -69,7 +70,7 @@ internal sealed class TailRoutes(RestNode node)
             ? TailEventId.Parse(id, topic)
             : (await ReadPositions.ResolveAsync(request, partitions, "latest").ConfigureAwait(false))
                 .ToDictionary(static one => one.Key, static one => LogPosition.At(one.Value));
-        var next = partitions.ToDictionary(static partition => partition, partition => given.GetValueOrDefault(partition, LogPosition.At(0)));
+        var next = partitions.ToDictionary(static one => one, one => given.GetValueOrDefault(one, LogPosition.At(0)));
         foreach (var (partition, end) in await request.OffsetsAsync(partitions, OffsetSpec.Latest).ConfigureAwait(false))
         {
             // Without a topic id, nothing shows where the logs diverge.
@@ -91,11 +92,12 @@ internal sealed class TailRoutes(RestNode node)
         while (count > 0)
         {
             var records = await reader.PollAsync((int)Math.Min(count, MaxPollRecords), KeepAliveMs, cancellation).ConfigureAwait(false);
+            var hasEpochs = node.Context.Node.SupportsTailPositions;
             foreach (var record in records)
             {
                 var position = next[record.Partition] = reader.After(record);
                 var resolved = await writer.WithSchemasAsync(node, request, [record]).ConfigureAwait(false);
-                WriteEvent(buffer, resolved, record, FormatId(next, position));
+                WriteEvent(buffer, resolved, record, TailEventId.Format(next, position.TopicId, hasEpochs));
                 await (buffer.Length < FlushBytes ? Task.CompletedTask : FlushAsync(request, buffer, cancellation)).ConfigureAwait(false);
             }
 
@@ -122,9 +124,6 @@ internal sealed class TailRoutes(RestNode node)
             }
         }
     }
-
-    private string FormatId(Dictionary<TopicPartition, LogPosition> next, LogPosition latest) =>
-        TailEventId.Format(next, latest.TopicId, hasEpochs: true);
 
     private static async Task FlushAsync(ServiceRequest request, BodyBuffer buffer, CancellationToken cancellation)
     {
