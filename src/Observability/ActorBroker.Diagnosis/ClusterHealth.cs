@@ -96,7 +96,8 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
                 missing.Length > 0
                     ? $"Start broker {string.Join(", ", missing)}. If the brokers are permanently lost, actorbroker elect "
                         + "--election-type unclean elects out-of-sync replicas, which can lose records"
-                    : "Check the logs of their brokers");
+                    : "Check the logs of their brokers. If no complete copy is left, actorbroker elect --election-type unclean "
+                        + "--all-topic-partitions accepts the loss");
         }
 
         foreach (var broker in partitions.SelectMany(static one => one.State.Replicas.Except(one.State.Isr).Select(broker => (broker, one.Name))).GroupBy(static one => one.broker, static one => one.Name).OrderBy(static one => one.Key))

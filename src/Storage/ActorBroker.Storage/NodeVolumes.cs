@@ -10,7 +10,7 @@ internal sealed class NodeVolumes(IFileSystem files, IEnumerable<string> configu
     private readonly string[] paths = [.. configured.Select(Path.GetFullPath)];
 
     /// <summary>Gets how an operator recovers a missing directory, or accepts its loss.</summary>
-    public string Advice => $"Mount the volume, and list it in storage.data-dirs. If its data is lost, run: {AcceptCommand}";
+    public string Advice => $"Mount the volume, and list it in storage.data-dirs. Or run {AcceptCommand} if its data is lost";
 
     public string AcceptCommand => $"actorbroker storage accept-loss {string.Join(' ', paths.Select(static path => $"--data-dir {path}"))}";
 

@@ -117,7 +117,7 @@ internal sealed class DoctorCommand(CommandContext context)
         {
             yield return Finding.Warning(
                 $"{path} was restored from a copy, so its controller cannot complete a majority",
-                $"Start all other controllers. If one is lost, stop this node and run: {volumes.AcceptCommand}");
+                $"Start all other controllers. Or stop this node and run {volumes.AcceptCommand} if one of them is lost");
         }
     }
 

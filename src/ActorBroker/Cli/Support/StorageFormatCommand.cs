@@ -93,7 +93,7 @@ internal sealed class StorageFormatCommand(CommandContext context)
         var volumes = new NodeVolumes(RealFileSystem.Instance, options.Storage.DataDirs);
         if (volumes.FindMissing() is [var missing, ..])
         {
-            throw new CommandException($"The volume that this node used at {missing.Path} is missing. {volumes.Advice}");
+            throw new CommandException($"The volume that this node used at {missing.Path} is missing. {volumes.Advice}.");
         }
 
         foreach (var directory in unformatted)
