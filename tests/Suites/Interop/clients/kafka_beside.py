@@ -16,6 +16,7 @@ ROOT = os.path.realpath(os.path.join(HERE, "..", "..", "..", ".."))
 KAFKA = os.environ["INTEROP_KAFKA"]
 MEANT = os.path.join(ROOT, "docs", "reference", "kafka-tools.md")
 SETTINGS = ["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS", "auto.create.topics.enable=false"]
+SETTINGS.append("default.replication.factor=1")  # Kafka's default; three new brokers of ours would use 3.
 PATIENCE = ["akka.cluster.failure-detector.acceptable-heartbeat-pause=9s"]  # Kafka's: a node that stalls on a busy machine shall not be missing from one of the two answers.
 LOCAL = {"dump-log", "storage"}  # Tools that ask no cluster.
 READS = re.compile(r"--list|--describe|--status|--replication|--members|--verify|^get-offsets|^log-dirs|^broker-api-versions|^\S+ (list|describe|find)")

@@ -34,6 +34,8 @@ internal static class QueueFixture
         using var client = new ServiceClient(nodes);
         var queues = new KeptQueues(client);
         await AddAsync("users see what they saw", view);
+        var (isDeleted, output) = CommandLine.Run(program, nodes.Bootstrap, "topics", "--delete", "--topic", "_actorbroker-queues");
+        report.Add($"{release.Name} queues: their definitions are protected", !isDeleted && output.Contains("POLICY_VIOLATION"), output);
         await queues.WriteAsync(2);
         await AddAsync("continues", queues.Expect(2));
         nodes.Stop();

@@ -15,7 +15,7 @@ public sealed class ReplacedNodeTests : IAsyncLifetime
     public Task DisposeAsync() => Task.WhenAll(nodes.Select(static node => node.DisposeAsync().AsTask()));
 
     [Fact]
-    public async Task An_empty_node_finds_its_cluster_and_loses_only_unreplicated_topics()
+    public async Task An_empty_node_finds_its_cluster_and_its_unreplicated_topic_waits_for_the_volume()
     {
         await StartAllAsync("node.cluster-id=not-derived-from-the-voters");
         await RunAsync("topics --create --topic usual");
@@ -24,12 +24,19 @@ public sealed class ReplacedNodeTests : IAsyncLifetime
         Assert.Contains("min.insync.replicas=2", (await RunAsync("configs --describe --topic usual --lines")).Out);
 
         await nodes[2].StopAsync();
-        Directory.Delete(nodes[2].Directory, recursive: true);
+        var volume = Path.Combine(Scratch.Create("unmounted").FullName, "volume");
+        Directory.Move(nodes[2].Directory, volume);
         Start(2);
         await nodes[2].AwaitAnswer();
 
         await Eventually.Holds(async () => (await RunAsync("doctor --watch-ms 0")).Out.Contains("only complete copy of single-0."));
         Assert.Equal(1, (await RunAsync("elect --election-type unclean --lost --topic usual")).ExitCode);
+
+        await nodes[2].StopAsync();
+        Directory.Delete(nodes[2].Directory, recursive: true);
+        Directory.Move(volume, nodes[2].Directory);
+        Start(2);
+        await Eventually.Holds(async () => (await RunAsync("topics --describe --topic single --lines")).Out.Contains("Leader: 2"));
     }
 
     [Fact]
@@ -98,6 +105,8 @@ public sealed class ReplacedNodeTests : IAsyncLifetime
     [
         $"node.id={id}", $"controller.quorum.voters={voters}", "cluster.links.listener=127.0.0.1:0",
         "akka.cluster.gossip-interval=100ms", "akka.cluster.leader-actions-interval=100ms",
+        "akka.cluster.periodic-tasks-initial-delay=100ms", "akka.cluster.singleton-proxy.singleton-identification-interval=100ms",
+        "akka.cluster.singleton.hand-over-retry-interval=100ms", "node.shutdown-timeout=2s",
         "akka.cluster.failure-detector.acceptable-heartbeat-pause=60s", .. settings,
     ]);
 
