@@ -63,7 +63,10 @@ internal sealed class SourceOrigins(string applicationId, StreamClientSettings s
             return;
         }
 
-        var wanted = new NewTopic(topic, 1) { Configs = new Dictionary<string, string?> { ["cleanup.policy"] = "compact" } };
+        var wanted = new NewTopic(topic, 1, settings.ReplicationFactor)
+        {
+            Configs = new Dictionary<string, string?> { ["cleanup.policy"] = "compact" },
+        };
         var result = (await admin.CreateTopicsAsync([wanted], cancellation: cancellation).ConfigureAwait(false))[0];
         KafkaException.ThrowIf(result.Error == ErrorCode.TopicAlreadyExists ? ErrorCode.None : result.Error, result.Message);
     }

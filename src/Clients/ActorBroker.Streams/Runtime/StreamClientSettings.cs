@@ -80,6 +80,9 @@ internal sealed class StreamClientSettings
 
     public GroupProtocolChoice Protocol { get; }
 
+    /// <summary>Gets the replication factor of internal topics; -1 for the broker's default.</summary>
+    public short ReplicationFactor => options.ReplicationFactor ?? -1;
+
     public KafkaConsumer CreateConsumer(AutoOffsetReset reset, bool readCommitted, Action onFetched) => new(new ConsumerOptions(values)
     {
         Security = Common.Security,

@@ -146,9 +146,16 @@ internal sealed class StreamTopics : IMetadataListener, IDisposable
     private async Task KeepNewRecordsAsync(
         TopicDescription topic, TopicPartition input, Dictionary<TopicPartition, OffsetSpec> specs, CancellationToken cancellation)
     {
-        var origin = await origins.GetOrAddAsync(topic, cancellation).ConfigureAwait(false);
+        var lookup = origins.GetOrAddAsync(topic, cancellation);
+        if (!specs.ContainsKey(input))
+        {
+            // A task with an offset must not depend on that topic. If storing the origin fails, the next task retries.
+            return;
+        }
+
+        var origin = await lookup.ConfigureAwait(false);
         var isRecreated = origin.TopicId != topic.TopicId;
-        if (specs.ContainsKey(input) && (isRecreated || input.Partition >= origin.Partitions))
+        if (isRecreated || input.Partition >= origin.Partitions)
         {
             specs[input] = OffsetSpec.Earliest;
             if (isRecreated)
