@@ -34,12 +34,17 @@ internal sealed class HubOrigin(Hub hub, string consumerGroup)
         }
 
         await hub.User.Queues.Topology.Topic.CreateAsync(context.Stopping).ConfigureAwait(false);
-        var id = await FindAsync(context.Stopping).ConfigureAwait(false);
-        var offsets = new Dictionary<TopicPartition, OffsetAndMetadata>
+
+        // An earlier topic's id must expire before the bookmarks in this one do, or it would void valid checkpoints.
+        if (await FindAsync(context.Stopping).ConfigureAwait(false) == hub.TopicId)
         {
-            [Anchor] = new(hub.User.Queues.Topology.State.Position, Metadata: $"{id:N}"),
-        };
-        (await context.Self.Admin.AlterGroupOffsetsAsync(Group, offsets, context.Stopping).ConfigureAwait(false))[0].ThrowIfFailed();
+            var offsets = new Dictionary<TopicPartition, OffsetAndMetadata>
+            {
+                [Anchor] = new(hub.User.Queues.Topology.State.Position, Metadata: $"{hub.TopicId:N}"),
+            };
+            (await context.Self.Admin.AlterGroupOffsetsAsync(Group, offsets, context.Stopping).ConfigureAwait(false))[0].ThrowIfFailed();
+        }
+
         dueMs = context.Time.NowMs() + (context.Options.Groups.OffsetsRetentionMs / RenewalsInRetention);
     }
 }
