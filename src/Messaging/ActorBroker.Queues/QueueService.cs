@@ -170,8 +170,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
             ChangeTopology change => Leader.ChangeAsync(change.Change),
             SyncTopology sync => SyncAsync(sync),
             DeliverReply reply => Task.FromResult(Outlets.Replies.Receive(reply)),
-            ListQueueStats => Task.FromResult(
-                new PeerReply { Uncounted = [.. Hosts.Uncounted], Stats = [.. Hosts.Active.Select(static one => one.Stats)] }),
+            ListQueueStats => Hosts.ListStatsAsync(),
             ListClients => Clients.ListAsync(),
             DisconnectClient disconnect => Task.FromResult(Clients.Disconnect(disconnect)),
             _ => null,

@@ -11,6 +11,10 @@ namespace ActorBroker.Queues.Hosting;
 /// </summary>
 internal sealed class QueueHosts(HostServices services, QueueHome home)
 {
+    private const int MaxLoadWaitMs = 2000;
+
+    private static readonly TimeSpan LoadPoll = TimeSpan.FromMilliseconds(20);
+
     private readonly ConcurrentDictionary<Guid, QueueHost> hosts = [];
     private readonly Lock gate = new();
     private object? policies;
@@ -22,15 +26,30 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
         select (entry.Value.Queue, stats);
 
     /// <summary>Gets the queues that this node leads, and that have records but no counts yet.</summary>
-    public IEnumerable<Guid> Uncounted =>
+    private IEnumerable<QueueDefinition> Uncounted =>
         from queue in services.Topology.State.Queues.Values
         where queue.Topic is not null && hosts.GetValueOrDefault(queue.Id) is not { IsStopped: false, Stats: not null }
         where services.Outlets.Queues.Locate(queue) == home.Node && Gateway.Inspect(queue.Topic!) is not (true, false)
-        select queue.Id;
+        select queue;
 
     public IEnumerable<QueueHost> All => hosts.Values;
 
     private IQueueGateway Gateway => (IQueueGateway)services.Context.Node.Gateway!;
+
+    /// <summary>Returns the statistics. It first waits briefly for queues that are loading, which would look unavailable.</summary>
+    public async Task<PeerReply> ListStatsAsync()
+    {
+        var time = services.Context.Time;
+        var started = time.GetTimestamp();
+        var loading = Uncounted.Select(Open).OfType<QueueHost>().ToList();
+        while (loading.Exists(static host => host is { Stats: null, IsStopped: false })
+            && time.GetElapsedTime(started).TotalMilliseconds < MaxLoadWaitMs)
+        {
+            await Task.Delay(LoadPoll, time).ConfigureAwait(false);
+        }
+
+        return new() { Uncounted = [.. Uncounted.Select(static queue => queue.Id)], Stats = [.. Active.Select(static one => one.Stats)] };
+    }
 
     /// <summary>Opens a channel to a queue. If the queue does not run here, the channel is ended on another thread.</summary>
     public IPeerPort? Accept(IPeerPort client, OpenQueue request)

@@ -93,6 +93,21 @@ public sealed class QueuePositionTests
     }
 
     [Fact]
+    public async Task The_first_list_after_a_restart_has_a_healthy_queues_count()
+    {
+        await using var cluster = await AmqpCluster.StartAsync();
+        await using var before = await cluster.ConnectAsync();
+        var channel = await before.ConfirmingAsync();
+        await channel.FillAsync(await channel.DurableAsync(), 3);
+
+        await cluster.Kafka.Nodes[0].KillAsync();
+        await cluster.Kafka.Nodes[0].StartAsync();
+        await using var after = await cluster.ConnectAsync();
+
+        Assert.Equal(3, Assert.Single(await cluster.QueuesOf().ListStatsAsync()).Value.Ready);
+    }
+
+    [Fact]
     public async Task A_leader_without_a_high_watermark_neither_counts_nor_deletes()
     {
         await using var cluster = await AmqpCluster.StartAsync(3, static options => options
