@@ -8,9 +8,10 @@ internal static class ServiceScenario
     private const int FlowCount = 2;
     private const int Rounds = 2;
 
-    /// <summary>The states that normally last for a moment, and the request whose delay holds each one open.</summary>
-    private static readonly (string Name, ApiKey Api)[] Pauses =
+    /// <summary>The states that normally last for a moment, and the request whose delay holds each open; null pauses a node.</summary>
+    private static readonly (string Name, ApiKey? Api)[] Pauses =
     [
+        ("appended but not replicated", null),
         ("processed but not committed", ApiKey.OffsetCommit),
         ("assigned but without a position", ApiKey.OffsetFetch),
         ("reset but not resolved", ApiKey.ListOffsets),
@@ -40,13 +41,18 @@ internal static class ServiceScenario
             for (var round = 0; round < Rounds && flows.TrueForAll(flow => flow.Failure is null); round++)
             {
                 var happening = dice.Pick(events);
-                var (name, api) = dice.Pick<(string, ApiKey)>(Pauses);
+                var (name, api) = Pauses.OrderBy(_ => dice.NextDouble()).First(one => CanHold(scene.Site.Kafka, one.Api));
                 history.Add($"{happening.Name} while {name}");
                 scene.Log.Trace($"EVENT {history[^1]}");
                 scene.AllowsStops = false;
-                var pause = scene.Site.Kafka.Faults.Delay(api, TimeSpan.FromMilliseconds(dice.Next(20, 300)), times: dice.Next(1, 12));
-                await happening.RunAsync(scene);
+                var duration = TimeSpan.FromMilliseconds(dice.Next(20, 300));
+                var pause = api is { } held
+                    ? scene.Site.Kafka.Faults.Delay(held, duration, times: dice.Next(1, 12))
+                    : scene.Site.Kafka.Faults.Pause(scene.NodeAfter(scene.Site.Entry).Id, isMissed: false);
+                var running = happening.RunAsync(scene);
+                await Task.WhenAny(running, api is null ? Task.Delay(duration) : running);
                 pause.Stop();
+                await running;
                 count(happening.Name);
                 count(pause.HasFired ? name : "unused pause");
             }
@@ -64,4 +70,8 @@ internal static class ServiceScenario
 
         return violations.ConvertAll(violation => $"{violation}\n  {string.Join(", ", history)}; trace: {scene.SaveLog()}");
     }
+
+    /// <summary>Returns whether the flows send the request. A validation happens only after a leader change.</summary>
+    private static bool CanHold(TestKafka kafka, ApiKey? api) =>
+        api is null || kafka.Requests.Any(seen => seen.Api == (api == ApiKey.OffsetForLeaderEpoch ? ApiKey.Fetch : api));
 }
