@@ -94,7 +94,7 @@ internal abstract class Flow(string name, string title, FlowRoles roles, params 
         while (!stop.IsCancellationRequested)
         {
             await TrySendAsync();
-            await AttemptAsync(ReadAsync);
+            await AttemptAsync(ReadAsync, CancellationToken.None);
             await Task.Delay(Backoff, CancellationToken.None);
         }
     }
