@@ -29,6 +29,9 @@ internal sealed class Site(TestKafka kafka) : IAsyncDisposable
 
     public KafkaAdmin Admin => kafka.Admin;
 
+    /// <summary>Gets what <c>doctor</c> reports about the services.</summary>
+    public string Problems => string.Join('\n', kafka.Nodes.SelectMany(node => node.ServiceProblems));
+
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
 
     /// <summary>Gets or sets the node that the clients of other protocols than Kafka's use.</summary>

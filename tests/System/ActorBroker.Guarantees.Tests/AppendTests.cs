@@ -23,6 +23,30 @@ public sealed class AppendTests
         Assert.Equal(bodies.Where(body => body != "plain"), (await user.TakeAsync("jobs", 200)).Select(QueueUser.TextOf));
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_confirmed_delayed_message_waits_until_its_queue_accepts_it()
+    {
+        await using var site = await Site.StartAsync(1);
+        await using var user = await QueueUser.ConnectAsync(site.Kafka);
+        await user.Channel.ExchangeDeclareAsync(
+            "later", "x-delayed-message", durable: true, false, new Dictionary<string, object?> { ["x-delayed-type"] = "fanout" });
+        foreach (var queue in (string[])["strict", "lenient"])
+        {
+            await user.DeclareAsync(queue);
+            await user.Channel.QueueBindAsync(queue, "later", "");
+        }
+
+        await site.TrySetAsync(ConfigResource.Topic("queue.strict"), "confluent.value.schema.validation", "true");
+        await site.Kafka.SettleAsync();
+        await user.SendAsync("later", "", "plain", new() { Headers = new Dictionary<string, object?> { ["x-delay"] = 1 } });
+        await Eventually.Holds(() => site.Problems.Contains("schema validation of topic queue.strict", StringComparison.Ordinal));
+        await site.TrySetAsync(ConfigResource.Topic("queue.strict"), "confluent.value.schema.validation", "false");
+
+        Assert.Equal("plain", await user.TakeTextAsync("strict"));
+        Assert.Equal(1, await user.CountAsync("lenient"));
+    }
+
     [Theory]
     [InlineData(null, "group-commit")]
     [InlineData("os", "os")]

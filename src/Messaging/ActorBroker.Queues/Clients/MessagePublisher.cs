@@ -121,6 +121,7 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
                 if (reply.Invalid?.GetValueOrDefault(index) is { } reason)
                 {
                     next++;
+                    publications[index].OnInvalid(client.Queue.Id);
                     publications[index].Complete(PublishOutcome.Failed, reason);
                 }
                 else if (next < reply.Overflowed?.Length && reply.Overflowed[next] == index)

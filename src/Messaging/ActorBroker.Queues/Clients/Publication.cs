@@ -40,6 +40,11 @@ internal abstract class Publication
         }
     }
 
+    /// <summary>Called on any thread, before the completion, for each queue whose schema validation has rejected the message.</summary>
+    public virtual void OnInvalid(Guid queue)
+    {
+    }
+
     /// <summary>Called once with the worst result, on any thread and possibly during the publish. It must not block or throw.</summary>
     protected abstract void OnCompleted(PublishOutcome outcome, string? reason);
 }

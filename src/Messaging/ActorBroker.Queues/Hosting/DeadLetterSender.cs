@@ -16,6 +16,9 @@ internal sealed class DeadLetterSender(
 
     private readonly MessagePublisher publisher = new(services.Outlets, null);
     private readonly Queue<(QueueEntry Entry, DeathReason Reason, bool WasSent, long DueMs)> retries = [];
+
+    /// <summary>The queues that have rejected a waiting message's schema. Its other destinations must not get it again.</summary>
+    private readonly Dictionary<QueueEntry, List<Guid>> invalidAt = [];
     private readonly int? delayLevel = DelayLevels.LevelOf(queue);
     private long bytesInFlight;
     private bool hasWarned;
@@ -73,6 +76,14 @@ internal sealed class DeadLetterSender(
         }
 
         var (route, letter) = delayLevel is null ? Route(message, reason, nowMs) : RouteDue(message);
+        if (invalidAt.Remove(entry, out var rejecting) && route is not null && route.Queues.Exists(target => rejecting.Contains(target.Id)))
+        {
+            route.Queues.RemoveAll(target => !rejecting.Contains(target.Id));
+            route.Topics.Clear();
+            route.Replies.Clear();
+            route.Delays.Clear();
+        }
+
         if (route is { Count: > 0 })
         {
             publisher.Publish(route, letter, Track(entry, reason, letter));
@@ -118,13 +129,19 @@ internal sealed class DeadLetterSender(
     {
         var bytes = letter.Footprint;
         bytesInFlight += bytes;
-        return new((outcome, problem) => mailbox.Post(() =>
+        return new((outcome, problem, rejecting) => mailbox.Post(() =>
         {
             bytesInFlight -= bytes;
             core.Counters.DeadLettered += outcome == PublishOutcome.Stored ? 1 : 0;
             if (entry is not null && outcome == PublishOutcome.Stored)
             {
                 core.Finish(entry);
+            }
+            else if (entry is not null && outcome == PublishOutcome.Failed && rejecting is not null)
+            {
+                // Its publisher has a confirm, so the message waits for the schema, or for a change to the validation.
+                invalidAt[entry] = rejecting;
+                OnFailed(entry, reason, problem!, isRetained: true, wasSent: true);
             }
             else if (entry is not null)
             {
@@ -152,8 +169,18 @@ internal sealed class DeadLetterSender(
         }
     }
 
-    private sealed class SentLetter(Action<PublishOutcome, string?> completed) : Publication
+    private sealed class SentLetter(Action<PublishOutcome, string?, List<Guid>?> completed) : Publication
     {
-        protected override void OnCompleted(PublishOutcome outcome, string? reason) => completed(outcome, reason);
+        private List<Guid>? rejecting;
+
+        public override void OnInvalid(Guid queue)
+        {
+            lock (this)
+            {
+                (rejecting ??= []).Add(queue);
+            }
+        }
+
+        protected override void OnCompleted(PublishOutcome outcome, string? reason) => completed(outcome, reason, rejecting);
     }
 }

@@ -38,7 +38,8 @@ internal sealed class SchemaGate(
     {
         while (waiting.TryPeek(out var next))
         {
-            if (next.Request is PublishMessages or SendToEntity && !next.Channel.IsEnded && topic is not null && Validation.Validates(topic))
+            if (next.Request is PublishMessages or SendToEntity && !next.Channel.IsEnded
+                && topic is not null && Validation.Validates(topic))
             {
                 Task.Run(() => ValidateAsync(next.Request)).ContinueWith(done => mailbox.Post(() => Resume(done)), TaskScheduler.Default);
                 return;
@@ -55,7 +56,8 @@ internal sealed class SchemaGate(
         var batch = MessageEncoder.ToBatch([.. request.Messages.Select(static message => message with { Note = null })], services.NowMs);
         using var timeout = services.Context.Time.Timeout(TimeoutMs, services.Context.Stopping);
         var invalid = await Validation.FindInvalidAsync(topic!, batch, timeout.Token).ConfigureAwait(false);
-        return invalid.ToDictionary(static one => one.Key, one => $"the message failed the schema validation of topic {topic}. {one.Value}");
+        return invalid.ToDictionary(
+            static one => one.Key, one => $"the message failed the schema validation of topic {topic}: {one.Value.TrimEnd('.')}");
     }
 
     private void Resume(Task<Dictionary<int, string>> validation)
@@ -80,11 +82,14 @@ internal sealed class SchemaGate(
         {
             accept(channel, request);
         }
-        else if (invalid.Count == request.Messages.Count || request is SendToEntity { IsTransfer: false })
+        else if (request is SendToEntity { IsTransfer: false })
         {
             // Service Bus stores a client's batch whole or not at all.
-            var error = request is SendToEntity ? QueueError.NotAllowed : QueueError.PreconditionFailed;
-            channel.Reply(request, PeerReply.Failed(error, invalid.Values.First()));
+            channel.Reply(request, PeerReply.Failed(QueueError.NotAllowed, invalid.Values.First()));
+        }
+        else if (invalid.Count == request.Messages.Count)
+        {
+            channel.Reply(request, new() { Overflowed = [.. invalid.Keys.Order()], Invalid = invalid });
         }
         else
         {

@@ -86,7 +86,7 @@ public sealed class TopicBindingTests(BridgeCluster cluster) : BridgeTest(cluste
     }
 
     [Fact]
-    public async Task Schema_validation_rejects_a_publish_to_a_topic_and_is_reported_on_a_queue()
+    public async Task Schema_validation_rejects_a_publish_to_a_topic_and_to_a_queue()
     {
         const string Setting = "confluent.value.schema.validation";
         var topic = await Kafka.NewTopicAsync(configs: new Dictionary<string, string?> { [Setting] = "true" });
@@ -95,8 +95,7 @@ public sealed class TopicBindingTests(BridgeCluster cluster) : BridgeTest(cluste
 
         await User.DeclareAsync(Queue);
         await ConfigureAsync(ConfigResource.Topic(Topic), Setting, "true");
-        await Eventually.Holds(async () => await User.CountAsync(Queue) == 0
-            && Kafka.Nodes[0].ServiceProblems.Any(static problem => problem.Contains("schema validation", StringComparison.Ordinal)));
+        await Eventually.Holds(async () => await Xunit.Record.ExceptionAsync(() => User.PublishAsync(Queue, "plain")) is PublishException);
     }
 
     [Fact]
