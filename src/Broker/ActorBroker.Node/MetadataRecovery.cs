@@ -12,11 +12,22 @@ internal sealed class MetadataRecovery(Action<string> print)
     /// <summary>Gets whether one of several controllers may be recovered, although the others may have intact journals.</summary>
     public bool IsForced { get; init; }
 
+    /// <inheritdoc cref="MetadataSalvage.PartitionCounts"/>
+    public Dictionary<string, int> PartitionCounts { get; init; } = [];
+
     /// <exception cref="IOException">The directories cannot be used, or recovery must be forced.</exception>
     /// <exception cref="InvalidDataException">A later release has written the journal.</exception>
     public void Run(IReadOnlyList<string> dataDirectories)
     {
-        using var recovery = new JournalRecovery(RealFileSystem.Instance, dataDirectories, mayBeMissing: IsForced);
+        using var recovery = new JournalRecovery(RealFileSystem.Instance, dataDirectories, mayBeMissing: IsForced, PartitionCounts);
+        foreach (var (topic, count) in PartitionCounts)
+        {
+            if ((recovery.Salvage.Image.FindTopic(topic)?.Partitions.Count ?? 0) is var found && found != count)
+            {
+                throw new IOException($"--partitions {topic}={count} does not apply, because {found} partitions of it were found");
+            }
+        }
+
         Report(recovery);
         if (IsDryRun)
         {
@@ -47,6 +58,8 @@ internal sealed class MetadataRecovery(Action<string> print)
         foreach (var topic in salvage.RebuiltTopics)
         {
             print($"Topic {topic} is rebuilt from its directories with unlimited retention. Restore its settings.");
+            print($"It gets {salvage.Image.FindTopic(topic)?.Partitions.Count} partitions. If it had another number, because a lost "
+                + $"directory had some of them, use --partitions {topic}=COUNT.");
         }
 
         foreach (var directory in salvage.UnusedDirectories)

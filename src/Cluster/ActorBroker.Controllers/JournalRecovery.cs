@@ -25,7 +25,8 @@ internal sealed class JournalRecovery : IDisposable
     /// <exception cref="CorruptFileException">A meta.properties is damaged.</exception>
     /// <exception cref="InvalidDataException">A later release has written the journal.</exception>
     /// <param name="mayBeMissing">Whether to continue if the directory with the journal is lost.</param>
-    public JournalRecovery(IFileSystem files, IReadOnlyList<string> logDirectories, bool mayBeMissing = false)
+    public JournalRecovery(
+        IFileSystem files, IReadOnlyList<string> logDirectories, bool mayBeMissing = false, Dictionary<string, int>? partitionCounts = null)
     {
         this.files = files;
         try
@@ -40,7 +41,7 @@ internal sealed class JournalRecovery : IDisposable
                 ?? new(owner.DirectoryId.Value, default, default);
             self = new JournalReplica(owner.NodeId, checkpoint.ReplicaId);
             source = FindSource();
-            Salvage = new MetadataSalvage(files, owner.NodeId);
+            Salvage = new MetadataSalvage(files, owner.NodeId) { PartitionCounts = partitionCounts };
             Salvage.ReadJournal(source);
             Salvage.AddLocalPartitions(logDirectories);
         }

@@ -2,6 +2,7 @@ using ActorBroker.InternalTopics;
 using ActorBroker.Metadata;
 using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 using ActorBroker.Storage.Checkpoints;
 using ActorBroker.Storage.Epochs;
@@ -18,6 +19,7 @@ internal sealed class MetadataSalvage(IFileSystem files, NodeId node)
     /// <summary>Lost changes may have advanced epochs, which must never repeat.</summary>
     public const int EpochMargin = 1_000;
 
+    private const int DefaultInternalPartitions = 50;
     private const long ProducerIdMargin = 1_000_000_000;
 
     private readonly HashSet<TopicId> deleted = [];
@@ -39,6 +41,9 @@ internal sealed class MetadataSalvage(IFileSystem files, NodeId node)
 
     /// <summary>Gets the topics that were recreated from their directories, without their settings.</summary>
     public List<string> RebuiltTopics { get; } = [];
+
+    /// <summary>Gets the partition counts that the operator remembers, by topic.</summary>
+    public IReadOnlyDictionary<string, int>? PartitionCounts { get; init; }
 
     /// <summary>Gets the directories that belong to no known topic and could not be used.</summary>
     public List<string> UnusedDirectories { get; } = [];
@@ -77,6 +82,13 @@ internal sealed class MetadataSalvage(IFileSystem files, NodeId node)
             var (name, id) = logs.Key;
             var count = logs.Max(log => log.Partition.Partition) + 1;
             var known = Image.FindTopic(id);
+            if (known is null)
+            {
+                // A gap shows that a directory is lost, which may have had the last partitions. Coordinators hash by their count.
+                var assumed = TopicName.IsInternal(name) && logs.Count() < count ? DefaultInternalPartitions : count;
+                count = Math.Max(count, PartitionCounts?.GetValueOrDefault(name, assumed) ?? assumed);
+            }
+
             if (deleted.Contains(id) || known?.Partitions.Count >= count)
             {
                 continue;
@@ -125,7 +137,8 @@ internal sealed class MetadataSalvage(IFileSystem files, NodeId node)
         RebuiltTopics.Add(name);
 
         // The default retention could delete records that the topic's own settings kept.
-        var isCompacted = name is TopicName.ConsumerOffsets or TopicName.TransactionState;
+        var isCompacted = name is TopicName.ConsumerOffsets or TopicName.TransactionState
+            || Inventory.Of(new()).FindOwner(name)?.SafeSettings.GetValueOrDefault("cleanup.policy") == "compact";
         Apply(new ConfigChanged(ConfigResource.Topic(name), "retention.ms", "-1"));
         Apply(new ConfigChanged(ConfigResource.Topic(name), "retention.bytes", "-1"));
         Apply(new ConfigChanged(ConfigResource.Topic(name), "cleanup.policy", isCompacted ? "compact" : "delete"));

@@ -49,7 +49,8 @@ internal sealed class AcceptLossCommand(CommandContext context)
             restored.ForEach(static path => new OriginMarker(Files, path).Delete());
         }
 
-        if (missing is not [] && !paths.Exists(static path => Directory.Exists(Path.Combine(path, $"{TopicName.ClusterMetadata}-0"))))
+        var hasJournal = paths.Exists(static path => Directory.Exists(Path.Combine(path, $"{TopicName.ClusterMetadata}-0")));
+        if (missing is not [] && !hasJournal)
         {
             context.Warn("no remaining directory has a metadata journal. If this node is the only controller, run actorbroker storage "
                 + "recover-metadata --force on the remaining directories before you start it, or it sets their partitions aside.");
@@ -63,6 +64,7 @@ internal sealed class AcceptLossCommand(CommandContext context)
         {
             context.Line(losses == "" ? "No volume is missing or restored."
                 : isDryRun ? $"Would give up {losses}."
+                : !hasJournal ? $"Gave up {losses}. Read the warning about the metadata before you start the node."
                 : $"Gave up {losses}. Start the node, and run actorbroker doctor to find the partitions that had no other copy.");
         }
 

@@ -90,6 +90,19 @@ public sealed class MissingVolumeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_rebuilt_topic_gets_the_partitions_that_were_on_the_lost_volume()
+    {
+        await node.Restart(async () =>
+        {
+            Unmount("first");
+            await AcceptAsync();
+            await CommandRun.Of("storage", "recover-metadata", "--force", "--data-dir", PathOf("second"), "--partitions", "bills=2");
+        });
+
+        Assert.Contains("only complete copy of bills-1", (await node.Run("", "doctor", "--watch-ms", "0")).Out);
+    }
+
+    [Fact]
     public async Task An_emptied_directory_needs_no_consent()
     {
         await node.Run("", "topics", "--delete", "--topic", "bills");
