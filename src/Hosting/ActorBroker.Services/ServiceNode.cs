@@ -55,6 +55,8 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
     public IReadOnlyDictionary<string, string> TopicOverridesOf(string topic) =>
         find()?.Image?.ConfigOf(ConfigResource.Topic(topic)) ?? ImmutableSortedDictionary<string, string>.Empty;
 
+    public IEnumerable<string> Topics => find()?.Image?.Topics.Keys ?? [];
+
     public TopicOwner? OwnerOf(string topic) => find()?.Image?.OwnerOf(topic);
 
     public IWorkGroup JoinWorkers(WorkKind kind) => find()!.Workers.Join(kind);

@@ -18,6 +18,19 @@ internal sealed class QueueJanitor(QueueService service)
     private Dictionary<object, int> sightings = [];
     private object? adopted;
 
+    /// <summary>Describes the topics whose queues have no definition, as after a lost volume or a partial restore.</summary>
+    public static IEnumerable<string> FindOrphans(QueueService service)
+    {
+        var node = service.Context.Node;
+        return from topic in service.Topology.IsCurrent && service.Leader.IsLeader ? node.Topics : []
+               let state = service.Topology.State
+               where !state.QueuesByTopic.ContainsKey(topic) && !state.Removals.Contains(topic)
+               where node.FindMirror(topic)?.IsReadOnly != true
+               let owner = node.OwnerOf(topic)
+               where owner is { IsQueue: true } && owner != TopicOwner.UnnamedQueue
+               select $"topic {topic} stores {owner.Description}, which is not defined. Declare it again to get its messages";
+    }
+
     public void Sweep()
     {
         Dictionary<object, int> seen = [];

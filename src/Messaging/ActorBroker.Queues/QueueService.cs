@@ -77,6 +77,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         Shared = new(context, Topology, new(new(context, Topology, Peers), new(context), new(context, Peers)), logger);
         (Feeds, ShareGroups, Hosts) = (new(Shared), new(Shared), new(Shared, Home));
         new QueueMetrics(this).Register();
+        context.ReportProblems("orphans", () => QueueJanitor.FindOrphans(this));
         context.ReportProblems("feeds", () => Feeds.Problems);
         context.ReportProblems("share-groups", () => ShareGroups.Problems);
         return Task.CompletedTask;

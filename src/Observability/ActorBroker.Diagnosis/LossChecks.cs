@@ -29,7 +29,7 @@ internal static class LossChecks
         group loss.Partition by (loss.Partition.Topic, loss.Broker) into lost
         select Finding.Problem(
             $"broker {lost.Key.Broker} has lost the only complete copy of {string.Join(", ", lost)}",
-            "Restart the broker with its previous volume, or delete the topic and run actorbroker restore. To continue without the "
+            "Restart the broker with its previous volume, or restore the topic from a backup. To continue without the "
             + $"records, run actorbroker elect --election-type unclean --lost --topic {lost.Key.Topic} instead")
             with { Topic = lost.Key.Topic };
 }

@@ -54,6 +54,9 @@ internal interface IServiceNode
     /// <summary>Returns the settings that a topic overrides, without I/O; empty if this node does not know the topic.</summary>
     IReadOnlyDictionary<string, string> TopicOverridesOf(string topic) => ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>Gets the names of all topics that this node knows.</summary>
+    IEnumerable<string> Topics => [];
+
     /// <summary>Returns a topic's owner, without I/O; null if it has none, or this node does not know the topic.</summary>
     TopicOwner? OwnerOf(string topic) => null;
 

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Storage.Checkpoints;
 using ActorBroker.Storage.Files;
 
@@ -12,7 +13,8 @@ internal sealed class NodeVolumes(IFileSystem files, IEnumerable<string> configu
     /// <summary>Gets how an operator recovers a missing directory, or accepts its loss.</summary>
     public string Advice => $"Mount the volume, and list it in storage.data-dirs. Or run {AcceptCommand} if its data is lost";
 
-    public string AcceptCommand => $"actorbroker storage accept-loss {string.Join(' ', paths.Select(static path => $"--data-dir {path}"))}";
+    public string AcceptCommand =>
+        $"actorbroker storage accept-loss {string.Join(' ', paths.Select(static path => $"--data-dir {TopicOwner.Quote(path)}"))}";
 
     /// <summary>Returns whether an operator has given up a directory since the node last ran.</summary>
     public bool HasGivenUpAny() => DirectoryRoster.Read(files, paths).Directories.Any(static one => one.IsGivenUp);

@@ -107,6 +107,15 @@ internal sealed class DoctorCommand(CommandContext context)
         var paths = options.Storage.DataDirs is [var only]
             ? [.. DirectoryRoster.Read(files, [only]).Directories.Select(static one => one.Path).Union([only])]
             : options.Storage.DataDirs;
+        if (options.Storage.DataDirs is [var given] && DirectoryRoster.Read(files, [given]).Directories is [_, _, ..] used
+            && used.All(one => one.Path != Path.TrimEndingDirectorySeparator(Path.GetFullPath(given))))
+        {
+            yield return Finding.Warning(
+                $"the node's other directories were not checked, because it last used {given} at another path",
+                "Run actorbroker doctor with the node's --config, where the node runs");
+            yield break;
+        }
+
         var volumes = new NodeVolumes(files, paths);
         foreach (var missing in volumes.FindMissing())
         {
@@ -116,8 +125,9 @@ internal sealed class DoctorCommand(CommandContext context)
         foreach (var path in paths.Where(path => new OriginMarker(files, path).IsCopy))
         {
             yield return Finding.Warning(
-                $"{path} was restored from a copy, so its controller cannot complete a majority",
-                $"Start all other controllers. Or stop this node and run {volumes.AcceptCommand} if one of them is lost");
+                $"{path} was restored from a copy, so its controller cannot complete a majority of several",
+                "A single controller needs no action. Otherwise start all others. "
+                + $"Or stop this node and run {volumes.AcceptCommand} if one of them is lost");
         }
     }
 

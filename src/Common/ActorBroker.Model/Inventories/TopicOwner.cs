@@ -113,7 +113,7 @@ internal sealed record TopicOwner(string Text)
     private static TopicOwner Of(params string[] parts) => new(string.Join('/', parts.Select(Uri.EscapeDataString)));
 
     /// <summary>Clients choose the names, and operators paste the commands into a shell.</summary>
-    private static string Quote(string name) => name.All(static one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-' or '/')
+    public static string Quote(string name) => name.All(static one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-' or '/')
         ? name
         : $"'{name.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }

@@ -100,6 +100,7 @@ public sealed class OwnedQueueTests : IAsyncLifetime
         await DeleteQueueAsync();
         await RunAsync($"restore --dir {backup} --topic {Jobs}");
 
+        await Eventually.Holds(() => East.Nodes[0].ServiceProblems.Any(static text => text.Contains($"topic {Jobs} stores")));
         Assert.Equal(2u, (await user.Channel.QueueDeclareAsync("jobs", true, false, false)).MessageCount);
     }
 
