@@ -14,6 +14,7 @@ internal sealed class QueueDefinitionLog(IReadOnlySet<string> topics)
 {
     private readonly Dictionary<string, SavedQueue> deletedQueues = [];
     private readonly Dictionary<string, JsonObject> deletedParents = [];
+    private readonly Dictionary<string, List<KeyValuePair<string, JsonObject>>> deletedRoutes = [];
 
     /// <summary>Gets the definitions at the end of the log, by key.</summary>
     public Dictionary<string, JsonObject> Current { get; } = [];
@@ -38,6 +39,7 @@ internal sealed class QueueDefinitionLog(IReadOnlySet<string> topics)
             else if ($"{deleted["kind"]}" is "vhost" or "exchange")
             {
                 deletedParents[key] = deleted;
+                deletedRoutes[key] = FindRoutes(key);
             }
         }
     }
@@ -59,6 +61,18 @@ internal sealed class QueueDefinitionLog(IReadOnlySet<string> topics)
 
     /// <summary>Returns the last definition of a virtual host or an exchange; null for a built-in one.</summary>
     public JsonObject? FindParent(string key) => Current.GetValueOrDefault(key) ?? deletedParents.GetValueOrDefault(key);
+
+    /// <summary>Returns the last bindings from other exchanges to an exchange; none for a built-in one.</summary>
+    public List<KeyValuePair<string, JsonObject>> BindingsToExchange(string key) =>
+        Current.ContainsKey(key) ? FindRoutes(key) : deletedRoutes.GetValueOrDefault(key, []);
+
+    /// <summary>Returns the key of the declared exchange that a queue's arguments name for its dead letters, or null.</summary>
+    public string? FindDeadLetterExchange(SavedQueue queue) =>
+        queue.Definition["arguments"]?["value"]?["x-dead-letter-exchange"] is { } name
+        && $"exchange/{queue.Key.Split('/')[1]}/{Uri.EscapeDataString($"{name}")}" is var key && FindParent(key) is not null ? key : null;
+
+    private List<KeyValuePair<string, JsonObject>> FindRoutes(string key) =>
+        [.. Current.Where(one => one.Key.Split('/') is ["binding", var host, _, "e", var name, ..] && key == $"exchange/{host}/{name}")];
 
     private static string? TopicOf(JsonObject definition) => $"{definition["kind"]}" == "queue" ? definition["topic"]?.ToString() : null;
 

@@ -61,6 +61,12 @@ internal sealed class QueueRestore(BatchClient client, IBackupReader backup, Res
         foreach (var (topic, queue) in queues)
         {
             Check(topic, queue, live!);
+            if (saved.FindDeadLetterExchange(queue) is { } exchange && !live!.ContainsKey(exchange))
+            {
+                report.Omit($"The dead-letter route of {topic} through {Uri.UnescapeDataString(exchange.Split('/')[2])} is restored only "
+                    + "with the queues that it leads to. Restore or declare them too, or dead letters are dropped.");
+            }
+
             foreach (var (_, binding) in queue.Bindings.Where(one => IsFeed(one.Value) && !live!.ContainsKey(one.Key)))
             {
                 report.Omit($"The binding of {topic} to {binding["source"]?["name"]} is not restored, because it reads a topic as the "
@@ -86,7 +92,7 @@ internal sealed class QueueRestore(BatchClient client, IBackupReader backup, Res
             foreach (var (topic, queue) in queues.OrderBy(static one => one.Value.Key, StringComparer.Ordinal))
             {
                 Check(topic, queue, live);
-                await AppendAsync([.. DefinitionsOf(queue).ExceptBy(live.Keys, static one => one.Key)], cancellation);
+                await AppendAsync([.. DefinitionsOf(queue, live).ExceptBy(live.Keys, static one => one.Key)], cancellation);
             }
         }
         catch (KafkaException error)
@@ -129,13 +135,24 @@ internal sealed class QueueRestore(BatchClient client, IBackupReader backup, Res
         }
     }
 
-    private IEnumerable<KeyValuePair<string, JsonObject>> DefinitionsOf(SavedQueue queue)
+    private IEnumerable<KeyValuePair<string, JsonObject>> DefinitionsOf(SavedQueue queue, Dictionary<string, JsonObject> live)
     {
         // Nodes and clients may still remember the earlier id as deleted.
         queue.Definition["id"] = Guid.NewGuid().ToString();
         queue.Definition.Remove("wasConsumed");
         var host = queue.Key.Split('/')[1];
         var bindings = queue.Bindings.FindAll(static binding => !IsFeed(binding.Value));
+        HashSet<string> visited = [];
+        for (var index = 0; index < bindings.Count; index++)
+        {
+            // A missing exchange also needs the bindings that lead to it.
+            var source = bindings[index].Key.Split('/')[2];
+            if (!live.ContainsKey($"exchange/{host}/{source}") && visited.Add(source))
+            {
+                bindings.AddRange(saved.BindingsToExchange($"exchange/{host}/{source}").Where(static binding => !IsFeed(binding.Value)));
+            }
+        }
+
         var parents = from key in bindings.Select(binding => $"exchange/{host}/{binding.Key.Split('/')[2]}").Prepend($"vhost/{host}")
                       let parent = saved.FindParent(key)
                       where parent is not null

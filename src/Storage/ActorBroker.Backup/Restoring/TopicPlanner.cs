@@ -106,6 +106,7 @@ internal sealed class TopicPlanner(BatchClient client, RestoreReport report, Res
         { IsQueue: true } owner when topic.Name == topic.Saved.Name => owner,
         { } owner when owner == TopicOwner.Copy => owner,
         not null when QueueTopicRules.HasQueueName(topic.Name) => TopicOwner.None,
+        null when topic.Name != topic.Saved.Name && QueueTopicRules.HasQueueName(topic.Name) => TopicOwner.None,
         _ => null,
     };
 

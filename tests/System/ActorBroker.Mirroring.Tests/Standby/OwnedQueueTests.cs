@@ -94,6 +94,24 @@ public sealed class OwnedQueueTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restored_queue_has_its_chain_of_exchanges_and_reports_a_missing_dead_letter_route()
+    {
+        await user.Channel.ExchangeDeclareAsync("Shop:OrderPaid", ExchangeType.Fanout, durable: true);
+        await user.Channel.ExchangeDeclareAsync("failed", ExchangeType.Fanout, durable: true);
+        await user.Channel.ExchangeBindAsync("work", "Shop:OrderPaid", "");
+        await user.DeclareAsync("paid", ("x-dead-letter-exchange", "failed"));
+        await user.Channel.QueueBindAsync("paid", "work", "");
+        await RunAsync($"backup --dir {backup}");
+
+        var output = await new LinksShell(clusters.Target).RunAsync($"restore --dir {backup} --topic queue.paid", exitCode: null);
+
+        await using var west = await QueueUser.ConnectAsync(clusters.Target);
+        await west.SendAsync("Shop:OrderPaid", "", "routed");
+        Assert.Equal("routed", await west.TakeTextAsync("paid"));
+        Assert.Contains("dead-letter route of queue.paid through failed", $"{output}", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Without_its_definition_a_restored_queue_gets_its_messages_when_it_is_declared()
     {
         await RunAsync($"backup --dir {backup} --topic {Jobs}");
