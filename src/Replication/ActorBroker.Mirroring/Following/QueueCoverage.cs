@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Inventories;
+using static ActorBroker.Metadata.TopicOwners;
 
 namespace ActorBroker.Mirroring.Following;
 
@@ -29,7 +30,8 @@ internal sealed class QueueCoverage<T>
         await session.ReadOwnersAsync(source, cancellation).ConfigureAwait(false);
         var topics = source.Topics.Values.Where(topic => IsDestination(session, topic.Name)).ToList();
         var mirrored = topics.Where(topic => session.FindMirror(topic.Name)?.SourceId.Value == topic.TopicId);
-        var local = await ListEndsAsync(new SourceCatalog(session.Local, session.Context.Cluster.ClusterId), mirrored).ConfigureAwait(false);
+        var standby = new SourceCatalog(session.Local, session.Context.Cluster.ClusterId);
+        var local = await ListEndsAsync(standby, mirrored).ConfigureAwait(false);
         var remote = await ListEndsAsync(session.Catalog, topics).ConfigureAwait(false);
         var ends = topics.ToDictionary(static topic => topic.TopicId, topic => remote.GetValueOrDefault(new(topic.Name, 0), long.MaxValue));
 
@@ -72,10 +74,9 @@ internal sealed class QueueCoverage<T>
                 session.Context.Options.StatusTimeoutMs, cancellation);
     }
 
-    /// <summary>The name suffices, because waiting for a user's topic that resembles a queue's loses nothing.</summary>
     private static bool IsDestination(FollowingSession session, string topic) =>
         (QueueTopicRules.HasQueueName(topic) || topic.StartsWith(session.Scope.QueuesTopic, StringComparison.Ordinal))
         && (session.FindMirror(topic) is { } mirror
-            ? mirror.IsReadOnly
+            ? mirror.IsReadOnly && session.Image.OwnerOf(topic) is var owner && owner != TopicOwner.None && owner != TopicOwner.Copy
             : session.Image.FindTopic(topic) is null && session.Scope.LocalNameOf(topic) is not null);
 }

@@ -177,6 +177,20 @@ public sealed class QueueRecoveryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_lagging_topic_that_only_has_a_queues_name_holds_no_queue_back()
+    {
+        await East.Admin.CreateTopicsAsync([new NewTopic("queue.mine", 1, 1)]);
+        await LinkAsync("--topics .*");
+        await clusters.CaughtUpAsync("queue.mine");
+        await new LinksShell(West).LinksAsync("--pause --topic queue.mine");
+        await East.SendAsync("queue.mine", "behind"u8.ToArray());
+
+        await east.TakeAsync("jobs");
+
+        await ExpectProgressAsync(West, start: 1, lag: 1);
+    }
+
+    [Fact]
     public async Task A_link_with_a_prefix_leaves_the_local_queues_alone()
     {
         await using var west = await QueueUser.ConnectAsync(West);
