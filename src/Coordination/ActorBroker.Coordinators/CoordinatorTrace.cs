@@ -33,4 +33,9 @@ internal static partial class CoordinatorTrace
 
     [LoggerMessage(6210, LogLevel.Warning, "Share group {GroupId} cannot continue at its position: {Reason}")]
     public static partial void ShareMoved(ILogger logger, string groupId, LogBreak reason);
+
+    [LoggerMessage(6220, LogLevel.Warning,
+        "{Partition} is retained beyond retention.ms from offset {Offset}, because share group {GroupId} has a scheduled record there. "
+        + "If its time is a mistake, use actorbroker delete-records")]
+    public static partial void RetentionHeld(ILogger logger, TopicPartition partition, long offset, string groupId);
 }

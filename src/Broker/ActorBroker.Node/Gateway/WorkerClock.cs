@@ -28,15 +28,17 @@ internal static class WorkerClock
     public static async Task FollowAsync(ClusterClock clock, WorkerTarget worker, CancellationToken stop)
     {
         var closed = 0;
+        var hasResponse = false;
         for (var round = 0; ; round++)
         {
             var brokers = worker.Cluster.Image.Brokers.Values.Where(static broker => !broker.Fenced).ToList();
             var query = brokers is [] ? Task.CompletedTask : QueryAsync(clock, worker.Peers, brokers[round % brokers.Count].Id, stop);
             await query.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            hasResponse |= brokers is not [] && query.IsCompletedSuccessfully;
 
             // A broker of an earlier release closes the tunnel. If all do, there is nothing to compare with.
             closed = query.Exception?.InnerException is EndOfStreamException ? closed + 1 : 0;
-            if (closed > brokers.Count)
+            if (closed > brokers.Count && !hasResponse)
             {
                 clock.Synchronize(clock.LocalMs, 0);
             }

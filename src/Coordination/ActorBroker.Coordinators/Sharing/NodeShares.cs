@@ -57,7 +57,8 @@ public sealed class NodeShares
         ICanTell? Find(NodeId node) => addresses.AddressOf(node) is { } address ? system.ActorSelection(new RootActorPath(address) / "user" / "node" / ServiceName) : null;
 
         var states = new ShareStates(coordinators, partitions, self, Find, topics.EnsureState, clocks.Waits) { Cluster = cluster };
-        var holds = new ScheduledRecordHolds(cluster, states, clocks.Policy, options.Storage.RetentionCheckIntervalMs);
+        var holds = new ScheduledRecordHolds(
+            cluster, states, clocks.Policy, options.Storage.RetentionCheckIntervalMs, new ActorLogger(system.Log));
         partitions.RetentionHolds = holds.FindHeldOffset;
         var appends = new LeaderAppends(cluster, partitions, self, Find);
         var deadLetters = new DeadLetterWriter(cluster, appends, options.Topics.Defaults, topics.EnsureDeadLetters, clocks.Policy);

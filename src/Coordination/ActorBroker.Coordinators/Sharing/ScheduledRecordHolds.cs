@@ -7,6 +7,7 @@ using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Records;
 using ActorBroker.Replicas.Partitions;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Coordinators.Sharing;
 
@@ -15,8 +16,10 @@ namespace ActorBroker.Coordinators.Sharing;
 /// retention itself, so every replica searches its own log. This class is thread-safe.
 /// </summary>
 /// <param name="intervalMs">The time between two retention checks.</param>
-internal sealed class ScheduledRecordHolds(ClusterState cluster, ShareStates states, TimeProvider time, long intervalMs)
+internal sealed class ScheduledRecordHolds(ClusterState cluster, ShareStates states, TimeProvider time, long intervalMs, ILogger logger)
 {
+    private const long WarningIntervalMs = 3_600_000;
+
     private readonly ConditionalWeakTable<Partition, Hold> holds = [];
     private readonly Lock gate = new();
     private (object? Configs, SchedulingGroup[] Groups) known = (null, []);
@@ -109,7 +112,7 @@ internal sealed class ScheduledRecordHolds(ClusterState cluster, ShareStates sta
                 // A reset of the group's offsets starts a new state epoch.
                 var searched = hold.Searched.GetValueOrDefault((group.Id, state.StateEpoch));
                 var from = Offset.Max(searched, Offset.Max(state.StartOffset, partition.LogStartOffset));
-                var first = await FindScheduledAsync(partition, group, from, held).ConfigureAwait(false);
+                var first = await FindScheduledAsync(partition, hold, group, from, held).ConfigureAwait(false);
                 hold.Searched[(group.Id, state.StateEpoch)] = first;
                 held = Offset.Min(held, first);
             }
@@ -122,7 +125,7 @@ internal sealed class ScheduledRecordHolds(ClusterState cluster, ShareStates sta
     }
 
     /// <summary>Returns the first offset that may have a scheduled record within its retention.</summary>
-    private async Task<Offset> FindScheduledAsync(Partition partition, SchedulingGroup group, Offset from, Offset end)
+    private async Task<Offset> FindScheduledAsync(Partition partition, Hold hold, SchedulingGroup group, Offset from, Offset end)
     {
         var reader = new BatchReader(partition, ReadIsolation.HighWatermark);
         var name = Encoding.UTF8.GetBytes(group.Header);
@@ -133,6 +136,12 @@ internal sealed class ScheduledRecordHolds(ClusterState cluster, ShareStates sta
             await reader.ReadAsync(from, (bounds, batch) =>
             {
                 var isFree = batch.IsControl || !HasLaterTime(batch, name, expiredMs);
+                if (!isFree && batch.MaxTimestamp < expiredMs && partition.IsServing && time.NowMs() >= hold.NextWarningMs)
+                {
+                    hold.NextWarningMs = time.NowMs() + WarningIntervalMs;
+                    CoordinatorTrace.RetentionHeld(logger, partition.Id, from.Value, group.Id);
+                }
+
                 from = isFree ? bounds.Last + 1 : from;
                 return isFree;
             }).ConfigureAwait(false);
@@ -150,6 +159,8 @@ internal sealed class ScheduledRecordHolds(ClusterState cluster, ShareStates sta
         public Task Search { get; set; } = Task.CompletedTask;
 
         public long NextSearchMs { get; set; }
+
+        public long NextWarningMs { get; set; }
 
         public long From { get; set; }
     }
