@@ -68,7 +68,7 @@ internal sealed class QueueDefinitionLog(IReadOnlySet<string> topics)
 
     /// <summary>Returns the key of the declared exchange that a queue's arguments name for its dead letters, or null.</summary>
     public string? FindDeadLetterExchange(SavedQueue queue) =>
-        queue.Definition["arguments"]?["value"]?["x-dead-letter-exchange"] is { } name
+        queue.Definition["arguments"]?[0]?["x-dead-letter-exchange"] is { } name
         && $"exchange/{queue.Key.Split('/')[1]}/{Uri.EscapeDataString($"{name}")}" is var key && FindParent(key) is not null ? key : null;
 
     private List<KeyValuePair<string, JsonObject>> FindRoutes(string key) =>
