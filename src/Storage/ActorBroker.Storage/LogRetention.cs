@@ -125,7 +125,8 @@ internal sealed class LogRetention(
             var isBelowStart = end <= offsets.Start && (!isActive || (state.IsFull && !config.UsesReserve));
             var isTooMuch = excess - segment.Size >= 0 && excess > 0;
             var isStale = isLocal && config.RetentionMs >= 0 && nowMs - segment.LastWriteMs > config.RetentionMs;
-            if (!isBelowStart && !(deletes && (isTooMuch || isStale || (end.Value <= config.HeldFrom && IsExpired(segment, config, nowMs)))))
+            var isHeld = end.Value > config.HeldFrom;
+            if (!isBelowStart && !(deletes && (isTooMuch || isStale || (!isHeld && IsExpired(segment, config, nowMs)))))
             {
                 break;
             }

@@ -123,7 +123,8 @@ internal sealed class StreamsFlow() : Flow("streams", "Streams task", FlowRoles.
     {
         var builder = new StreamBuilder();
         builder.Stream<string, string>(Name).ForEach((_, value) => Ledger.Receive(value));
-        var options = new StreamsOptions { ApplicationId = Name, BootstrapServers = Site.Kafka.BootstrapServers, LoggerFactory = Scene.Log };
+        var options = new StreamsOptions { ApplicationId = Name, BootstrapServers = Site.Kafka.BootstrapServers };
+        options.LoggerFactory = Scene.Log;
         var application = new StreamsApplication(builder.Build(), options);
         running = application.RunAsync(CancellationToken.None);
         return application;

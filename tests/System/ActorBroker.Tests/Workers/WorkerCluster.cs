@@ -25,7 +25,7 @@ internal sealed class WorkerCluster : IAsyncDisposable
     /// <summary>Gets the units that started while they were still running elsewhere.</summary>
     public ConcurrentQueue<string> Overlaps { get; } = new();
 
-    public async Task StartAsync(int id)
+    public async Task StartAsync(int id, TimeProvider? clock = null)
     {
         var file = Path.Combine(directory, $"{id}.conf");
         await File.WriteAllTextAsync(file, $$"""
@@ -44,6 +44,7 @@ internal sealed class WorkerCluster : IAsyncDisposable
         var options = OptionsLoader.Load(new SettingSources { ConfigFile = file, Sets = [.. role, .. common] }).Options;
         Nodes[id] = await BrokerNode.StartAsync(options, new NodeEnvironment
         {
+            Clocks = new(TimeProvider.System, clock ?? TimeProvider.System),
             WorkTopics = new Dictionary<string, string> { [Kind] = Topic },
             AcceptServiceChannel = channel => _ = IdentifyAsync(channel, id),
         });
