@@ -10,6 +10,7 @@ namespace ActorBroker.Mirroring.Tests.Standby;
 public sealed class QueueRecoveryTests : IAsyncLifetime
 {
     private const string Main = "_actorbroker-queues";
+    private const string LinkClient = $"actorbroker-link-{LinkedClusters.Link}";
     private const string Jobs = "queue.jobs";
 
     private readonly DirectoryInfo files = Directory.CreateTempSubdirectory("queues-");
@@ -114,6 +115,10 @@ public sealed class QueueRecoveryTests : IAsyncLifetime
         }
 
         await new LinksShell(West).LinksAsync("--pause --topic queue.dead");
+
+        // The command returns before the fetcher has seen the pause.
+        await Eventually.Holds(() => !East.Requests.Last(static request => request is { Api: Protocol.ApiKey.Fetch, ClientId: LinkClient })
+            .Partitions.Contains(new("queue.dead", 0)));
         await east.Channel.BasicRejectAsync((await east.Channel.BasicGetAsync("work", autoAck: false))!.DeliveryTag, requeue: false);
         if (skipsLaterMessages)
         {
