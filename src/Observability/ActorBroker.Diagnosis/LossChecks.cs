@@ -31,5 +31,6 @@ internal static class LossChecks
             $"broker {lost.Key.Broker} has lost the only complete copy of {string.Join(", ", lost)}",
             "Restart the broker with its previous volume, or restore the topic from a backup. To continue without the "
             + $"records, run actorbroker elect --election-type unclean --lost --topic {lost.Key.Topic} instead")
-            with { Topic = lost.Key.Topic };
+            with
+        { Topic = lost.Key.Topic };
 }

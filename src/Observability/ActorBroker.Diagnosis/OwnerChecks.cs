@@ -13,5 +13,6 @@ internal static class OwnerChecks
         select Finding.Warning(
             $"topic {topic.Key} stores {topic.Value.Owner.Description}, but its protection is off",
             $"Run actorbroker configs --alter --topic {topic.Key} --delete-config {TopicOwner.ProtectionSetting} to restore it")
-            with { Topic = topic.Key };
+            with
+        { Topic = topic.Key };
 }

@@ -53,7 +53,10 @@ public sealed class MemberContinuityTests : IAsyncLifetime
     {
         var consumer = new KafkaConsumer(new ConsumerOptions
         {
-            BootstrapServers = kafka.BootstrapServers, GroupId = "g", GroupProtocol = protocol, AutoOffsetReset = AutoOffsetReset.Latest,
+            BootstrapServers = kafka.BootstrapServers,
+            GroupId = "g",
+            GroupProtocol = protocol,
+            AutoOffsetReset = AutoOffsetReset.Latest,
         });
         await consumer.SubscribeAsync("t");
         await Eventually.Holds(() => consumer.FindPosition(new("t", 0)) is { } position && position.TopicId != Guid.Empty);
