@@ -52,7 +52,7 @@ public sealed class CoordinatorActorTests : IAsyncLifetime
         Assert.Equal(0, log.ReadCount);
 
         log.IsBehind = false;
-        await Eventually.Holds(() => !directory.IsLoading);
+        await UntilLoadedAsync();
 
         Assert.Equal(42, await CommittedAsync());
     }
@@ -72,7 +72,7 @@ public sealed class CoordinatorActorTests : IAsyncLifetime
 
         log.Readable.Set();
 
-        await Eventually.Holds(() => !directory.IsLoading);
+        await UntilLoadedAsync();
         Assert.Equal(42, await CommittedAsync());
         Assert.Equal(3, log.ReadCount);
     }
@@ -91,7 +91,7 @@ public sealed class CoordinatorActorTests : IAsyncLifetime
         coordinator.Tell(new CoordinatorEvent.TransactionEnded(producer.Id, isCommit), ActorRefs.NoSender);
         log.Readable.Set();
 
-        await Eventually.Holds(() => !directory.IsLoading);
+        await UntilLoadedAsync();
         Assert.Equal(committed, await CommittedAsync());
     }
 
@@ -106,7 +106,7 @@ public sealed class CoordinatorActorTests : IAsyncLifetime
         Assert.True(directory.IsLoading);
 
         serves = true;
-        await Eventually.Holds(() => !directory.IsLoading);
+        await UntilLoadedAsync();
         Assert.Equal(CoordinatorError.None, (await AskAsync<GroupReply.Join>(Join())).Error);
     }
 
@@ -155,7 +155,7 @@ public sealed class CoordinatorActorTests : IAsyncLifetime
         LeadIn(new LeaderEpoch(3));
 
         Assert.Equal(CoordinatorError.NotCoordinator, await commit);
-        await Eventually.Holds(() => !directory.IsLoading);
+        await UntilLoadedAsync();
         Assert.Equal(1, await CommittedAsync());
     }
 
@@ -376,6 +376,13 @@ public sealed class CoordinatorActorTests : IAsyncLifetime
         Start();
         // Answered in order: by then it has begun to load.
         await AskAsync<GroupReply.Describe>(new GroupRequest.Describe(CoordinatorCall.NextToken()));
+        await UntilLoadedAsync();
+    }
+
+    /// <summary>A coordinator rejects the waiting calls just before it starts to load, so its current message must end first.</summary>
+    private async Task UntilLoadedAsync()
+    {
+        await coordinator.Ask<ActorIdentity>(new Identify(null), Deadline);
         await Eventually.Holds(() => !directory.IsLoading);
     }
 
