@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace ClientSimulation;
 
-/// <summary>Runs the seeds with services. They use real time and mostly wait, so many run concurrently.</summary>
+/// <summary>Runs the seeds with services. They use real time and mostly wait, which lets them run concurrently.</summary>
 internal static class ServiceSeedRunner
 {
     /// <summary>Returns the exit code.</summary>

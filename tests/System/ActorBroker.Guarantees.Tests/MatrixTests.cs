@@ -7,7 +7,7 @@ public sealed class MatrixTests
 {
     private static readonly ConcurrentDictionary<string, Task<Dictionary<string, string?>>> Runs = [];
 
-    /// <summary>An event mostly waits, so several run at a time.</summary>
+    /// <summary>Limits the number of events that run concurrently.</summary>
     private static readonly SemaphoreSlim Clusters = new(3);
 
     public static IEnumerable<object[]> Cells =>
