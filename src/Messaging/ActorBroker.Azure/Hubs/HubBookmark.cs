@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Services.Runtime.Logs;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Azure.Hubs;
 
@@ -10,11 +11,16 @@ internal sealed class HubBookmark(Hub hub, TopicPartition partition, string cons
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>A cluster that cannot store offsets, for example because its disks are full, must still be readable.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
+
     private readonly ServiceContext context = hub.User.Context;
     private readonly string group = hub.User.Context.Options.Queues.HubGroupPrefix + consumerGroup;
     private readonly HubOrigin origin = new(hub, consumerGroup);
     private readonly Lock gate = new();
-    private LogPosition latest;
+    private readonly ChangeSignal changed = new();
+    private LogPosition? latest;
+    private volatile int storedEpoch = int.MinValue;
     private bool isStoring;
 
     /// <summary>Returns a reader's offset as a position. It has no epoch unless the log has lost events that the group has read.</summary>
@@ -27,6 +33,12 @@ internal sealed class HubBookmark(Hub hub, TopicPartition partition, string cons
             return new(await origin.FindAsync(cancellation), LogPosition.NoEpoch, offset);
         }
 
+        if (Guid.TryParseExact(stored.Metadata, "N", out var topicId) && topicId != hub.TopicId)
+        {
+            // The commit was still in flight when the topic was recreated.
+            return new(topicId, LogPosition.NoEpoch, offset);
+        }
+
         // The reader can be slightly ahead of the bookmark.
         var position = new LogPosition(hub.TopicId, stored.LeaderEpoch, stored.Offset);
         var valid = await hub.NodeClient.ValidateAsync(partition, position, cancellation);
@@ -34,17 +46,26 @@ internal sealed class HubBookmark(Hub hub, TopicPartition partition, string cons
     }
 
     /// <summary>Stores a position in the background, also if the link closes meanwhile.</summary>
-    public void Advance(LogPosition position)
+    /// <returns>A task that completes when the events before it may be delivered: once a position in their epoch is stored.</returns>
+    public async Task AdvanceAsync(LogPosition position, CancellationToken cancellation)
     {
+        bool isNewEpoch;
         lock (gate)
         {
             if (position != latest && !isStoring)
             {
                 isStoring = true;
-                _ = Task.Run(StoreAsync);
+                _ = Task.Run(StoreAsync, CancellationToken.None);
             }
 
+            isNewEpoch = latest?.LeaderEpoch != position.LeaderEpoch;
             latest = position;
+        }
+
+        if (isNewEpoch)
+        {
+            await changed.UntilAsync(() => storedEpoch == position.LeaderEpoch, cancellation)
+                .WaitAsync(MaxWait, context.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -53,10 +74,12 @@ internal sealed class HubBookmark(Hub hub, TopicPartition partition, string cons
         for (var position = TakeNext(null); position is { } next; position = TakeNext(next))
         {
             // After a failure, the older bookmark remains valid.
-            var offsets = new Dictionary<TopicPartition, OffsetAndMetadata> { [partition] = next.ToCommit() };
+            var offsets = new Dictionary<TopicPartition, OffsetAndMetadata> { [partition] = next.ToCommit($"{hub.TopicId:N}") };
             Task commit = context.Self.Admin.AlterGroupOffsetsAsync(group, offsets, context.Stopping);
-            await Task.WhenAll(commit, origin.RenewAsync(), Task.Delay(Interval, context.Time, context.Stopping))
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(commit, origin.RenewAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            storedEpoch = next.LeaderEpoch;
+            changed.Raise();
+            await Task.Delay(Interval, context.Time, context.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -68,9 +68,9 @@ internal sealed class HubReader(Hub hub, TopicPartition? onlyPartition, EventSel
         }
 
         // The link fails before it delivers a record of a recreated topic.
-        if (records is [.., var last] && reader.After(last).MayBeIn(hub.TopicId))
+        if (bookmark is not null && records is [.., var last] && reader.After(last).MayBeIn(hub.TopicId))
         {
-            bookmark?.Advance(reader.After(last));
+            await bookmark.AdvanceAsync(reader.After(last), cancellation);
         }
     }
 
