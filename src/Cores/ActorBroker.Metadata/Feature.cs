@@ -35,18 +35,21 @@ public sealed record Feature(string Name, short MinLevel, short MaxLevel, short 
     /// <summary>Gets the feature that allows tiered storage. Earlier versions cannot read its catalog or its logs.</summary>
     internal static Feature TieringVersion { get; } = new("tiering.version", 0, 1, 0);
 
+    /// <summary>Gets the feature that allows the services' stored formats and messages that release 0.5.0 cannot read.</summary>
+    internal static Feature ServicesVersion { get; } = new("services.version", 0, 1, 0);
+
     /// <summary>What every cluster of this program has, and what cannot be taken away: voters that change at run time (KIP-853), eligible leader replicas (KIP-966).</summary>
     private static ImmutableArray<Feature> Constant { get; } = [new("kraft.version", 1, 1, 1), new("eligible.leader.replicas.version", 1, 1, 1)];
 
     public static ImmutableArray<Feature> All { get; } =
-        [GroupVersion, ShareVersion, StreamsVersion, TransactionVersion, MetadataVersion, MirrorVersion, TieringVersion, .. Constant];
-
-    /// <summary>Gets the support for whole positions in a REST tail's event id. Brokers register it, but it has no level.</summary>
-    internal static Feature TailIdVersion { get; } = new("tail.id.version", 0, 1, 0);
+    [
+        GroupVersion, ShareVersion, StreamsVersion, TransactionVersion, MetadataVersion, MirrorVersion, TieringVersion, ServicesVersion,
+        .. Constant,
+    ];
 
     /// <summary>What this program knows, as its registration says it.</summary>
     public static ImmutableArray<FeatureRange> Ranges { get; } =
-        [.. All.Append(TailIdVersion).Select(static feature => new FeatureRange(feature.Name, feature.MinLevel, feature.MaxLevel))];
+        [.. All.Select(static feature => new FeatureRange(feature.Name, feature.MinLevel, feature.MaxLevel))];
 
     /// <summary>The levels that a broker knows.</summary>
     /// <param name="told">What its registration says; nothing from version 0.1.0, which knew what stands for no level.</param>

@@ -36,8 +36,7 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
         .Where(entry => entry.ActivationTopic is { } topic && find()?.Image?.Topics.ContainsKey(topic) == true)
         .Select(static entry => entry.Name);
 
-    public bool SupportsTailPositions =>
-        find()?.Image?.Brokers.Values.All(static broker => Feature.TailIdVersion.RangeOf(broker.Features).Max > 0) != false;
+    public int ServicesVersion => find()?.Image?.LevelOf(Feature.ServicesVersion) ?? 0;
 
     public IEnumerable<MirroredTopic> Mirrors => CurrentMirrors.ByName.Values;
 

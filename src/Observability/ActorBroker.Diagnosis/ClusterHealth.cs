@@ -74,12 +74,13 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
 
     /// <summary>The feature whose level says which version's records the metadata have.</summary>
     private const string MetadataVersion = "metadata.version";
+    private const string ServicesVersion = "services.version";
 
     /// <summary>An upgrade that was begun, and not finalised.</summary>
     public async Task<IEnumerable<Finding>> UpgradeAsync(CancellationToken cancellation) => (await admin.Features.DescribeAsync(cancellation))
-        .Where(static feature => feature.Name == MetadataVersion && feature.Level < feature.MaxLevel)
+        .Where(static feature => feature.Name is MetadataVersion or ServicesVersion && feature.Level < feature.MaxLevel)
         .Select(static feature => Finding.Warning(
-            $"the cluster's metadata version is still at level {feature.Level}, from an earlier release",
+            $"the cluster's {feature.Name.Replace('.', ' ')} is still at level {feature.Level}, from an earlier release",
             "Once all nodes run this version and you no longer need to roll back, run actorbroker features --upgrade --feature "
             + $"{feature.Name}={feature.MaxLevel} to finalise the upgrade"));
 

@@ -33,8 +33,8 @@ internal interface IServiceNode
     /// <summary>Gets the names of the services whose activation topic exists, including those that are disabled on this node.</summary>
     IEnumerable<string> ServicesWithState => [];
 
-    /// <summary>Gets whether every registered broker accepts a topic id and leader epochs in a REST tail's event id.</summary>
-    bool SupportsTailPositions => true;
+    /// <summary>Gets the level of <c>services.version</c>. At 0, release 0.5.0 must understand all that is stored or sent.</summary>
+    int ServicesVersion => 1;
 
     /// <summary>Gets the topics that are or were mirrors.</summary>
     IEnumerable<MirroredTopic> Mirrors => [];

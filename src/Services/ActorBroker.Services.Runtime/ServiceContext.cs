@@ -26,6 +26,9 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
     /// <inheritdoc cref="IServiceNode.LiveBrokers"/>
     public IReadOnlyList<int> LiveBrokers => node.LiveBrokers;
 
+    /// <inheritdoc cref="IServiceNode.ServicesVersion"/>
+    public int ServicesVersion => node.ServicesVersion;
+
     /// <inheritdoc cref="IServiceNode.Time"/>
     public TimeProvider Time => node.Time;
 

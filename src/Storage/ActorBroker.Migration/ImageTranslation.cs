@@ -78,7 +78,7 @@ internal static class ImageTranslation
         }
 
         var levels = Feature.All.Where(static feature => feature.Name != QuorumVersion)
-            .Except([Feature.MirrorVersion, Feature.TieringVersion])
+            .Except([Feature.MirrorVersion, Feature.TieringVersion, Feature.ServicesVersion])
             .ToImmutableSortedDictionary(static feature => feature.Name, image.LevelOf)
             .SetItem(MetadataVersion, target.MetadataVersion)
             .SetItem(Feature.ShareVersion.Name, ShareLevel(image, target));

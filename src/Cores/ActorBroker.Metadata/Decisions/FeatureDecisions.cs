@@ -84,7 +84,7 @@ internal static class FeatureDecisions
             : update.Level > current && update.Change != FeatureChange.Upgrade
                 ? $"it is at {current}, but the request specifies a downgrade"
             : update.Level < current && IsInUse(image, feature)
-                ? $"it is at {current} and cannot be downgraded, because the metadata may contain records that older versions cannot read"
+                ? $"it is at {current} and cannot be downgraded, because the cluster may contain records that older versions cannot read"
             : update.Level > current ? ProblemOfBrokers(image, feature, update.Level)
             : null;
     }
@@ -104,6 +104,7 @@ internal static class FeatureDecisions
 
     private static bool IsInUse(ClusterImage image, Feature feature) =>
         feature == Feature.MetadataVersion
+        || feature == Feature.ServicesVersion
         || (feature == Feature.MirrorVersion && image.HasUsedLinks)
         || (feature == Feature.TieringVersion && image.HasUsedTiering);
 

@@ -48,7 +48,7 @@ internal sealed class TailRoutes(RestNode node)
         response.Headers["X-Accel-Buffering"] = "no";
 
         // An id without data lets a client resume from here even if it disconnects before the first record.
-        var id = TailEventId.Format(next, next.Values.First().TopicId, node.Context.Node.SupportsTailPositions);
+        var id = TailEventId.Format(next, next.Values.First().TopicId, node.Context.ServicesVersion > 0);
         await response.WriteAsync($"id: {id}\n\n", ended.Token).ConfigureAwait(false);
         try
         {
@@ -92,7 +92,7 @@ internal sealed class TailRoutes(RestNode node)
         while (count > 0)
         {
             var records = await reader.PollAsync((int)Math.Min(count, MaxPollRecords), KeepAliveMs, cancellation).ConfigureAwait(false);
-            var hasEpochs = node.Context.Node.SupportsTailPositions;
+            var hasEpochs = node.Context.ServicesVersion > 0;
             foreach (var record in records)
             {
                 var position = next[record.Partition] = reader.After(record);
