@@ -6,162 +6,314 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues.Hosting;
 
 /// <summary>Publishes a queue's dead letters, or a delay queue's due messages. Each stays in the queue until it is confirmed.</summary>
+/// <remarks>Each destination has its own <see cref="LetterLane"/>, so a blocked one holds back only its own messages.</remarks>
 internal sealed class DeadLetterSender(
     HostServices services, QueueMailbox mailbox, QueueDefinition queue, QueueCore core, QueueProgress? progress,
     Func<QueueEntry, QueueMessage> read)
 {
-    private const int MaxBytesInFlight = 4 << 20;
-    private const int MaxBytesWithoutRetry = 16 * MaxBytesInFlight;
+    /// <summary>The bytes in flight to one destination, and the bytes that one turn reads.</summary>
+    private const int WindowBytes = 4 << 20;
+
+    /// <summary>The total in flight, beyond which each destination gets one message at a time.</summary>
+    private const int MaxBytesInFlight = 16 * WindowBytes;
+
+    /// <summary>The letters that may wait for their destinations. Each costs about 300 bytes.</summary>
+    private const int MaxLetters = 100_000;
+
+    /// <summary>The lag up to which new letters wait for a busy destination. Passing it would mean reading its letters twice.</summary>
+    private const int PatienceMs = 500;
+
+    /// <summary>The lag at which a destination counts as blocked.</summary>
+    private const int BlockedMs = 5000;
+
     private const int RetryMs = 1000;
 
     private readonly MessagePublisher publisher = new(services.Outlets, null);
-    private readonly Queue<(QueueEntry Entry, DeathReason Reason, bool WasSent, long DueMs)> retries = [];
-
-    /// <summary>The queues that have rejected a waiting message's schema. Its other destinations must not get it again.</summary>
-    private readonly Dictionary<QueueEntry, List<Guid>> invalidAt = [];
+    private readonly Dictionary<(object, bool), LetterLane> lanes = [];
+    private readonly HashSet<LetterLane> ready = [];
+    private readonly Queue<(LetterLane Lane, long DueMs)> retries = [];
     private readonly int? delayLevel = DelayLevels.LevelOf(queue);
+
+    /// <summary>The busy lane for which new letters wait.</summary>
+    private LetterLane? busy;
+    private long busyUntilMs;
     private long bytesInFlight;
+    private long budget;
+    private long sequence;
+    private int letters;
+    private bool isLastTurn;
     private bool hasWarned;
 
     /// <summary>Gets why dead letters are being retried; null if none is.</summary>
-    public string? Problem { get => retries.Count > 0 ? field : null; private set; }
+    public string? Problem => retries.TryPeek(out var next) ? $"its dead letters are waiting, because {next.Lane.Problem}"
+        : letters >= MaxLetters ? $"{MaxLetters} of its dead letters are waiting for their destinations"
+        : null;
 
     public Peers.DeadLetterLoss? LastLoss { get; private set; }
 
-    /// <summary>Sends what is waiting, and returns whether any message was finished.</summary>
+    /// <summary>Sends what is waiting, and returns whether the queue needs another turn.</summary>
     /// <param name="isLast">Whether the queue is about to be deleted, so that nothing can wait for a later turn.</param>
     public bool Send(long nowMs, bool isLast)
     {
-        var (before, maxBytes) = (core.DyingCount, isLast ? MaxBytesWithoutRetry : MaxBytesInFlight);
         if (!isLast && !services.Topology.IsCurrent)
         {
-            mailbox.WakeAt(before > 0 ? nowMs + 10 : long.MaxValue, nowMs);
+            mailbox.WakeAt(nowMs + 10, nowMs);
             return false;
         }
 
-        while (bytesInFlight < maxBytes && retries.TryPeek(out var retry) && (isLast || retry.DueMs <= nowMs))
+        var before = (sequence, letters);
+        isLastTurn = isLast;
+        budget = isLast ? MaxBytesInFlight : WindowBytes;
+        ResumeLanes(nowMs);
+        foreach (var lane in ready.Count == 0 ? [] : ready.ToArray())
         {
-            retries.Dequeue();
-            Send(retry.Entry, retry.Reason, retry.WasSent, nowMs);
+            SendWaiting(lane, nowMs);
         }
 
-        while (bytesInFlight < maxBytes && core.DeadLetters.TryDequeue(out var letter))
+        while (budget > 0 && core.DeadLetters.Count > 0 && !IsWaitingForLane(nowMs))
         {
-            Send(letter.Entry, letter.Reason, progress?.WasReserved(letter.Entry.Offset) == true, nowMs);
+            TakeNext(nowMs);
         }
 
         publisher.Flush();
-        mailbox.WakeAt(bytesInFlight < MaxBytesInFlight && retries.TryPeek(out var next) ? next.DueMs : long.MaxValue, nowMs);
-        return core.DyingCount < before;
+        mailbox.WakeAt(retries.TryPeek(out var next) ? next.DueMs : long.MaxValue, nowMs);
+        mailbox.WakeAt(IsWaitingForLane(nowMs) ? busyUntilMs : long.MaxValue, nowMs);
+        return budget <= 0 || before != (sequence, letters);
     }
 
     /// <summary>Dead-letters a message that the queue has rejected. Its publisher knows that, so one attempt is enough.</summary>
     public void SendOverflowed(QueueMessage message, long nowMs)
     {
-        if (bytesInFlight < MaxBytesWithoutRetry && Route(message, DeathReason.MaxLength, nowMs) is ({ Count: > 0 } route, var letter))
+        var routed = LetterRouter.RouteDead(services.Topology.State, queue.Name, core.Settings, message, DeathReason.MaxLength, nowMs);
+        core.Counters.DeadLettered += Math.Min(1, routed.Destinations.Count);
+        foreach (var destination in routed.Destinations)
         {
-            publisher.Publish(route, letter, Track(null, DeathReason.MaxLength, letter));
-            publisher.Flush();
+            if (LaneOf(destination.Key, nowMs) is { BytesInFlight: < MaxBytesInFlight } lane)
+            {
+                Publish(lane, destination, null, routed.Message, nowMs);
+            }
+        }
+
+        publisher.Flush();
+    }
+
+    private bool IsWaitingForLane(long nowMs) => !isLastTurn && busy is { Waiting.Count: > 0 } && nowMs < busyUntilMs;
+
+    private bool HasRoom(LetterLane lane) => lane.Problem is null
+        && (isLastTurn || lane.BytesInFlight == 0 || (lane.BytesInFlight < WindowBytes && bytesInFlight < MaxBytesInFlight));
+
+    private LetterLane LaneOf(object destination, long nowMs, bool isInvalid = false) =>
+        lanes.GetValueOrDefault((destination, isInvalid)) ?? (lanes[(destination, isInvalid)] = new((destination, isInvalid), nowMs));
+
+    private void ResumeLanes(long nowMs)
+    {
+        for (var count = retries.Count; count > 0 && (isLastTurn || retries.Peek().DueMs <= nowMs); count--)
+        {
+            var lane = retries.Dequeue().Lane;
+            if (ReferenceEquals(lane.UnroutableIn, services.Topology.State))
+            {
+                retries.Enqueue((lane, nowMs + RetryMs));
+                continue;
+            }
+
+            lane.Problem = null;
+            ready.Add(lane);
         }
     }
 
-    private void Send(QueueEntry entry, DeathReason reason, bool wasSent, long nowMs)
+    private void TakeNext(long nowMs)
     {
-        var message = read(entry);
-        message = wasSent ? message with { IsResent = true } : message;
-        if (delayLevel is { } level && message.Schedule is { } schedule && DelayLevels.Next(schedule, nowMs) is { } next && next < level)
+        var (entry, reason) = core.DeadLetters.Peek();
+        var letter = new Letter(entry, reason, sequence, nowMs) { WasSent = progress?.WasReserved(entry.Offset) == true };
+        var routed = Route(letter);
+        if (letters >= MaxLetters && !isLastTurn && FindBacklog(routed) is { } lane)
         {
-            publisher.Delay(next, message, Track(entry, reason, message));
+            // All virtual hosts share a delay queue, so it must not stop for one of them.
+            letter.IsPostponed = delayLevel is not null && lane.Key.Destination is not int && nowMs - lane.ProgressMs >= BlockedMs;
+            if (!letter.IsPostponed || FindBacklog(routed = Route(letter)) is not null)
+            {
+                (busy, busyUntilMs) = (lane, nowMs + PatienceMs);
+                return;
+            }
+        }
+
+        core.DeadLetters.Dequeue();
+        sequence++;
+        letters++;
+        letter.Pending++;
+        Distribute(letter, routed, nowMs);
+        Release(letter);
+    }
+
+    /// <summary>Returns a lane in which the letter would have to wait.</summary>
+    private LetterLane? FindBacklog(RoutedLetter routed) => routed.Destinations is [] && core.Settings.RetainsDeadLetters
+        ? lanes.Values.FirstOrDefault(static lane => lane.Waiting.Count > 0)
+        : routed.Destinations.SelectMany(static destination => ((object, bool)[])[(destination.Key, false), (destination.Key, true)])
+            .Select(key => lanes.GetValueOrDefault(key)).FirstOrDefault(static lane => lane?.Waiting.Count > 0);
+
+    private RoutedLetter Route(Letter letter)
+    {
+        var message = read(letter.Entry);
+        budget -= message.Footprint;
+        message = letter.WasSent ? message with { IsResent = true } : message;
+        return letter.IsPostponed ? LetterRouter.Postpone(message, letter.LeftMs)
+            : delayLevel is { } level ? LetterRouter.RouteDelayed(services.Topology.State, level, message, letter.LeftMs)
+            : LetterRouter.RouteDead(services.Topology.State, queue.Name, core.Settings, message, letter.Reason, letter.LeftMs);
+    }
+
+    /// <summary>Enters a letter in the lanes of the destinations that are new to it.</summary>
+    private void Distribute(Letter letter, RoutedLetter routed, long nowMs)
+    {
+        if (routed.Destinations is [] && letter.Destinations is [])
+        {
+            OnUnroutable(letter, routed, nowMs);
+        }
+
+        var known = letter.Destinations.Count == 0 ? null : letter.Destinations.ToHashSet();
+        foreach (var destination in routed.Destinations.Where(destination => known?.Contains(destination.Key) != true))
+        {
+            var lane = LaneOf(destination.Key, nowMs);
+            letter.Destinations.Add(destination.Key);
+            letter.Pending++;
+            if (lane.Waiting.Count == 0 && HasRoom(lane))
+            {
+                Publish(lane, destination, letter, routed.Message, nowMs);
+                continue;
+            }
+
+            Park(lane, letter);
+            if (lane.Problem is null && nowMs < lane.ProgressMs + PatienceMs)
+            {
+                (busy, busyUntilMs) = (lane, lane.ProgressMs + PatienceMs);
+            }
+        }
+    }
+
+    private void OnUnroutable(Letter letter, RoutedLetter routed, long nowMs)
+    {
+        var message = routed.Message;
+        var exchange = message.Schedule?.Exchange ?? message.Exchange;
+        var problem = $"exchange '{exchange}' has no destination for routing key '{message.RoutingKey}'";
+        if (core.Settings is not { RetainsDeadLetters: true, DeadLetterExchange: not null })
+        {
+            letter.Loss = problem;
             return;
         }
 
-        var (route, letter) = delayLevel is null ? Route(message, reason, nowMs) : RouteDue(message);
-        if (invalidAt.Remove(entry, out var rejecting) && route is not null && route.Queues.Exists(target => rejecting.Contains(target.Id)))
-        {
-            route.Queues.RemoveAll(target => !rejecting.Contains(target.Id));
-            route.Topics.Clear();
-            route.Replies.Clear();
-            route.Delays.Clear();
-        }
-
-        if (route is { Count: > 0 })
-        {
-            publisher.Publish(route, letter, Track(entry, reason, letter));
-        }
-        else
-        {
-            var problem =
-                $"exchange '{message.Schedule?.Exchange ?? letter.Exchange}' has no destination for routing key '{letter.RoutingKey}'";
-            OnFailed(entry, reason, problem, core.Settings.RetainsDeadLetters && core.Settings.DeadLetterExchange is not null, wasSent);
-        }
+        // Letters share a lane if one binding will route them all.
+        var lane = LaneOf(routed.DependsOnHeaders ? letter : (exchange, message.RoutingKey), nowMs);
+        lane.UnroutableIn = services.Topology.State;
+        letter.Pending++;
+        Retry(lane, letter, problem, nowMs);
     }
 
-    private (MessageRoute? Route, QueueMessage Letter) Route(QueueMessage message, DeathReason reason, long nowMs)
+    private void SendWaiting(LetterLane lane, long nowMs)
     {
-        var (state, letter) = (services.Topology.State, DeathHistory.ToDeadLetter(message, queue.Name.Name, core.Settings, reason, nowMs));
-        if (core.Settings.DeadLetterExchange is not { } name || state.FindExchange(queue.Name with { Name = name }) is not { } exchange)
+        while (HasRoom(lane) && lane.Waiting.Count > 0)
         {
-            return (null, letter);
+            if (budget <= 0)
+            {
+                return;
+            }
+
+            var letter = lane.Waiting.Dequeue();
+            var routed = Route(letter);
+            if (routed.Destinations.FindIndex(destination => destination.Key.Equals(lane.Key.Destination)) is >= 0 and var index)
+            {
+                Publish(lane, routed.Destinations[index], letter, routed.Message, nowMs);
+                continue;
+            }
+
+            // The bindings have changed while it waited.
+            letter.Destinations.Remove(lane.Key.Destination);
+            Distribute(letter, routed, nowMs);
+            Release(letter);
         }
 
-        var route = MessageRouter.Route(state, exchange, letter);
-        route.Queues.RemoveAll(target => DeathHistory.IsCycle(letter, target.Name.Name));
-        return (route, letter);
+        ready.Remove(lane);
+        ForgetIfIdle(lane);
     }
 
-    /// <summary>The delay becomes negative, as with RabbitMQ's plug-in, so that no exchange delays the message again.</summary>
-    private (MessageRoute? Route, QueueMessage Message) RouteDue(QueueMessage message)
+    private void Publish(LetterLane lane, Destination destination, Letter? letter, QueueMessage message, long sentMs)
     {
-        var state = services.Topology.State;
-        if (message.Schedule is not { } schedule || state.FindExchange(new(schedule.VirtualHost, schedule.Exchange)) is not { } exchange)
-        {
-            return (null, message);
-        }
-
-        var headers = message.Properties.Headers ?? FieldTable.Empty;
-        var negated = headers[MessageRouter.DelayHeader] is int ms ? (object)-ms : -MessageRouter.DelayOf(message);
-        headers = headers.With(MessageRouter.DelayHeader, negated);
-        var due = message with { Schedule = null, Properties = message.Properties with { Headers = headers } };
-        return (MessageRouter.Route(state, exchange, due), due);
-    }
-
-    private SentLetter Track(QueueEntry? entry, DeathReason reason, QueueMessage letter)
-    {
-        var bytes = letter.Footprint;
+        var bytes = message.Footprint;
+        lane.BytesInFlight += bytes;
         bytesInFlight += bytes;
-        return new((outcome, problem, rejecting) => mailbox.Post(() =>
+        destination.Publish(publisher, message, new Attempt((outcome, problem, isInvalid) => mailbox.Post(() =>
         {
+            lane.BytesInFlight -= bytes;
             bytesInFlight -= bytes;
-            core.Counters.DeadLettered += outcome == PublishOutcome.Stored ? 1 : 0;
-            if (entry is not null && outcome == PublishOutcome.Stored)
+            lane.ProgressMs = outcome == PublishOutcome.Stored ? sentMs : lane.ProgressMs;
+            if (letter is not null)
             {
-                core.Finish(entry);
+                OnOutcome(lane, letter, outcome, problem, isInvalid);
             }
-            else if (entry is not null && outcome == PublishOutcome.Failed && rejecting is not null)
+
+            if (lane.Waiting.Count > 0)
             {
-                // Its publisher has a confirm, so the message waits for the schema, or for a change to the validation.
-                invalidAt[entry] = rejecting;
-                OnFailed(entry, reason, problem!, isRetained: true, wasSent: true);
+                ready.Add(lane);
             }
-            else if (entry is not null)
-            {
-                OnFailed(entry, reason, problem!, outcome == PublishOutcome.Unknown || core.Settings.RetainsDeadLetters, wasSent: true);
-            }
-        }));
+
+            ForgetIfIdle(lane);
+        })));
     }
 
-    private void OnFailed(QueueEntry entry, DeathReason reason, string problem, bool isRetained, bool wasSent)
+    private void OnOutcome(LetterLane lane, Letter letter, PublishOutcome outcome, string? problem, bool isInvalid)
     {
-        if (isRetained)
+        // Its publisher has a confirm, so an invalid message waits for its schema, without holding up valid ones.
+        if (outcome != PublishOutcome.Stored && (isInvalid || outcome == PublishOutcome.Unknown || core.Settings.RetainsDeadLetters))
         {
-            retries.Enqueue((entry, reason, wasSent, services.NowMs + RetryMs));
-            Problem = $"its dead letters are waiting, because {problem}";
+            letter.WasSent |= outcome == PublishOutcome.Unknown;
+            Retry(LaneOf(lane.Key.Destination, services.NowMs, isInvalid), letter, problem!, services.NowMs);
+            return;
+        }
+
+        letter.Loss ??= problem;
+        Release(letter);
+    }
+
+    private void Retry(LetterLane lane, Letter letter, string problem, long nowMs)
+    {
+        if (lane.Problem is null)
+        {
+            retries.Enqueue((lane, nowMs + RetryMs));
+        }
+
+        lane.Problem = problem;
+        Park(lane, letter);
+    }
+
+    private static void Park(LetterLane lane, Letter letter)
+    {
+        lane.Waiting.Enqueue(letter, letter.Sequence);
+    }
+
+    private void ForgetIfIdle(LetterLane lane)
+    {
+        if (lane is { Waiting.Count: 0, BytesInFlight: 0 })
+        {
+            lanes.Remove(lane.Key);
+            ready.Remove(lane);
+        }
+    }
+
+    private void Release(Letter letter)
+    {
+        if (--letter.Pending > 0)
+        {
+            return;
+        }
+
+        letters--;
+        core.Finish(letter.Entry);
+        if (letter.Loss is not { } problem)
+        {
+            core.Counters.DeadLettered++;
             return;
         }
 
         core.Counters.Dropped++;
         LastLoss = delayLevel is null ? new(services.NowMs, problem) : null;
-        core.Finish(entry);
         if (!hasWarned)
         {
             hasWarned = true;
@@ -169,18 +321,12 @@ internal sealed class DeadLetterSender(
         }
     }
 
-    private sealed class SentLetter(Action<PublishOutcome, string?, List<Guid>?> completed) : Publication
+    private sealed class Attempt(Action<PublishOutcome, string?, bool> completed) : Publication
     {
-        private List<Guid>? rejecting;
+        private bool isInvalid;
 
-        public override void OnInvalid(Guid queue)
-        {
-            lock (this)
-            {
-                (rejecting ??= []).Add(queue);
-            }
-        }
+        public override void OnInvalid(Guid queue) => isInvalid = true;
 
-        protected override void OnCompleted(PublishOutcome outcome, string? reason) => completed(outcome, reason, rejecting);
+        protected override void OnCompleted(PublishOutcome outcome, string? reason) => completed(outcome, reason, isInvalid);
     }
 }

@@ -1,0 +1,79 @@
+using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Queues.Hosting;
+
+/// <summary>One place to which a dead letter or a delayed message goes.</summary>
+/// <param name="Key">Equal for all messages to that place.</param>
+internal readonly record struct Destination(object Key, Action<MessagePublisher, QueueMessage, Publication> Publish);
+
+/// <summary>A message in the form in which it leaves its queue, with its destinations.</summary>
+internal sealed record RoutedLetter(QueueMessage Message, List<Destination> Destinations)
+{
+    public bool DependsOnHeaders { get; init; }
+}
+
+/// <summary>Finds the destinations of dead letters and of messages that leave a delay queue. It does no I/O.</summary>
+internal static class LetterRouter
+{
+    /// <summary>About 16 seconds.</summary>
+    private const int PostponementLevel = 14;
+
+    public static RoutedLetter RouteDead(
+        TopologyState state, EntityName queue, QueueSettings settings, QueueMessage message, DeathReason reason, long diedMs)
+    {
+        var letter = DeathHistory.ToDeadLetter(message, queue.Name, settings, reason, diedMs);
+        if (settings.DeadLetterExchange is not { } name || state.FindExchange(queue with { Name = name }) is not { } exchange)
+        {
+            return new(letter, []);
+        }
+
+        var route = MessageRouter.Route(state, exchange, letter);
+        var cycles = route.Queues.RemoveAll(target => DeathHistory.IsCycle(letter, target.Name.Name));
+        return new(letter, Split(route)) { DependsOnHeaders = route.DependsOnHeaders || cycles > 0 };
+    }
+
+    /// <summary>A due message's delay becomes negative, as with RabbitMQ's plug-in, so that no exchange delays it again.</summary>
+    public static RoutedLetter RouteDelayed(TopologyState state, int level, QueueMessage message, long leftMs)
+    {
+        if (message.Schedule is { } pending && DelayLevels.Next(pending, leftMs) is { } next && next < level)
+        {
+            return ToLevel(next, message);
+        }
+
+        if (message.Schedule is not { } schedule || state.FindExchange(new(schedule.VirtualHost, schedule.Exchange)) is not { } exchange)
+        {
+            return new(message, []);
+        }
+
+        var headers = message.Properties.Headers ?? FieldTable.Empty;
+        var negated = headers[MessageRouter.DelayHeader] is int ms ? (object)-ms : -MessageRouter.DelayOf(message);
+        headers = headers.With(MessageRouter.DelayHeader, negated);
+        var due = message with { Schedule = null, Properties = message.Properties with { Headers = headers } };
+        return new(due, Split(MessageRouter.Route(state, exchange, due)));
+    }
+
+    /// <summary>Delays a due message again, so that it waits on disk.</summary>
+    public static RoutedLetter Postpone(QueueMessage message, long nowMs)
+    {
+        const long delayMs = 1L << PostponementLevel;
+        var schedule = message.Schedule! with { DueMs = nowMs + delayMs, DelayMs = delayMs };
+        return ToLevel(PostponementLevel, message with { Schedule = schedule });
+    }
+
+    private static RoutedLetter ToLevel(int level, QueueMessage message) =>
+        new(message, [new(level, (publisher, letter, publication) => publisher.Delay(level, letter, publication))]);
+
+    private static List<Destination> Split(MessageRoute route) =>
+    [
+        .. route.Queues.Select(queue => To(queue.Id, route.Count == 1 ? route : new() { Queues = { queue } })),
+        .. route.Topics.Select(static topic => To(topic, new() { Topics = { topic } })),
+        .. route.Delays.Select(static exchange => To(exchange, new() { Delays = { exchange } })),
+        .. route.Replies.Select(static address => To(address, new() { Replies = { address } })),
+    ];
+
+    private static Destination To(object key, MessageRoute route) =>
+        new(key, (publisher, letter, publication) => publisher.Publish(route, letter, publication));
+}
