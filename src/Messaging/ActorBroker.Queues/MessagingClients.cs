@@ -41,6 +41,8 @@ internal sealed class MessagingClients
         return new() { Count = found.Count };
     }
 
+    public void Disconnect(Guid id, string reason) => clients.GetValueOrDefault(id).Client?.Disconnect(reason);
+
     public void DisconnectFromDeletedHosts(Func<TopologyState> current)
     {
         foreach (var (_, (virtualHost, client)) in clients.Where(one => !current().HasVirtualHost(one.Value.VirtualHost)))

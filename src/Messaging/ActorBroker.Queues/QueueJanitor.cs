@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Services;
+using ActorBroker.Queues.Coordination;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Topology;
 using ActorBroker.Services.Runtime.State;
@@ -15,6 +16,7 @@ internal sealed class QueueJanitor(QueueService service)
 
     private readonly ConcurrentDictionary<object, bool> repairing = [];
     private readonly TopicAdoption adoption = new(service.Context);
+    private readonly AbsentNodes absent = new(service.Context);
     private Dictionary<object, int> sightings = [];
     private object? adopted;
 
@@ -61,6 +63,7 @@ internal sealed class QueueJanitor(QueueService service)
     {
         var (state, isLeader, gateway) = (service.Topology.State, service.Leader.IsLeader, (IQueueGateway)service.Context.Node.Gateway!);
         var live = service.Context.LiveBrokers;
+        HashSet<int> fenced = [];
         foreach (var queue in live.Contains(service.Home.Node) ? state.Queues.Values : [])
         {
             if (queue.Home == service.Home)
@@ -72,12 +75,23 @@ internal sealed class QueueJanitor(QueueService service)
             }
             else if (queue.Home is { Node: var node } && (node == service.Home.Node || (isLeader && !live.Contains(node))))
             {
-                yield return (queue.Id, DeleteLost(queue));
+                fenced.Add(node);
+                if (node == service.Home.Node || absent.IsLost(node))
+                {
+                    yield return (queue.Id, DeleteLost(queue));
+                }
             }
             else if (isLeader && queue.Topic is { } topic && gateway.Inspect(topic) is null)
             {
                 yield return (topic, Recreate(queue));
             }
+        }
+
+        fenced.Remove(service.Home.Node);
+        absent.Watch(fenced);
+        foreach (var queue in service.Shared.ExclusiveQueues.Values.Where(queue => !state.Contains(queue)))
+        {
+            yield return (queue.Id, Disconnect(queue));
         }
 
         foreach (var topic in isLeader ? state.Removals : [])
@@ -87,6 +101,14 @@ internal sealed class QueueJanitor(QueueService service)
     }
 
     private Func<Task> Delete(QueueDefinition queue) => () => service.Outlets.Queues.ForgetAsync(queue);
+
+    /// <summary>Clients declare an exclusive queue again only when they recover their connection.</summary>
+    private Func<Task> Disconnect(QueueDefinition queue) => () =>
+    {
+        service.Shared.ExclusiveQueues.TryRemove(queue.Id, out _);
+        service.Clients.Disconnect(queue.Connection!.Value, $"the exclusive {queue.Name.AsQueue} was lost while it was unavailable");
+        return Task.CompletedTask;
+    };
 
     private Func<Task> DeleteLost(QueueDefinition queue) => () =>
     {

@@ -4,7 +4,7 @@ using ActorBroker.Replicas.Partitions;
 
 namespace ActorBroker.Node.Gateway;
 
-internal sealed partial class NodeGateway : IQueueGateway
+internal sealed partial class NodeGateway : IQueueGateway, IPeerProbe
 {
     public bool MayBeFenced => options.Cluster.IsClustered && current()?.Broker.Cluster.MayBeReplaced != false;
 
@@ -25,6 +25,9 @@ internal sealed partial class NodeGateway : IQueueGateway
 
     public Task<Stream> OpenPeerAsync(int nodeId, string service, CancellationToken cancellation) =>
         OpenTunnelAsync(new NodeId(nodeId), TunnelHeader.EncodePeer(service), cancellation);
+
+    public async Task<bool> HasExitedAsync(int nodeId, string service, CancellationToken cancellation) =>
+        await Target.Peers.HasExitedAsync(new NodeId(nodeId), TunnelHeader.EncodePeer(service), cancellation).ConfigureAwait(false);
 
     public int RecordQuota(CallerIdentity caller, string clientId, bool isProduce, long bytes) =>
         caller.IsNode ? 0 : current()?.Host.RecordQuota(caller.Principal, clientId, isProduce, bytes) ?? 0;

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using ActorBroker.Links;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
@@ -27,6 +28,27 @@ internal sealed class PeerTunnels(LinkNetwork? links, ClusterState cluster, Func
             known = current;
         });
         return this;
+    }
+
+    /// <summary>Tries to open a tunnel to a broker even if it is fenced, and returns whether its address is dead.</summary>
+    public async Task<bool> HasExitedAsync(NodeId node, byte[] header, CancellationToken cancellation)
+    {
+        if (links is null || cluster.Image.Brokers.GetValueOrDefault(node)?.EndpointOf(InternalListeners.Tunnels) is not { } endpoint)
+        {
+            return true;
+        }
+
+        try
+        {
+            var address = new HostPort(endpoint.Host, endpoint.Port);
+            using var tunnel = await links.Tunnels.OpenAsync(node, address, header, cancellation).ConfigureAwait(false);
+            return false;
+        }
+        catch (IOException error)
+        {
+            return (error.InnerException as SocketException)?.SocketErrorCode
+                is SocketError.ConnectionRefused or SocketError.HostNotFound or SocketError.HostUnreachable;
+        }
     }
 
     /// <exception cref="IOException">The node is unknown or unreachable, or accepts no tunnels.</exception>

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using ActorBroker.Model.Options;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Coordination;
+using ActorBroker.Queues.Topology;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Queues.Hosting;
@@ -29,6 +31,9 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
 
     /// <summary>Gets the footprint of the messages in this node's transient queues.</summary>
     public long TransientBytes => Volatile.Read(ref transientBytes);
+
+    /// <summary>Gets this node's exclusive queues, until they retire. One that disappears otherwise has been lost.</summary>
+    public ConcurrentDictionary<Guid, QueueDefinition> ExclusiveQueues { get; } = [];
 
     public QueueTotals Totals { get; } = new();
 
