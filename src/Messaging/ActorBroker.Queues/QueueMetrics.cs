@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime;
 
 namespace ActorBroker.Queues;
 
@@ -62,6 +63,7 @@ internal sealed class QueueMetrics(QueueService service)
         QueueCounter("acknowledged", static stats => stats.Counters.Acknowledged, "Messages acknowledged, by queue");
         QueueCounter("dropped", static stats => stats.Counters.Dropped, "Messages dropped, by queue");
         service.Context.ReportProblems("queues", FindProblems);
+        service.Context.ReportProblems(HealthBoard.AdviceCheck, () => Policies.FindUntyped(service.Topology.State));
 
         void Total(string name, Func<QueueCounters, long> read, string description) =>
             meter.CreateObservableCounter($"actorbroker.queues.{name}", () => read(service.Shared.Totals.Read()), description: description);

@@ -42,6 +42,12 @@ internal static partial class ServiceChecks
             return Finding.Problem(text, $"Check the queue with actorbroker queues --describe, and see {logs}") with { Reporters = nodes };
         }
 
+        if (PolicyProblem().Match(problem) is { Success: true, Groups: [_, { Value: var policy }] })
+        {
+            const string advice = "Set the policy again: unchanged to exempt those queues, or without that key to include them";
+            return Finding.Warning(policy, advice) with { Reporters = nodes };
+        }
+
         if (MqttProblem().Match(problem) is { Success: true, Groups: [_, { Value: var detail }] } && MqttChecks.Of(detail) is { } finding)
         {
             return finding with { Reporters = nodes };
@@ -62,6 +68,9 @@ internal static partial class ServiceChecks
 
     [GeneratedRegex(@"^the queues service is unhealthy: (queue '.*)$")]
     private static partial Regex QueueProblem();
+
+    [GeneratedRegex("^the queues service is unhealthy: (policy '.*)$")]
+    private static partial Regex PolicyProblem();
 
     [GeneratedRegex("^the mqtt service is unhealthy: (.*)$")]
     private static partial Regex MqttProblem();

@@ -11,6 +11,9 @@ internal sealed class HealthBoard
     /// <summary>The check that reports <see cref="INodeService.Problem"/>.</summary>
     public const string StateCheck = "state";
 
+    /// <summary>The check whose findings are for <c>doctor</c>, and do not make a service unhealthy.</summary>
+    public const string AdviceCheck = "advice";
+
     private ImmutableList<Probe> probes = [];
 
     /// <summary>Adds a check until the token is canceled.</summary>
@@ -27,8 +30,11 @@ internal sealed class HealthBoard
     }
 
     /// <summary>Runs the checks of one part, or of all parts.</summary>
-    public IReadOnlyList<HealthFinding> Read(string? part = null) =>
-        [.. Volatile.Read(ref probes).Where(probe => part is null || probe.Part == part).SelectMany(Run)];
+    public IReadOnlyList<HealthFinding> Read(string? part = null, bool includesAdvice = false) =>
+    [
+        .. Volatile.Read(ref probes).Where(probe => (part is null || probe.Part == part) && (includesAdvice || probe.Check != AdviceCheck))
+            .SelectMany(Run),
+    ];
 
     private static HealthFinding[] Run(Probe probe)
     {

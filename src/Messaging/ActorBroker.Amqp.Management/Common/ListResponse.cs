@@ -95,7 +95,9 @@ internal static class ListResponse
         try
         {
             return call.QueryFlag("use_regex")
-                ? new Regex(wanted, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.NonBacktracking).IsMatch
+                ? new Regex(
+                    PcrePattern.Translate(wanted), RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.NonBacktracking)
+                    .IsMatch
                 : name => name.Contains(wanted, StringComparison.OrdinalIgnoreCase);
         }
         catch (Exception error) when (error is ArgumentException or NotSupportedException)

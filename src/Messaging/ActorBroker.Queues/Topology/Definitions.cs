@@ -73,7 +73,10 @@ internal sealed record QueueDefinition(
     public bool IsStream => Arguments[QueueArguments.Type] is "stream";
 
     [JsonIgnore]
-    public string Type => IsQuorum ? "quorum" : IsStream ? "stream" : "classic";
+    public QueueKind Kind => QueueKind.Of(this);
+
+    [JsonIgnore]
+    public string Type => Kind.Type;
 
     /// <summary>Returns the owner of the queue's topic.</summary>
     public TopicOwner ToOwner() => Bus is { } entity ? TopicOwner.Entity(entity.Path)
@@ -122,6 +125,10 @@ internal sealed record BindingOwner(string Principal, string Groups, string Addr
 /// <param name="ApplyTo">One of <see cref="Policies.Targets"/>.</param>
 internal sealed record PolicyDefinition(EntityName Name, string Pattern, string ApplyTo, long Priority, FieldTable Settings) : Definition
 {
+    /// <summary>Gets whether RabbitMQ's rules for queue types and patterns apply. A policy from release 0.5.0 keeps its effect.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsTyped { get; init; }
+
     public override string GetKey() => KeyOf("policy", Name.VirtualHost, Name.Name);
 }
 

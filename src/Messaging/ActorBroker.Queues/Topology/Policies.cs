@@ -32,7 +32,7 @@ internal static class Policies
     {
         var problem = !Targets.Contains(policy.ApplyTo) ? $"apply-to must be one of {string.Join(", ", Targets)}"
             : policy.Settings.Count == 0 ? "its definition is empty"
-            : PatternOf(policy) is null ? $"'{policy.Pattern}' is not a valid regular expression"
+            : PatternOf(policy with { IsTyped = true }) is null ? $"'{policy.Pattern}' is not a valid regular expression"
             : policy.Settings.Fields.Select(static field => FindProblem(field.Key, field.Value))
                 .FirstOrDefault(static found => found is not null);
         if (problem is not null)
@@ -44,16 +44,37 @@ internal static class Policies
     public static bool IsImplemented(string key) => QueueKeys.Contains(key) || key == Exchanges.AlternateArgument || Hints.Contains(key);
 
     public static PolicyDefinition? Find(ImmutableDictionary<EntityName, PolicyDefinition> policies, QueueDefinition queue) =>
-        queue.Bus is not null ? null : Find(policies, queue.Name, "queues", queue.IsStream ? "streams" : $"{queue.Type}_queues");
+        queue.Kind is { PolicyTarget: { } type } kind ? Find(policies, queue.Name, "queues", type, kind.UnsupportedPolicyKeys) : null;
 
     public static PolicyDefinition? Find(ImmutableDictionary<EntityName, PolicyDefinition> policies, ExchangeDefinition exchange) =>
-        Find(policies, exchange.Name, "exchanges", "exchanges");
+        Find(policies, exchange.Name, "exchanges", "exchanges", []);
+
+    /// <summary>Returns the values that a queue's argument and its policy give a setting, in the order of their precedence.</summary>
+    public static object?[] ValuesOf(string argument, QueueDefinition queue, PolicyDefinition? policy)
+    {
+        // A policy's keys have no prefix.
+        var value = policy?.Settings[argument[2..]];
+        var overrides = value is not null && policy!.IsTyped && queue.Kind.OverriddenArguments.Contains(argument);
+
+        // Only quorum queues let a policy override their overflow, and RabbitMQ's treat this value as the default.
+        return overrides ? [value is "reject-publish-dlx" ? "drop-head" : value] : [queue.Arguments[argument], value];
+    }
+
+    /// <summary>Describes the policies from release 0.5.0 that apply to a queue whose type RabbitMQ would exempt.</summary>
+    public static IEnumerable<string> FindUntyped(TopologyState state) => (
+        from queue in state.AllPolicies.Values.All(static policy => policy.IsTyped) ? [] : state.Queues.Values
+        let policy = Find(state.AllPolicies, queue)
+        let key = Array.Find(queue.Kind.UnsupportedPolicyKeys, key => policy?.Settings[key] is not null)
+        where key is not null
+        select $"policy '{policy.Name.Name}' in vhost '{policy.Name.VirtualHost}' is from an earlier release, so it applies to "
+            + $"{queue.Type} queues although they do not support {key}").Distinct();
 
     private static PolicyDefinition? Find(
-        ImmutableDictionary<EntityName, PolicyDefinition> policies, EntityName name, string kind, string type) =>
+        ImmutableDictionary<EntityName, PolicyDefinition> policies, EntityName name, string kind, string type, string[] unsupported) =>
         policies.IsEmpty ? null : policies.Values
             .Where(policy => policy.Name.VirtualHost == name.VirtualHost
-                && (policy.ApplyTo is "all" || policy.ApplyTo == kind || policy.ApplyTo == type))
+                && (policy.ApplyTo is "all" || policy.ApplyTo == kind || policy.ApplyTo == type)
+                && !(policy.IsTyped && Array.Exists(unsupported, key => policy.Settings[key] is not null)))
             .OrderByDescending(static policy => policy.Priority).ThenBy(static policy => policy.Name.Name, StringComparer.Ordinal)
             .FirstOrDefault(policy => Matches(policy, name.Name));
 
@@ -80,7 +101,7 @@ internal static class Policies
     {
         try
         {
-            Patterns.AddOrUpdate(policy, new(policy.Pattern, RegexOptions.CultureInvariant | RegexOptions.NonBacktracking));
+            Patterns.AddOrUpdate(policy, new(TextOf(policy), RegexOptions.CultureInvariant | RegexOptions.NonBacktracking));
         }
         catch (NotSupportedException)
         {
@@ -97,11 +118,13 @@ internal static class Policies
         }
     }
 
+    private static string TextOf(PolicyDefinition policy) => policy.IsTyped ? PcrePattern.Translate(policy.Pattern) : policy.Pattern;
+
     private static Regex? PatternOf(PolicyDefinition policy)
     {
         try
         {
-            return Patterns.GetValue(policy, static one => new Regex(one.Pattern, RegexOptions.CultureInvariant, MatchTimeout));
+            return Patterns.GetValue(policy, static one => new Regex(TextOf(one), RegexOptions.CultureInvariant, MatchTimeout));
         }
         catch (ArgumentException)
         {

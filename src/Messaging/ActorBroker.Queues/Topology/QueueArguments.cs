@@ -46,15 +46,12 @@ internal static class QueueArguments
             throw QueueException.Invalid($"invalid arg '{DeadLetterRoutingKey}' for {name}: routing_key_but_no_dlx_defined");
         }
 
-        var unsupported = queue.IsStream ? StreamArguments.Unsupported
-            : queue.IsQuorum ? [MaxPriority, .. StreamArguments.Exclusive]
-            : [DeliveryLimit, DeadLetterStrategy, .. StreamArguments.Exclusive];
-        if (Array.Find(unsupported, key => arguments[key] is not null) is { } argument)
+        if (Array.Find(queue.Kind.UnsupportedArguments, key => arguments[key] is not null) is { } argument)
         {
             throw QueueException.Invalid($"invalid arg '{argument}' for {name} of queue type rabbit_{queue.Type}_queue");
         }
 
-        if ((queue.IsQuorum || queue.IsStream) && (queue.IsAutoDelete ? "auto-delete" : queue.Connection is not null ? "exclusive-owner"
+        if (queue.Kind.MustBeDurable && (queue.IsAutoDelete ? "auto-delete" : queue.Connection is not null ? "exclusive-owner"
             : queue.IsDurable ? null : "non-durable") is { } property)
         {
             throw QueueException.Invalid($"invalid property '{property}' for {name}");

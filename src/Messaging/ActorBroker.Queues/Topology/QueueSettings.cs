@@ -47,11 +47,12 @@ internal sealed record QueueSettings
 
     public static QueueSettings Of(QueueDefinition queue, PolicyDefinition? policy)
     {
-        var (arguments, defaults) = (queue.Arguments, policy?.Settings ?? FieldTable.Empty);
+        var arguments = queue.Arguments;
+        var isQuorum = queue.Kind == QueueKind.Quorum;
         var limits = Integers(QueueArguments.DeliveryLimit).ToList();
         return new()
         {
-            IsQuorum = queue.IsQuorum,
+            IsQuorum = isQuorum,
             MaxPriority = (byte)(FieldTable.AsInteger(arguments[QueueArguments.MaxPriority]) ?? 0),
             HasSingleActiveConsumer = arguments[SingleActiveConsumer] is true,
             MessageTtlMs = Integers(MessageTtl).Min(),
@@ -64,17 +65,16 @@ internal sealed record QueueSettings
                 "reject-publish-dlx" => OverflowMode.RejectAndDeadLetter,
                 _ => OverflowMode.DropHead,
             },
-            DeliveryLimit = !queue.IsQuorum ? null : limits is [] ? QuorumDeliveryLimit : limits.Where(static limit => limit >= 0).Min(),
+            DeliveryLimit = !isQuorum ? null : limits is [] ? QuorumDeliveryLimit : limits.Where(static limit => limit >= 0).Min(),
             DeadLetterExchange = Text(QueueArguments.DeadLetterExchange),
             DeadLetterRoutingKey = Text(QueueArguments.DeadLetterRoutingKey),
-            RetainsDeadLetters = queue.IsQuorum && Text(DeadLetterStrategy) == "at-least-once",
+            RetainsDeadLetters = isQuorum && Text(DeadLetterStrategy) == "at-least-once",
             ConsumerTimeoutMs = Integers(ConsumerTimeout).Min(),
         };
 
-        // A policy's keys have no prefix.
-        string? Text(string name) => (arguments[name] ?? defaults[name[2..]]) as string;
+        string? Text(string name) => Policies.ValuesOf(name, queue, policy).OfType<string>().FirstOrDefault();
 
         IEnumerable<long?> Integers(string name) =>
-            new[] { arguments[name], defaults[name[2..]] }.Select(FieldTable.AsInteger).Where(static number => number is not null);
+            Policies.ValuesOf(name, queue, policy).Select(FieldTable.AsInteger).Where(static number => number is not null);
     }
 }

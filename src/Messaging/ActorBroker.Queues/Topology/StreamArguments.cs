@@ -27,12 +27,12 @@ internal static class StreamArguments
             ? (long)Math.Min(long.MaxValue / 2, 1000.0 * count * ((int[])[365 * 86_400, 30 * 86_400, 86_400, 3600, 60, 1])[unit])
             : null;
 
-    /// <summary>Returns the retention settings of a stream's topic. The lower of an argument and a policy's key applies.</summary>
+    /// <summary>Returns the retention settings of a stream's topic.</summary>
     public static Dictionary<string, string> RetentionOf(QueueDefinition stream, PolicyDefinition? policy)
     {
         return new() { ["retention.ms"] = Limit(MaxAge, ParseAge), ["retention.bytes"] = Limit(MaxLengthBytes, FieldTable.AsInteger) };
 
         string Limit(string name, Func<object?, long?> parse) =>
-            (new[] { stream.Arguments[name], policy?.Settings[name[2..]] }.Min(parse) ?? -1).ToString(CultureInfo.InvariantCulture);
+            (Policies.ValuesOf(name, stream, policy).Min(parse) ?? -1).ToString(CultureInfo.InvariantCulture);
     }
 }

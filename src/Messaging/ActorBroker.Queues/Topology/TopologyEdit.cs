@@ -57,6 +57,7 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
                 break;
             case PolicyDefinition policy:
                 RequireHost(policy.Name.VirtualHost);
+                policy = policy with { IsTyped = true };
                 Policies.Validate(policy);
                 CheckLimit(!State.AllPolicies.ContainsKey(policy.Name), State.AllPolicies.Count, limits.MaxExchanges, "exchanges");
                 Put(policy);

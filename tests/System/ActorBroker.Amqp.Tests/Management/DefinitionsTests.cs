@@ -51,7 +51,7 @@ public sealed class DefinitionsTests(AmqpClusters clusters)
             ],
             Rows(first["skipped"], "kind", "name"));
         Assert.DoesNotContain("secret", first.ToJsonString());
-        Assert.Equal(["billing quorum ha", "mail classic ha"], Rows(await api.GetAsync("queues/@"), "name", "type", "policy"));
+        Assert.Equal(["billing quorum ", "mail classic ha"], Rows(await api.GetAsync("queues/@"), "name", "type", "policy"));
         Assert.True(await api.PublishAsync("order.paid", "x", "amq.topic"));
     }
 

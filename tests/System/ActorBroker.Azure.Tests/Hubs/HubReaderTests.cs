@@ -57,8 +57,9 @@ public sealed class HubReaderTests(AzureClusters clusters)
         await using var hub = await CreateAsync(clusters.Single);
         var admin = clusters.Single.Kafka.Admin;
         await hub.SendAsync("a", "b");
+        var slowCommits = clusters.Single.Kafka.Faults.Delay(ActorBroker.Protocol.ApiKey.OffsetCommit, TimeSpan.FromMilliseconds(300));
         await TakeAsync(hub.Receiver(), 2);
-        await Eventually.Holds(async () => await admin.ListGroupOffsetsAsync($"_actorbroker-queues-hub-$default/{hub.Name}") is [_]);
+        slowCommits.Stop();
 
         (await admin.DeleteTopicsAsync([hub.Name]))[0].ThrowIfFailed();
         (await admin.CreateTopicsAsync([new NewTopic(hub.Name, 1)]))[0].ThrowIfFailed();
