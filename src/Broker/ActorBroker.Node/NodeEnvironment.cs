@@ -26,6 +26,9 @@ public sealed record NodeEnvironment
     /// <summary>Gets the source of <see cref="Status.NodeReport.ServiceProblems"/>; null if the process hosts no services.</summary>
     internal Func<IReadOnlyList<string>>? ServiceProblems { get; init; }
 
+    /// <summary>Gets the source of the services' part of the actor tree; null if the process hosts no services.</summary>
+    internal Func<string>? DescribeServiceActors { get; init; }
+
     /// <summary>Gets the handler that takes ownership of channels from other nodes' services. It must not block.</summary>
     internal Action<Stream>? AcceptServiceChannel { get; init; }
 

@@ -135,7 +135,7 @@ internal sealed class NodeIncarnation : IDisposable
         BrokerOptions options, NodeEnvironment environment, ILogger logger, NodeWorkers workers, Func<NodeEnding> ending) =>
         new(options, environment, logger, workers, ending);
 
-    public string DescribeActors() => actors is { } system ? ActorTree.Print(system) : "";
+    public string DescribeActors() => actors is { } system ? ActorTree.Print(system) + environment.DescribeServiceActors?.Invoke() : "";
 
     /// <summary>Runs until it is asked to stop.</summary>
     /// <param name="ready">Called when the node serves.</param>

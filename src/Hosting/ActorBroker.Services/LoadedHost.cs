@@ -5,6 +5,7 @@ using ActorBroker.Http.Hosting;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues;
+using ActorBroker.Services.Actors;
 using ActorBroker.Services.Runtime.Hosting;
 using ActorBroker.Services.Runtime.Listeners;
 using ActorBroker.WebConsole.Hosting;
@@ -20,6 +21,7 @@ internal sealed class LoadedHost : IAsyncDisposable
 {
     private readonly Lock gate = new();
     private readonly Dictionary<string, ProtocolHost> protocols = [];
+    private readonly ServiceActors actors = new();
     private readonly ServiceEntry[] catalog;
     private readonly ServiceHost services;
     private LoadedHttp? http;
@@ -32,6 +34,7 @@ internal sealed class LoadedHost : IAsyncDisposable
         var factories = catalog.Select(entry => (entry.Name, (Func<INodeService>)(() => (INodeService)entry.Create(owner.FindNode))));
         services = new ServiceHost(new ServiceNode(owner.Options, owner.Catalog, owner.Time, owner.FindNode), factories, loggers)
         {
+            Actors = actors,
             Transport = (service, node, call, cancellation) => Http.CallAsync(service, node, call, cancellation),
         };
         SchemaValidator = new RegistryValidator(services);
@@ -63,6 +66,9 @@ internal sealed class LoadedHost : IAsyncDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     public IReadOnlyList<string> GetProblems() =>
         [.. services.Health.Read().Where(static finding => finding.Part != HealthBoard.NodePart).Select(static finding => finding.Text)];
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public string DescribeActors() => actors.Describe();
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public Task ServeAsync(Socket connection, ServicePort port)
@@ -158,6 +164,7 @@ internal sealed class LoadedHost : IAsyncDisposable
 
         await (http?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         await services.DisposeAsync().ConfigureAwait(false);
+        await actors.DisposeAsync().ConfigureAwait(false);
         foreach (var protocol in protocols.Values)
         {
             protocol.Dispose();

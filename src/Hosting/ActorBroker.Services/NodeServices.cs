@@ -85,6 +85,7 @@ internal sealed class NodeServices : IAsyncDisposable
         AcceptPeerChannel = (service, channel) => _ = UseHostAsync(loaded => loaded.ServePeerAsync(service, channel), channel),
         SchemaValidator = Options.Registry.Enabled ? new LazySchemaValidator(use => UseHostAsync(use, null)) : null,
         FindQueue = FindQueueAsync,
+        DescribeServiceActors = () => host is { IsCompletedSuccessfully: true } running ? running.Result.DescribeActors() : "",
         Services = new(Array.ConvertAll(services, static service => service.Name), ListInventoryAsync),
         ServiceProblems = () => host is { IsCompletedSuccessfully: true } loaded
             ? loaded.Result.GetProblems()

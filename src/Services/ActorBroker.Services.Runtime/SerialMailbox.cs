@@ -1,90 +1,22 @@
 namespace ActorBroker.Services.Runtime;
 
-/// <summary>Runs work one item at a time, on the thread pool.</summary>
-/// <remarks>An <c>await</c> without <c>ConfigureAwait(false)</c> continues in the mailbox, so its owner needs no locks.</remarks>
-/// <param name="endTurn">Runs after the items that were waiting together, so that their effects are batched.</param>
-/// <param name="fail">Gets the exception of an item or of the turn's end.</param>
-internal sealed class SerialMailbox(Action endTurn, Action<Exception> fail) : SynchronizationContext, IThreadPoolWorkItem
+/// <summary>Runs the work of one actor or connection, an item at a time, so that it needs no locks. This class is thread-safe.</summary>
+/// <remarks>A turn consists of the items that were waiting together. Its owner batches their effects at the end of the turn.</remarks>
+internal abstract class SerialMailbox : SynchronizationContext
 {
-    private readonly Lock gate = new();
-    private List<Action> waiting = [];
-    private List<Action> running = [];
-    private bool isScheduled;
-    private bool isWanted;
+    /// <summary>Gets or sets whether an <c>await</c> without <c>ConfigureAwait(false)</c> continues in the mailbox.</summary>
+    public bool ResumesAwaits { get; set; }
 
-    /// <summary>Queues an item, or only a turn if it is null. Any thread may call it.</summary>
-    public void Post(Action? item = null)
-    {
-        if (Add(item))
-        {
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        }
-    }
+    /// <summary>Queues an item, or only a turn if it is null.</summary>
+    public abstract void Post(Action? item = null);
 
     public override void Post(SendOrPostCallback d, object? state) => Post(() => d(state));
 
-    /// <summary>Runs an item on the calling thread if the mailbox is idle, and queues it otherwise.</summary>
-    public void Dispatch(Action item)
+    /// <summary>Queues an item, and may run it on the calling thread if the mailbox is idle. The caller must not hold a lock.</summary>
+    public virtual void Dispatch(Action item) => Post(item);
+
+    /// <summary>Stops the mailbox after the items that are waiting. Later ones may be dropped.</summary>
+    public virtual void Stop()
     {
-        if (Add(item))
-        {
-            Execute();
-        }
-    }
-
-    public void Execute()
-    {
-        lock (gate)
-        {
-            (running, waiting, isWanted) = (waiting, running, false);
-        }
-
-        var outer = Current;
-        SetSynchronizationContext(this);
-        foreach (var item in running)
-        {
-            Run(item);
-        }
-
-        running.Clear();
-        Run(endTurn);
-        SetSynchronizationContext(outer);
-        lock (gate)
-        {
-            if (!(isScheduled = isWanted))
-            {
-                return;
-            }
-        }
-
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-    }
-
-    /// <returns>Whether the caller must start a turn.</returns>
-    private bool Add(Action? item)
-    {
-        lock (gate)
-        {
-            if (item is not null)
-            {
-                waiting.Add(item);
-            }
-
-            var wasIdle = !isScheduled;
-            isScheduled = isWanted = true;
-            return wasIdle;
-        }
-    }
-
-    private void Run(Action item)
-    {
-        try
-        {
-            item();
-        }
-        catch (Exception error)
-        {
-            fail(error);
-        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Inventories;
@@ -36,6 +37,10 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
     public Inventory Inventory { get; } = Inventory.Of(node.Options);
 
     public ServiceDormancy Dormancy { get; init; } = new(name, node);
+
+    /// <summary>Gets the host of the service's actors. The service must stop those that it spawns.</summary>
+    [AllowNull]
+    public IActorHost Actors { get => field ?? throw new NotSupportedException("These services do not run in a node."); init; }
 
     public ILoggerFactory Loggers => loggers;
 

@@ -87,7 +87,7 @@ public sealed class RoomReferencesTests
             "Streams", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol",
         ],
         ["Services"] = ["Services.Runtime", "Queues", "Amqp", "Azure", "Azure.Administration", "Amqp.Management", "Mqtt", "Sql",
-            "Backup.Remote",
+            "Backup.Remote", "Engine", "Akka",
             "Connect", "SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client",
             "Client.Serdes", "Model", "Records"],
         ["Console"] =

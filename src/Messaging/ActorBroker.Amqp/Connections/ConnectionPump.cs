@@ -1,6 +1,7 @@
 using System.Buffers;
 using ActorBroker.Amqp.Channels;
 using ActorBroker.Amqp.Wire;
+using ActorBroker.Services.Runtime.Connections;
 
 namespace ActorBroker.Amqp.Connections;
 
@@ -12,7 +13,7 @@ internal sealed class ConnectionPump
     private const int ReadBytes = 128 * 1024;
 
     private readonly Stream stream;
-    private readonly SerialMailbox mailbox;
+    private readonly ConnectionMailbox mailbox;
     private readonly IPumpedConnection connection;
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Action onRead;
@@ -29,7 +30,7 @@ internal sealed class ConnectionPump
 
     public ConnectionPump(Stream stream, Func<SerialMailbox, IPumpedConnection> create)
     {
-        mailbox = new(EndTurn, error => connection!.Fail(error));
+        mailbox = new(EndTurn, error => connection!.Fail(error)) { ResumesAwaits = true };
         (this.stream, connection, onRead) = (stream, create(mailbox), OnRead);
         onTick = () => connection.Tick(TickMs);
     }

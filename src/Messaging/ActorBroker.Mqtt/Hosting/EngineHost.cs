@@ -3,6 +3,7 @@ using ActorBroker.Mqtt.Engine;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Wire;
 using ActorBroker.Services.Runtime;
+using ActorBroker.Services.Runtime.Connections;
 using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Mqtt.Hosting;
@@ -19,7 +20,7 @@ internal sealed class EngineHost : IAsyncDisposable
     private readonly TaskCompletionSource failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PortWrites writes = new();
     private readonly ServiceContext context;
-    private readonly SerialMailbox mailbox;
+    private readonly ConnectionMailbox mailbox;
     private readonly KafkaMessageLogs logs;
     private readonly MqttEngine engine;
     private readonly CancellationToken stopped;
@@ -27,7 +28,7 @@ internal sealed class EngineHost : IAsyncDisposable
 
     public EngineHost(ServiceContext context)
     {
-        (this.context, stopped, mailbox) = (context, stopping.Token, new(EndTurn, Fail));
+        (this.context, stopped, mailbox) = (context, stopping.Token, new(EndTurn, Fail) { ResumesAwaits = true });
         logs = new(context, stopped);
         Cluster = new(context, mailbox, logs, channel => engine!.Accept(channel), stopped);
         var logger = context.Loggers.CreateLogger(MqttTrace.Category);

@@ -6,13 +6,14 @@ using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.Hosting;
 
-/// <summary>The life cycle of a queue on the node that leads it: loading, channels, and the end. This class is thread-safe.</summary>
+/// <summary>The actor of a queue on the node that leads it: loading, channels, and the end. This class is thread-safe.</summary>
 /// <remarks>A failure stops the host and ends its channels. Their clients then open a new host from what is stored.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The mailbox is disposed when the host stops.")]
 internal sealed class QueueHost
 {
     private readonly HostServices services;
     private readonly ILeaderLog? log;
+    private readonly SerialMailbox actor;
     private readonly QueueMailbox mailbox;
     private readonly SchemaGate schemas;
     private readonly List<HostChannel> channels = [];
@@ -21,6 +22,7 @@ internal sealed class QueueHost
     private volatile string? stopReason;
     private volatile bool isRetired;
     private volatile bool needsMaintenance;
+    private bool isReleased;
     private bool hasWorked;
     private bool isMaintenance;
 
@@ -28,9 +30,10 @@ internal sealed class QueueHost
     public QueueHost(HostServices services, QueueDefinition queue, ILeaderLog? log)
     {
         (this.services, Queue, this.log) = (services, queue, log);
-        mailbox = new(services.Context.Time, EndTurn, Fail);
+        actor = services.Context.Actors.Spawn(queue.Name.AsQueue, EndTurn, Fail);
+        mailbox = new(actor, services.Context.Time);
         schemas = new(services, mailbox, queue, Receive);
-        _ = Task.Run(LoadAsync);
+        mailbox.Post(() => _ = LoadAsync());
     }
 
     public QueueDefinition Queue { get; }
@@ -83,7 +86,12 @@ internal sealed class QueueHost
         }
     }
 
-    public void Stop(string reason) => mailbox.Post(() => StopNow(reason));
+    /// <summary>Stops the queue, and after its last write the actor. No channel may be attached afterwards.</summary>
+    public void Stop(string reason) => mailbox.Post(() =>
+    {
+        isReleased = true;
+        StopNow(reason);
+    });
 
     private async Task LoadAsync()
     {
@@ -130,6 +138,11 @@ internal sealed class QueueHost
 
     private void EndTurn()
     {
+        if (isReleased && closed.Task.IsCompleted)
+        {
+            actor.Stop();
+        }
+
         if (log?.IsServing == false)
         {
             StopNow("its leader has changed");
@@ -203,9 +216,24 @@ internal sealed class QueueHost
         }
 
         channels.Clear();
-        (active?.CloseAsync() ?? Task.CompletedTask).ContinueWith(_ => closed.SetResult(), TaskScheduler.Default);
+        _ = CloseAsync(active);
         active = null;
         log?.Dispose();
         mailbox.Dispose();
+    }
+
+    private async Task CloseAsync(IActiveQueue? last)
+    {
+        try
+        {
+            await (last?.CloseAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        }
+        catch (Exception error)
+        {
+            QueueTrace.QueueStopped(services.Logger, Queue.Name.AsQueue, error.Message);
+        }
+
+        closed.SetResult();
+        mailbox.Post();
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Model.Services;
+using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
@@ -17,6 +18,11 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
 
     private readonly ConcurrentDictionary<Guid, QueueHost> hosts = [];
     private readonly Lock gate = new();
+
+    /// <summary>Ends the channels of queues that do not run here. A client opens its channel under a lock.</summary>
+    private readonly SerialMailbox refusals = services.Context.Actors.Spawn(
+        "absent queues", static () => { }, error => QueueTrace.QueueFailed(services.Logger, "queue of another node", error));
+
     private object? policies;
 
     public IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Active =>
@@ -55,14 +61,17 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
     public IPeerPort? Accept(IPeerPort client, OpenQueue request)
     {
         var queue = services.Topology.State.Queues.GetValueOrDefault(request.Name);
-        if (queue?.Id == request.Queue && Open(queue) is { } host)
+        lock (gate)
         {
-            return host.Attach(client);
+            if (queue?.Id == request.Queue && Open(queue) is { } host)
+            {
+                return host.Attach(client);
+            }
         }
 
         var isLost = queue?.Home is { } other && other != home;
-        _ = Task.Run(
-            () => client.Send(new ChannelEnded(isLost ? "its node has restarted" : $"node {home.Node} is not its leader", isLost)));
+        var reason = isLost ? "its node has restarted" : $"node {home.Node} is not its leader";
+        refusals.Post(() => client.Send(new ChannelEnded(reason, isLost)));
         return null;
     }
 
@@ -77,8 +86,11 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
             var exists = services.Topology.State.Contains(host.Queue);
             if (!exists || host.IsReplaceable)
             {
-                host.Stop("it was deleted");
-                hosts.TryRemove(KeyValuePair.Create(id, host));
+                lock (gate)
+                {
+                    host.Stop("it was deleted");
+                    hosts.TryRemove(KeyValuePair.Create(id, host));
+                }
             }
             else if (host.IsRetired)
             {
@@ -105,6 +117,7 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
     {
         lock (gate)
         {
+            refusals.Stop();
             return Task.WhenAll(hosts.Values.Select(static host =>
             {
                 host.Stop("the node is stopping");
@@ -133,7 +146,13 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
             }
 
             var log = queue.Topic is null ? null : Gateway.OpenLog(queue.Topic);
-            return log is null && queue.Home != home ? null : hosts[queue.Id] = new(services, queue, log);
+            if (log is null && queue.Home != home)
+            {
+                return null;
+            }
+
+            host?.Stop("it was replaced");
+            return hosts[queue.Id] = new(services, queue, log);
         }
     }
 }

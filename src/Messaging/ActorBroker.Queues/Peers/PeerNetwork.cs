@@ -13,12 +13,17 @@ internal sealed class PeerNetwork(ServiceContext context, ILogger logger, Func<I
     private readonly Dictionary<int, PeerLink> outgoing = [];
     private readonly ConcurrentDictionary<PeerLink, bool> links = [];
 
+    /// <summary>Gets a simulation's replacement for <see cref="Open"/> towards other nodes; null to use the cluster's tunnels.</summary>
+    public Func<int, PeerMessage, IPeerPort, IPeerPort?>? Remote { get; init; }
+
     /// <summary>
     /// Returns the channel's port; null if this node has already responded. The receiver may be called before the
     /// return.
     /// </summary>
     public IPeerPort? Open(int node, PeerMessage first, IPeerPort receiver) =>
-        node == context.NodeId ? accept(receiver, first) : LinkTo(node).Open(first, receiver);
+        node == context.NodeId ? accept(receiver, first)
+        : Remote is { } open ? open(node, first, receiver)
+        : LinkTo(node).Open(first, receiver);
 
     /// <summary>Sends a request to a node. If that is unreachable, the reply has <see cref="QueueError.Unavailable"/>.</summary>
     public Task<PeerReply> CallAsync(int node, PeerMessage request)

@@ -26,7 +26,13 @@ internal sealed class ServiceHost : IServiceDirectory, IAsyncDisposable
         {
             var supervisor = services[name] = new ServiceSupervisor(
                 name, create,
-                (lifetime, dormancy) => new(name, node, loggers, this) { Health = Health, Stopping = lifetime, Dormancy = dormancy },
+                (lifetime, dormancy) => new(name, node, loggers, this)
+                {
+                    Actors = Actors,
+                    Health = Health,
+                    Stopping = lifetime,
+                    Dormancy = dormancy,
+                },
                 node, Logger, stopping.Token);
             Health.Add(name, "restarts", () => supervisor.Problem);
         }
@@ -57,6 +63,9 @@ internal sealed class ServiceHost : IServiceDirectory, IAsyncDisposable
     public ServiceAuthenticator Authenticator { get; }
 
     public HealthBoard Health { get; } = new();
+
+    /// <summary>Gets the host of the services' actors; null outside a node.</summary>
+    public IActorHost? Actors { get; init; }
 
     /// <summary>Gets the transport of <see cref="CallAsync"/>; null outside a cluster.</summary>
     public Func<string, int, ServiceCall, CancellationToken, Task<(int Status, byte[] Body)>>? Transport { get; init; }

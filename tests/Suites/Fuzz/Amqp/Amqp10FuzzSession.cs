@@ -4,6 +4,7 @@ using ActorBroker.Amqp.Wire;
 using ActorBroker.Azure.Connections;
 using ActorBroker.Azure.Messages;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Services.Runtime.Connections;
 using Amqp.Framing;
 using Amqp.Transactions;
 
@@ -23,7 +24,7 @@ internal sealed class Amqp10FuzzSession
     private readonly Random random;
     private readonly Amqp10FrameSource source;
     private readonly AmqpFrameSource damage;
-    private readonly SerialMailbox mailbox;
+    private readonly ConnectionMailbox mailbox;
     private readonly Amqp10Connection connection;
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Dictionary<string, ClientLink> links = [];
@@ -41,7 +42,7 @@ internal sealed class Amqp10FuzzSession
 
     public Amqp10FuzzSession(ServiceContext context, int seed)
     {
-        (random, mailbox) = (new(seed), new(EndTurn, error => finished.TrySetException(error)));
+        (random, mailbox) = (new(seed), new(EndTurn, error => finished.TrySetException(error)) { ResumesAwaits = true });
         (source, damage, isDamaging) = (new(random), new(random), random.Next(3) == 0);
         var address = new IPEndPoint(IPAddress.Loopback, 1);
         var caller = context.CreateCaller(Caller.Anonymous, context.Self.Groups, address.Address);

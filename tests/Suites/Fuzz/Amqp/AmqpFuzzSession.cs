@@ -3,6 +3,7 @@ using ActorBroker.Amqp.Channels;
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Queues.Messages;
+using ActorBroker.Services.Runtime.Connections;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Fuzz.Amqp;
@@ -14,7 +15,7 @@ internal sealed class AmqpFuzzSession
 
     private readonly Random random;
     private readonly AmqpFrameSource source;
-    private readonly SerialMailbox mailbox;
+    private readonly ConnectionMailbox mailbox;
     private readonly AmqpConnection connection;
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly bool[] isOpen = new bool[Channels + 1];
@@ -26,7 +27,7 @@ internal sealed class AmqpFuzzSession
 
     public AmqpFuzzSession(ServiceContext context, ILogger logger, int seed)
     {
-        (random, mailbox) = (new(seed), new(EndTurn, error => finished.TrySetException(error)));
+        (random, mailbox) = (new(seed), new(EndTurn, error => finished.TrySetException(error)) { ResumesAwaits = true });
         source = new(random);
         var address = new IPEndPoint(IPAddress.Loopback, 1);
         var caller = context.CreateCaller(Caller.Anonymous, context.Self.Groups, address.Address);
