@@ -5,12 +5,13 @@ using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Connections;
 
 namespace ActorBroker.Queues;
 
 /// <summary>One user's operations in a virtual host, under that user's ACLs. This class is thread-safe.</summary>
 /// <remarks>Every operation fails with a <see cref="QueueException"/>.</remarks>
-internal sealed partial class QueueSession : IAsyncDisposable
+internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
 {
     private const string ReservedPrefix = "amq.";
 

@@ -1,37 +1,23 @@
-using System.Buffers;
-using ActorBroker.Amqp.Channels;
-using ActorBroker.Amqp.Wire;
-using ActorBroker.Services.Runtime.Connections;
-
 namespace ActorBroker.Amqp.Connections;
 
-/// <summary>Moves bytes between a stream and a connection's state machine. It holds no buffer while the client is idle.</summary>
+/// <summary>Gives an AMQP connection its mailbox, its ticks and its <see cref="ConnectionLoop"/>.</summary>
 internal sealed class ConnectionPump
 {
     public const int TickMs = 500;
 
     private const int ReadBytes = 128 * 1024;
 
-    private readonly Stream stream;
+    private readonly ConnectionLoop loop;
     private readonly ConnectionMailbox mailbox;
     private readonly IPumpedConnection connection;
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Action onRead;
     private readonly Action onTick;
-
-    // A read in progress owns these three.
-    private byte[] input = [];
-    private int inputLength;
-    private bool hasInputEnded;
-
-    private bool isReading;
-    private bool isWriting;
-    private bool hasUnprocessedInput;
 
     public ConnectionPump(Stream stream, Func<SerialMailbox, IPumpedConnection> create)
     {
         mailbox = new(EndTurn, error => connection!.Fail(error)) { ResumesAwaits = true };
-        (this.stream, connection, onRead) = (stream, create(mailbox), OnRead);
+        connection = create(mailbox);
+        loop = new(new(stream), mailbox, connection, idleBytes: 0, ReadBytes);
         onTick = () => connection.Tick(TickMs);
     }
 
@@ -51,120 +37,24 @@ internal sealed class ConnectionPump
 
     private void EndTurn()
     {
-        if (hasUnprocessedInput && !connection.IsBusy)
+        if (!connection.IsBusy)
         {
-            ProcessInput();
+            loop.OfferWaitingInput();
         }
 
         do
         {
             connection.EndTurn();
         }
-        while (TryWrite());
+        while (loop.TryWrite());
 
         if (connection.IsFinished)
         {
             finished.TrySetResult();
         }
-        else if (!isReading && !hasInputEnded && connection.WantsInput)
-        {
-            isReading = true;
-            _ = ReadAsync();
-        }
-    }
-
-    private async Task ReadAsync()
-    {
-        try
-        {
-            if (inputLength == 0)
-            {
-                _ = await stream.ReadAsync(Memory<byte>.Empty).ConfigureAwait(false);
-            }
-
-            if (inputLength == input.Length)
-            {
-                var larger = ArrayPool<byte>.Shared.Rent(Math.Max(ReadBytes, 2 * inputLength));
-                input.CopyTo(larger, 0);
-                ReplaceInput(larger);
-            }
-
-            var count = await stream.ReadAsync(input.AsMemory(inputLength)).ConfigureAwait(false);
-            (inputLength, hasInputEnded) = (inputLength + count, count == 0);
-        }
-        catch (Exception)
-        {
-            // TLS and sockets report a lost connection with many types of exception.
-            hasInputEnded = true;
-        }
-
-        mailbox.Dispatch(onRead);
-    }
-
-    private void OnRead()
-    {
-        isReading = false;
-        if (hasInputEnded)
-        {
-            ReplaceInput([]);
-            connection.OnInputEnded();
-        }
         else
         {
-            ProcessInput();
+            loop.Read();
         }
-    }
-
-    private void ProcessInput()
-    {
-        // After an unexpected exception, the same frames must not be executed again.
-        var received = input.AsSpan(0, inputLength);
-        (inputLength, hasUnprocessedInput) = (0, false);
-        var rest = received[connection.Receive(received)..];
-        rest.CopyTo(input);
-        (inputLength, hasUnprocessedInput) = (rest.Length, connection.IsBusy);
-        if (rest.IsEmpty)
-        {
-            ReplaceInput([]);
-        }
-    }
-
-    private void ReplaceInput(byte[] next)
-    {
-        if (input.Length > 0)
-        {
-            ArrayPool<byte>.Shared.Return(input);
-        }
-
-        input = next;
-    }
-
-    /// <returns>Whether output was written without waiting.</returns>
-    private bool TryWrite()
-    {
-        if (isWriting || !connection.Output.TryTake(out var segment))
-        {
-            return false;
-        }
-
-        isWriting = true;
-        _ = WriteAsync(segment);
-        return !isWriting;
-    }
-
-    private async Task WriteAsync(ArraySegment<byte> segment)
-    {
-        try
-        {
-            await stream.WriteAsync(segment);
-        }
-        catch (Exception)
-        {
-            connection.OnOutputFailed();
-        }
-
-        AmqpWriter.Release(segment);
-        connection.OnSent(segment.Count);
-        isWriting = false;
     }
 }

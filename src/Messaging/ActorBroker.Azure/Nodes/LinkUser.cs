@@ -1,4 +1,3 @@
-using ActorBroker.Amqp.Channels;
 using ActorBroker.Queues;
 using ActorBroker.Queues.Entities;
 

@@ -1,12 +1,13 @@
 using System.Net.Security;
 using System.Net.WebSockets;
 using ActorBroker.Mqtt.Wire;
+using ActorBroker.Services.Runtime.Connections;
 using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Mqtt.Hosting;
 
 /// <summary>A client's bytes, whether they travel directly or in WebSocket messages. One read and one write may be in progress.</summary>
-internal sealed class ClientStream(ServiceConnection connection, WebSocket? socket) : IDisposable
+internal sealed class ClientStream(ServiceConnection connection, WebSocket? socket) : ClientTransport(connection.Stream), IDisposable
 {
     /// <summary>TLS and WebSocket copy what they send.</summary>
     private const int SliceBytes = 32 << 10;
@@ -19,17 +20,16 @@ internal sealed class ClientStream(ServiceConnection connection, WebSocket? sock
         _ => "wss",
     };
 
-    /// <summary>Returns 0 at the end of the input.</summary>
-    public ValueTask<int> ReadAsync(Memory<byte> buffer) =>
-        socket is null ? connection.Stream.ReadAsync(buffer) : ReadFrameAsync(socket, buffer);
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer) =>
+        socket is null ? base.ReadAsync(buffer) : ReadFrameAsync(socket, buffer);
 
-    public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes) =>
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> bytes) =>
         bytes.Length > SliceBytes && (socket is not null || connection.IsEncrypted) ? WriteSlicesAsync(bytes)
-        : socket is null ? connection.Stream.WriteAsync(bytes)
+        : socket is null ? base.WriteAsync(bytes)
         : socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, CancellationToken.None);
 
     /// <summary>Writes packets, of which the last may be incomplete. Paho's C client needs a WebSocket message for each.</summary>
-    public ValueTask WritePacketsAsync(ReadOnlyMemory<byte> bytes) => socket is null ? WriteAsync(bytes) : WriteEachAsync(bytes);
+    public override ValueTask WriteFramesAsync(ReadOnlyMemory<byte> bytes) => socket is null ? WriteAsync(bytes) : WriteEachAsync(bytes);
 
     /// <summary>Tells the client that nothing follows, at every layer.</summary>
     public async Task ShutDownAsync()

@@ -18,7 +18,6 @@ internal sealed class EngineHost : IAsyncDisposable
 
     private readonly CancellationTokenSource stopping = new();
     private readonly TaskCompletionSource failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly PortWrites writes = new();
     private readonly ServiceContext context;
     private readonly ConnectionMailbox mailbox;
     private readonly KafkaMessageLogs logs;
@@ -75,7 +74,7 @@ internal sealed class EngineHost : IAsyncDisposable
     {
         using (stream)
         {
-            var port = new ClientPort(connection, stream, mailbox, writes);
+            var port = new ClientPort(connection, stream, mailbox);
             mailbox.Post(() => port.Start(engine.Accept(port)));
             using (connection.Closing.UnsafeRegister(Abort, port))
             {
@@ -106,9 +105,5 @@ internal sealed class EngineHost : IAsyncDisposable
 
     private void Fail(Exception error) => failure.TrySetException(error);
 
-    private void EndTurn()
-    {
-        engine.EndTurn();
-        writes.EndTurn();
-    }
+    private void EndTurn() => engine.EndTurn();
 }

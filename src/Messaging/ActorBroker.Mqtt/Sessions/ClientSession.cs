@@ -3,12 +3,15 @@ using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Topics;
 using ActorBroker.Mqtt.Wire;
+using ActorBroker.Services.Runtime.Connections;
 
 namespace ActorBroker.Mqtt.Sessions;
 
 /// <summary>A session on the node of its connection, from a successful claim until its end is stored.</summary>
 internal sealed class ClientSession
 {
+    private const int MinRecordedBytes = 1024;
+
     private bool isResumed;
     private bool isEnded;
 
@@ -77,6 +80,20 @@ internal sealed class ClientSession
 
     public SessionProgress Progress() => new(Outbox.Next(), Window.Snapshot(), Inbox.Snapshot(), Outbox.Replays(), Outbox.LastAssignment);
 
+    /// <summary>Counts bytes against a quota, and wakes the connection at the end of a pause that they cause.</summary>
+    public void Charge(ConnectionQuota quota, long bytes)
+    {
+        quota.Add(bytes);
+        if (quota is { IsThrottled: false, UnrecordedBytes: >= MinRecordedBytes })
+        {
+            quota.Update(Services.Context.UptimeMs);
+            if (quota.IsThrottled)
+            {
+                Services.Context.Run(PauseAsync(quota));
+            }
+        }
+    }
+
     public void Deliver()
     {
         if (HasSubscribed || isResumed)
@@ -108,4 +125,15 @@ internal sealed class ClientSession
         KeepAliveSeconds = Connection.KeepAliveSeconds,
         WillTopic = WillTopic,
     };
+
+    private async Task PauseAsync(ConnectionQuota quota)
+    {
+        while (quota.IsThrottled)
+        {
+            await Services.Context.DelayAsync(EngineContext.TickMs);
+            quota.Update(Services.Context.UptimeMs);
+        }
+
+        Wake();
+    }
 }

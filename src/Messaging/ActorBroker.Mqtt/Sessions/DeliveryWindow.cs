@@ -2,6 +2,7 @@ using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Wire;
+using ActorBroker.Services.Runtime.Connections;
 
 namespace ActorBroker.Mqtt.Sessions;
 
@@ -18,7 +19,7 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
     private const int MaxUnsent = 1024;
     private const int MaxUnsentBytes = 1 << 20;
 
-    private readonly SessionQuota quota = new(session, isProduce: false);
+    private readonly ConnectionQuota quota = new(session.Access.Identity, session.ClientId, isProduce: false);
     private readonly Dictionary<ushort, Delivery> inFlight = [];
     private readonly Queue<Delivery> unsent = [];
     private Queue<Delivery>? releases;
@@ -188,7 +189,7 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
         }
 
         (counters.Delivered, counters.DeliveredBytes) = (counters.Delivered + 1, counters.DeliveredBytes + message.Payload.Length);
-        quota.Add(bytes);
+        session.Charge(quota, bytes);
         return true;
     }
 

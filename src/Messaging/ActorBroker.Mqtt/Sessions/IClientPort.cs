@@ -1,5 +1,6 @@
 using System.Buffers;
 using ActorBroker.Mqtt.Wire;
+using ActorBroker.Services.Runtime.Connections;
 
 namespace ActorBroker.Mqtt.Sessions;
 
@@ -30,7 +31,7 @@ internal interface IClientPort : IBufferWriter<byte>
 }
 
 /// <summary>An authenticated user, with Kafka's ACLs and quotas.</summary>
-internal interface IClientIdentity
+internal interface IClientIdentity : IQuotaAccount
 {
     string Principal { get; }
 
@@ -39,7 +40,4 @@ internal interface IClientIdentity
 
     /// <summary>Returns whether the user may write or read a Kafka topic; null if the node cannot tell at the moment.</summary>
     bool? Allows(bool isWrite, string kafkaTopic);
-
-    /// <summary>Counts bytes against a quota, and returns the milliseconds for which the client must pause.</summary>
-    int RecordQuota(string clientId, bool isProduce, long bytes);
 }

@@ -4,6 +4,7 @@ using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Wire;
+using ActorBroker.Services.Runtime.Connections;
 
 namespace ActorBroker.Mqtt.Sessions;
 
@@ -17,7 +18,7 @@ internal sealed class SessionInbox(ClientSession session)
     private const int MaxPendingBytes = 4 << 20;
     private const int MaxNodeBytes = 128 << 20;
 
-    private readonly SessionQuota quota = new(session, isProduce: true);
+    private readonly ConnectionQuota quota = new(session.Access.Identity, session.ClientId, isProduce: true);
     private readonly Queue<ClientWrite> pending = [];
     private Dictionary<ushort, Unreleased>? received;
     private Queue<(ushort Id, long Version, bool WasKnown)>? completions;
@@ -79,7 +80,7 @@ internal sealed class SessionInbox(ClientSession session)
         var write = new ClientWrite(this, message, packet.PacketId, ++count);
         pending.Enqueue(write);
         (pendingBytes, Writers.PendingBytes) = (pendingBytes + message.Size, Writers.PendingBytes + message.Size);
-        quota.Add(message.Size);
+        session.Charge(quota, message.Size);
         if (packet.Qos == 2 && !isRepeat)
         {
             write.Entry = (received ??= [])[packet.PacketId] = known ?? new();
