@@ -26,6 +26,10 @@ internal static partial class ServiceTrace
         "Closed {Count} new connection(s), because the node is near its limit of {Limit} open files. Raise the limit (ulimit -n)")]
     public static partial void OutOfDescriptors(ILogger logger, long count, int limit);
 
+    [LoggerMessage(7105, LogLevel.Warning,
+        "Rejected a message from another node; further ones on its connection are not logged. Upgrade this node. {Reason}")]
+    public static partial void PeerMessageRejected(ILogger logger, string reason);
+
     [LoggerMessage(7140, LogLevel.Information, "{Reason}")]
     public static partial void Dormant(ILogger logger, string reason);
 

@@ -186,6 +186,9 @@ internal sealed class SessionCoordinator
             case UpdateSession update:
                 Decide(() => claims.Update(link, update));
                 break;
+            case UnknownMessage unknown:
+                link.Channel.Send(new ClaimRefused(unknown.Connection, (byte)ReasonCode.ImplementationSpecificError, unknown.Reason));
+                break;
             default:
                 link.Close();
                 break;

@@ -66,8 +66,8 @@ internal sealed class EngineHost : IAsyncDisposable
 
     public void Accept(Stream stream)
     {
-        var channel = new NodeStream(mailbox);
-        _ = channel.RunAsync(_ => Task.FromResult(stream), engine.Accept(channel), context.Time, stopped);
+        var channel = new RemoteChannel(context, mailbox);
+        _ = channel.RunAsync(_ => Task.FromResult(stream), engine.Accept(channel), stopped);
     }
 
     public async Task ServeAsync(ServiceConnection connection, ClientStream stream)

@@ -71,8 +71,8 @@ internal sealed class NodeCluster(
             return new LocalChannel(mailbox, accept(new LocalChannel(mailbox, receiver.Send)));
         }
 
-        var channel = new NodeStream(mailbox);
-        _ = channel.RunAsync(closed => Gateway.OpenPeerAsync(node, context.Name, closed), receiver.Send, context.Time, stopping);
+        var channel = new RemoteChannel(context, mailbox);
+        _ = channel.RunAsync(closed => Gateway.OpenPeerAsync(node, context.Name, closed), receiver.Send, stopping);
         return channel;
     }
 }

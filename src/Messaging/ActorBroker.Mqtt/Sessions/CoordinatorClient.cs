@@ -139,6 +139,9 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
 
                 request.Response.SetResult(response);
                 break;
+            case UnknownMessage(var connection, var reason):
+                notify(connection, new EvictConnection(connection, (byte)ReasonCode.ImplementationSpecificError, reason));
+                break;
             case ConnectionMessage notice:
                 notify(notice.Connection, notice);
                 break;

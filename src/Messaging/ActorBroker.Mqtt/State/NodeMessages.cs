@@ -28,6 +28,10 @@ internal abstract record NodeMessage;
 
 internal sealed record LinkClosed : NodeMessage;
 
+/// <summary>Replaces a received message that this node does not understand. It is never sent.</summary>
+/// <param name="Connection">The connection that the message was about; 0 for none.</param>
+internal sealed record UnknownMessage(long Connection, string Reason) : NodeMessage;
+
 /// <summary>A node's heartbeat, which the coordinator returns.</summary>
 /// <param name="Diverged">See <see cref="MessageTail.Diverged"/>.</param>
 internal sealed record LinkPing(StreamMark[]? Diverged = null) : NodeMessage;

@@ -1,37 +1,23 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
-using System.Text.Json;
-using System.Threading.Channels;
-using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Peers;
 
 namespace ActorBroker.Queues.Peers;
 
-/// <summary>Multiplexes channels over one stream between two nodes. This class is thread-safe.</summary>
-/// <remarks>
-/// The output is not limited here: credit bounds the deliveries, and each client's unconfirmed bytes bound its
-/// publishes.
-/// </remarks>
+/// <summary>Multiplexes channels over one connection between two nodes. This class is thread-safe.</summary>
 /// <param name="accept">
 /// Handles the first message of a channel that the other node opens, and returns its receiver if it stays open.
 /// </param>
-internal sealed class PeerLink(Func<IPeerPort, PeerMessage, IPeerPort?>? accept)
+internal sealed class PeerLink(PeerConnection<PeerMessage> connection, Func<IPeerPort, PeerMessage, IPeerPort?>? accept)
+    : IPeerReceiver<PeerMessage>
 {
-    private const int HeaderBytes = 16;
-    private const int MaxFrameBytes = 256 << 20;
-    private const int BufferBytes = 128 * 1024;
-
-    private readonly Channel<(long Channel, PeerMessage Message)> output =
-        Channel.CreateUnbounded<(long, PeerMessage)>(new() { SingleReader = true });
-
     private readonly ConcurrentDictionary<long, IPeerPort> receivers = [];
-    private readonly TaskCompletionSource<string> closing = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long lastChannel;
 
     /// <summary>Gets or sets the node at the other end; null until it has sent its id.</summary>
     public int? Node { get; set; }
 
-    public bool IsClosed => closing.Task.IsCompleted;
+    public bool IsClosed => connection.CloseReason is not null;
 
     /// <summary>Opens a channel. The receiver gets <see cref="ChannelEnded"/> if the link fails.</summary>
     public IPeerPort Open(PeerMessage first, IPeerPort receiver)
@@ -47,99 +33,38 @@ internal sealed class PeerLink(Func<IPeerPort, PeerMessage, IPeerPort?>? accept)
         return port;
     }
 
-    public void Greet(int self) => output.Writer.TryWrite((0, new PeerHello(self)));
+    public void Greet(int self) => connection.Send(0, new PeerHello(self));
 
-    public void Close(string reason) => closing.TrySetResult(reason);
+    public void Close(string reason) => connection.Close(reason);
 
     /// <summary>Runs until the link fails or is closed, and returns the reason.</summary>
-    public async Task<string> RunAsync(Func<CancellationToken, Task<Stream>> connect)
+    public async Task<string> RunAsync(Func<CancellationToken, Task<Stream>> connect, CancellationToken stopping)
     {
-        using var closed = new CancellationTokenSource();
-        var running = Task.Run(async () =>
-        {
-            try
-            {
-                using var stream = await connect(closed.Token).ConfigureAwait(false);
-                using var abort = closed.Token.Register(stream.Dispose);
-                await Task.WhenAll(Guard(ReadAsync(stream, closed.Token)), Guard(WriteAsync(stream, closed.Token))).ConfigureAwait(false);
-            }
-            catch (Exception error)
-            {
-                Close(error.Message);
-            }
-        });
-        var reason = await closing.Task.ConfigureAwait(false);
-        await closed.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await running.ConfigureAwait(false);
-        output.Writer.TryComplete();
+        await connection.RunAsync(connect, this, stopping).ConfigureAwait(false);
         EndChannels();
-        return reason;
+        return connection.CloseReason!;
     }
 
-    private static void Encode(ArrayBufferWriter<byte> buffer, long channel, PeerMessage message)
+    /// <summary>Only the node that has opened the link sends requests. A channel cannot continue after a lost notification.</summary>
+    public void Reject(long channel, long request, string reason)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(message, QueuePeerJson.Default.PeerMessage);
-        var batch = message.Messages.Count == 0 ? [] : MessageEncoder.ToBatch(message.Messages, 0);
-        var header = buffer.GetSpan(HeaderBytes);
-        BinaryPrimitives.WriteInt64BigEndian(header, channel);
-        BinaryPrimitives.WriteInt32BigEndian(header[8..], json.Length);
-        BinaryPrimitives.WriteInt32BigEndian(header[12..], batch.Length);
-        buffer.Advance(HeaderBytes);
-        buffer.Write(json);
-        buffer.Write(batch);
-    }
-
-    private static PeerMessage Decode(ReadOnlySpan<byte> json, ReadOnlySpan<byte> batch)
-    {
-        var message = JsonSerializer.Deserialize(json, QueuePeerJson.Default.PeerMessage)!;
-        return batch.IsEmpty
-            ? message
-            : message with { Messages = MessageDecoder.Decode(batch, 0, "").ConvertAll(static one => one.Message) };
-    }
-
-    private async Task Guard(Task work)
-    {
-        await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Close(work.Exception?.GetBaseException().Message ?? "the connection was closed");
-    }
-
-    private async Task WriteAsync(Stream stream, CancellationToken closed)
-    {
-        for (var buffer = new ArrayBufferWriter<byte>(); await output.Reader.WaitToReadAsync(closed).ConfigureAwait(false);)
+        var failure = PeerReply.Failed(QueueError.NotImplemented, reason) with { Id = request };
+        if (request == 0)
         {
-            while (buffer.WrittenCount < BufferBytes && output.Reader.TryRead(out var next))
-            {
-                Encode(buffer, next.Channel, next.Message);
-            }
-
-            await stream.WriteAsync(buffer.WrittenMemory, closed).ConfigureAwait(false);
-            buffer = buffer.Capacity > 16 * BufferBytes ? new() : buffer;
-            buffer.ResetWrittenCount();
+            connection.Send(channel, new ChannelEnded(reason));
+            Receive(channel, new ChannelEnded(reason));
+        }
+        else if (accept is null)
+        {
+            Receive(channel, failure);
+        }
+        else
+        {
+            connection.Send(channel, failure);
         }
     }
 
-    private async Task ReadAsync(Stream stream, CancellationToken closed)
-    {
-        using var input = new BufferedStream(stream, BufferBytes);
-        for (var header = new byte[HeaderBytes]; !IsClosed;)
-        {
-            await input.ReadExactlyAsync(header, closed).ConfigureAwait(false);
-            var (jsonBytes, batchBytes) =
-                (BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(8)), BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(12)));
-            if (jsonBytes is <= 0 or > MaxFrameBytes || batchBytes is < 0 or > MaxFrameBytes)
-            {
-                throw new IOException("a frame has an invalid length");
-            }
-
-            var frame = ArrayPool<byte>.Shared.Rent(jsonBytes + batchBytes);
-            await input.ReadExactlyAsync(frame.AsMemory(0, jsonBytes + batchBytes), closed).ConfigureAwait(false);
-            var message = Decode(frame.AsSpan(0, jsonBytes), frame.AsSpan(jsonBytes, batchBytes));
-            ArrayPool<byte>.Shared.Return(frame);
-            Receive(BinaryPrimitives.ReadInt64BigEndian(header), message);
-        }
-    }
-
-    private void Receive(long channel, PeerMessage message)
+    public void Receive(long channel, PeerMessage message)
     {
         if (message is PeerHello hello)
         {
@@ -164,23 +89,25 @@ internal sealed class PeerLink(Func<IPeerPort, PeerMessage, IPeerPort?>? accept)
         {
             if (receivers.TryRemove(channel, out var receiver))
             {
-                receiver.Send(new ChannelEnded($"node {Node} is unreachable: {closing.Task.Result.TrimEnd('.')}", IsLost: true));
+                receiver.Send(new ChannelEnded($"node {Node} is unreachable: {connection.CloseReason!.TrimEnd('.')}", IsLost: true));
             }
         }
+    }
+
+    private void Send(long channel, PeerMessage message)
+    {
+        if (message is ChannelEnded)
+        {
+            receivers.TryRemove(channel, out _);
+        }
+
+        connection.Send(channel, message);
     }
 
     private sealed class LinkPort(PeerLink link, long channel) : IPeerPort
     {
         public long Channel => channel;
 
-        public void Send(PeerMessage message)
-        {
-            if (message is ChannelEnded)
-            {
-                link.receivers.TryRemove(channel, out _);
-            }
-
-            link.output.Writer.TryWrite((channel, message));
-        }
+        public void Send(PeerMessage message) => link.Send(channel, message);
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Peers;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Queues.Peers;
@@ -46,7 +47,7 @@ internal sealed class PeerNetwork(ServiceContext context, ILogger logger, Func<I
         }
     }));
 
-    public void Accept(Stream stream) => _ = RunAsync(new PeerLink(accept), _ => Task.FromResult(stream));
+    public void Accept(Stream stream) => _ = RunAsync(new PeerLink(NewConnection(), accept), _ => Task.FromResult(stream));
 
     /// <summary>Closes the links to fenced brokers. A node that loses power closes no connection.</summary>
     public void CloseLost(IReadOnlyList<int> live)
@@ -57,13 +58,15 @@ internal sealed class PeerNetwork(ServiceContext context, ILogger logger, Func<I
         }
     }
 
+    private PeerConnection<PeerMessage> NewConnection() => new(new QueueCodec(), () => context.ServicesVersion, logger);
+
     private PeerLink LinkTo(int node)
     {
         lock (outgoing)
         {
             if (outgoing.GetValueOrDefault(node) is not { IsClosed: false } link)
             {
-                outgoing[node] = link = new(null) { Node = node };
+                outgoing[node] = link = new(NewConnection(), null) { Node = node };
                 link.Greet(context.NodeId);
                 _ = RunAsync(link, closed => ((IQueueGateway)context.Node.Gateway!).OpenPeerAsync(node, context.Name, closed));
             }
@@ -75,8 +78,7 @@ internal sealed class PeerNetwork(ServiceContext context, ILogger logger, Func<I
     private async Task RunAsync(PeerLink link, Func<CancellationToken, Task<Stream>> connect)
     {
         links[link] = true;
-        using var stopping = context.Stopping.Register(() => link.Close("the service is stopping"));
-        var reason = await link.RunAsync(connect).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var reason = await link.RunAsync(connect, context.Stopping).ConfigureAwait(false);
         links.TryRemove(link, out _);
         QueueTrace.PeerClosed(logger, link.Node ?? -1, reason);
     }
