@@ -55,6 +55,7 @@ public sealed class ShareStateRecordCodec : CoordinatorCodec<ShareStateRecord>
             DeliveryCompleteCount = state.DeliveryCompleteCount,
             CreateTimestamp = state.CreatedMs,
             WriteTimestamp = state.WrittenMs,
+            QueueCheckpoint = state.Checkpoint,
             StateBatches = [.. state.Batches.Select(static batch => new ShareSnapshotValue.StateBatch
             {
                 FirstOffset = batch.First.Value,
@@ -69,6 +70,7 @@ public sealed class ShareStateRecordCodec : CoordinatorCodec<ShareStateRecord>
             LeaderEpoch = change.LeaderEpoch.Value,
             StartOffset = change.StartOffset.Value,
             DeliveryCompleteCount = change.DeliveryCompleteCount,
+            QueueCheckpoint = change.Checkpoint,
             StateBatches = [.. change.Batches.Select(static batch => new ShareUpdateValue.StateBatch
             {
                 FirstOffset = batch.First.Value,
@@ -91,12 +93,16 @@ public sealed class ShareStateRecordCodec : CoordinatorCodec<ShareStateRecord>
         DeliveryCompleteCount = value.DeliveryCompleteCount,
         CreatedMs = value.CreateTimestamp,
         WrittenMs = value.WriteTimestamp,
+        Checkpoint = value.QueueCheckpoint.ToArray(),
         Batches = [.. value.StateBatches.Select(static batch => ToBatch(batch.FirstOffset, batch.LastOffset, batch.DeliveryState, batch.DeliveryCount))],
     };
 
     private static ShareStateUpdate ToUpdate(ShareUpdateValue value) => new(
         value.SnapshotEpoch, new LeaderEpoch(value.LeaderEpoch), new Offset(value.StartOffset), value.DeliveryCompleteCount,
-        [.. value.StateBatches.Select(static batch => ToBatch(batch.FirstOffset, batch.LastOffset, batch.DeliveryState, batch.DeliveryCount))]);
+        [.. value.StateBatches.Select(static batch => ToBatch(batch.FirstOffset, batch.LastOffset, batch.DeliveryState, batch.DeliveryCount))])
+    {
+        Checkpoint = value.QueueCheckpoint.IsEmpty ? null : value.QueueCheckpoint.ToArray(),
+    };
 
     private static StateBatch ToBatch(long first, long last, sbyte state, short deliveryCount) => Enum.IsDefined((DeliveryState)state) && first <= last
         ? new StateBatch(new Offset(first), new Offset(last), (DeliveryState)state, deliveryCount)

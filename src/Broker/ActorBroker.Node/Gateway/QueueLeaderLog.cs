@@ -94,9 +94,17 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
 
         var state = Check(reply).State!;
         stateEpoch = state.StateEpoch;
+        return ToProgress(state) with { Break = truncation };
+    }
+
+    public static ShareProgressState ToProgress(ShareState state)
+    {
         var ranges = state.Batches.Select(static batch =>
             new ShareProgressRange(batch.First.Value, batch.Last.Value, batch.State.IsFinal(), batch.DeliveryCount));
-        return new(state.StartOffset.Value, state.DeliveryCompleteCount, [.. ranges]) { Break = truncation };
+        return new(state.StartOffset.Value, state.DeliveryCompleteCount, [.. ranges])
+        {
+            Checkpoint = state.Checkpoint.IsEmpty ? null : state.Checkpoint.ToArray(),
+        };
     }
 
     public async Task WriteProgressAsync(ShareProgressState change)
@@ -108,7 +116,7 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
                 range.DeliveryCount)),
         ];
         var write = new ShareStateRequest.Write(default, stateEpoch, epoch, new(change.StartOffset), change.FinishedCount, batches);
-        Check(await states.AskAsync(key, write).ConfigureAwait(false));
+        Check(await states.AskAsync(key, write with { Checkpoint = change.Checkpoint }).ConfigureAwait(false));
     }
 
     public async Task ResetProgressAsync(long startOffset) =>

@@ -101,6 +101,9 @@ internal sealed record ShareProgressState(long StartOffset, int FinishedCount, I
 {
     /// <summary>Gets the truncation for which the read has discarded progress, if any.</summary>
     public LogBreak? Break { get; init; }
+
+    /// <summary>Gets what the queue stores atomically with the ranges; null for nothing. The bytewise greatest value wins.</summary>
+    public byte[]? Checkpoint { get; init; }
 }
 
 /// <summary>Offsets with the same state, including both ends.</summary>

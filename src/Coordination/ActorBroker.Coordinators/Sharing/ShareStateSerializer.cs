@@ -147,6 +147,7 @@ public sealed class ShareStateSerializer(ExtendedActorSystem system) : Serialize
                 writer.WriteInt64(write.StartOffset.Value);
                 writer.WriteInt32(write.DeliveryCompleteCount);
                 WriteBatches(writer, write.Batches);
+                WriteCheckpoint(writer, write.Checkpoint);
                 break;
             default:
                 writer.WriteByte((byte)(request is ShareStateRequest.Delete ? Kind.Delete : Kind.Summarize));
@@ -162,7 +163,10 @@ public sealed class ShareStateSerializer(ExtendedActorSystem system) : Serialize
         {
             Kind.Initialize => new ShareStateRequest.Initialize(token, reader.ReadInt32(), new Offset(reader.ReadInt64())),
             Kind.Read => new ShareStateRequest.Read(token, new LeaderEpoch(reader.ReadInt32())),
-            Kind.Write => new ShareStateRequest.Write(token, reader.ReadInt32(), new LeaderEpoch(reader.ReadInt32()), new Offset(reader.ReadInt64()), reader.ReadInt32(), ReadBatches(ref reader)),
+            Kind.Write => new ShareStateRequest.Write(token, reader.ReadInt32(), new LeaderEpoch(reader.ReadInt32()), new Offset(reader.ReadInt64()), reader.ReadInt32(), ReadBatches(ref reader))
+            {
+                Checkpoint = ReadCheckpoint(ref reader),
+            },
             Kind.Delete => new ShareStateRequest.Delete(token),
             Kind.Summarize => new ShareStateRequest.Summarize(token),
             _ => throw new SerializationException($"{kind} is not a share coordinator request"),
@@ -183,6 +187,7 @@ public sealed class ShareStateSerializer(ExtendedActorSystem system) : Serialize
             writer.WriteInt64(state.CreatedMs);
             writer.WriteInt64(state.WrittenMs);
             WriteBatches(writer, state.Batches);
+            WriteCheckpoint(writer, state.Checkpoint);
         }
     }
 
@@ -199,11 +204,24 @@ public sealed class ShareStateSerializer(ExtendedActorSystem system) : Serialize
             CreatedMs = reader.ReadInt64(),
             WrittenMs = reader.ReadInt64(),
             Batches = [.. ReadBatches(ref reader)],
+            Checkpoint = ReadCheckpoint(ref reader),
         });
     }
 
     private static TError ReadName<TError>(ref ProtocolReader reader, TError otherwise)
         where TError : struct, Enum => Enum.TryParse<TError>(reader.ReadString(compact: true), out var known) && Enum.IsDefined(known) ? known : otherwise;
+
+    /// <summary>Appends nothing without a checkpoint, so that the message is valid for nodes below services.version 1.</summary>
+    private static void WriteCheckpoint(ProtocolWriter writer, ReadOnlyMemory<byte> checkpoint)
+    {
+        if (!checkpoint.IsEmpty)
+        {
+            writer.WriteBytes(checkpoint, compact: true);
+        }
+    }
+
+    private static byte[]? ReadCheckpoint(ref ProtocolReader reader) =>
+        reader.Remaining > 1 ? reader.ReadBytes(compact: true).ToArray() : null;
 
     private static void WriteBatches(ProtocolWriter writer, IReadOnlyCollection<StateBatch> batches)
     {

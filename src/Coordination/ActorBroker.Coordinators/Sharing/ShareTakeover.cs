@@ -58,7 +58,7 @@ internal sealed class ShareTakeover(ShareStates states, SharePartitionKey key, P
         var reply = await states.AskAsync(key, new ShareStateRequest.Initialize(default, stateEpoch, start)).ConfigureAwait(false);
         if (reply.Error == CoordinatorError.None)
         {
-            var write = new ShareStateRequest.Write(default, stateEpoch, epoch, start, finished, kept);
+            var write = new ShareStateRequest.Write(default, stateEpoch, epoch, start, finished, kept) { Checkpoint = state.Checkpoint };
             reply = await states.AskAsync(key, write).ConfigureAwait(false);
         }
 

@@ -29,6 +29,9 @@ public sealed record ShareState
     /// <inheritdoc cref="CreatedMs"/>
     public long WrittenMs { get; init; }
 
+    /// <summary>Gets what a queue stores in addition to its ranges; empty for a share group. The bytewise greatest value wins.</summary>
+    internal ReadOnlyMemory<byte> Checkpoint { get; init; }
+
     /// <summary>Gets the offset after the last record that is finished or was delivered. A queue's reservation does not count.</summary>
     internal Offset DeliveredEnd => Batches.Where(static batch => batch.State != DeliveryState.Available || batch.DeliveryCount > 0)
         .Select(static batch => batch.Last + 1).LastOrDefault(StartOffset);
@@ -43,11 +46,13 @@ public sealed record ShareState
             StartOffset = start,
             DeliveryCompleteCount = update.DeliveryCompleteCount,
             Batches = StateBatches.Merge(Batches, update.Batches, start),
+            Checkpoint = update.Checkpoint.Span.SequenceCompareTo(Checkpoint.Span) > 0 ? update.Checkpoint : Checkpoint,
         };
     }
 
     public bool Equals(ShareState? other) => other is not null && SnapshotEpoch == other.SnapshotEpoch && StateEpoch == other.StateEpoch && LeaderEpoch == other.LeaderEpoch
-        && StartOffset == other.StartOffset && DeliveryCompleteCount == other.DeliveryCompleteCount && CreatedMs == other.CreatedMs && WrittenMs == other.WrittenMs && Batches.SequenceEqual(other.Batches);
+        && StartOffset == other.StartOffset && DeliveryCompleteCount == other.DeliveryCompleteCount && CreatedMs == other.CreatedMs && WrittenMs == other.WrittenMs && Batches.SequenceEqual(other.Batches)
+        && Checkpoint.Span.SequenceEqual(other.Checkpoint.Span);
 
     public override int GetHashCode() => HashCode.Combine(SnapshotEpoch, StateEpoch, StartOffset, Batches.Length);
 }
@@ -55,7 +60,11 @@ public sealed record ShareState
 /// <summary>What has changed since a snapshot, or since the update before.</summary>
 /// <param name="SnapshotEpoch">Of the snapshot that it belongs to.</param>
 /// <param name="StartOffset">Unknown: as before.</param>
-public sealed record ShareStateUpdate(int SnapshotEpoch, LeaderEpoch LeaderEpoch, Offset StartOffset, int DeliveryCompleteCount, IReadOnlyList<StateBatch> Batches);
+public sealed record ShareStateUpdate(int SnapshotEpoch, LeaderEpoch LeaderEpoch, Offset StartOffset, int DeliveryCompleteCount, IReadOnlyList<StateBatch> Batches)
+{
+    /// <inheritdoc cref="ShareState.Checkpoint"/>
+    internal ReadOnlyMemory<byte> Checkpoint { get; init; }
+}
 
 /// <summary>A record of <c>__share_group_state</c>.</summary>
 public abstract record ShareStateRecord(SharePartitionKey Key)

@@ -161,7 +161,8 @@ public sealed class ShareStateCore(SharePartitionKey key, ShareStateSettings set
         }
 
         var start = Offset.Max(stored!.StartOffset, write.StartOffset);
-        Write(new ShareStateUpdate(stored!.SnapshotEpoch, write.LeaderEpoch, start, write.DeliveryCompleteCount, write.Batches), write, new ShareStateReply(CoordinatorError.None), nowMs);
+        var change = new ShareStateUpdate(stored!.SnapshotEpoch, write.LeaderEpoch, start, write.DeliveryCompleteCount, write.Batches);
+        Write(change with { Checkpoint = write.Checkpoint }, write, new ShareStateReply(CoordinatorError.None), nowMs);
     }
 
     /// <summary>Stores a change by itself, or together with all before it when it is time for a snapshot.</summary>

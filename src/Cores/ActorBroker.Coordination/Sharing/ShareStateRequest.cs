@@ -23,6 +23,9 @@ public abstract record ShareStateRequest(RequestToken Token) : CoordinatorEvent.
     public sealed record Write(RequestToken Token, int StateEpoch, LeaderEpoch LeaderEpoch, Offset StartOffset, int DeliveryCompleteCount, IReadOnlyList<StateBatch> Batches) : ShareStateRequest(Token)
     {
         public override bool IsBoundedWrite => true;
+
+        /// <inheritdoc cref="ShareState.Checkpoint"/>
+        internal ReadOnlyMemory<byte> Checkpoint { get; init; }
     }
 
     public sealed record Delete(RequestToken Token) : ShareStateRequest(Token)
