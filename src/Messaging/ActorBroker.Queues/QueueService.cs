@@ -171,6 +171,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
             ChangeTopology change => Leader.ChangeAsync(change.Change),
             SyncTopology sync => SyncAsync(sync),
             DeliverReply reply => Task.FromResult(Outlets.Replies.Receive(reply)),
+            RecallClient recall => Task.FromResult(Outlets.Queues.Recall(recall)),
             ListQueueStats => Hosts.ListStatsAsync(),
             ListClients => Clients.ListAsync(),
             DisconnectClient disconnect => Task.FromResult(Clients.Disconnect(disconnect)),

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
 using ActorBroker.Client;
+using ActorBroker.Model;
 using ActorBroker.Queues;
 using ActorBroker.Services;
 using ActorBroker.Testing;
@@ -84,6 +85,19 @@ public sealed class AmqpCluster : IAsyncDisposable
         var marker = UniqueName("sync");
         (await Kafka.Admin.CreateTopicsAsync([new NewTopic(marker, 1, 1)]))[0].ThrowIfFailed();
         await Eventually.Holds(() => Kafka.Nodes.All(node => !node.IsRunning || node.Image?.FindTopic(marker) is not null));
+    }
+
+    /// <summary>Makes a node the leader of a durable queue on three nodes.</summary>
+    public async Task MoveQueueAsync(string queue, int node)
+    {
+        var partition = new TopicPartition($"queue.{queue}", 0);
+        int[] replicas = [.. Enumerable.Range(node, 3).Select(static index => (index % 3) + 1)];
+        await Kafka.Admin.Partitions.ReassignAsync(new Dictionary<TopicPartition, IReadOnlyList<int>?> { [partition] = replicas });
+        await Eventually.Holds(async () =>
+        {
+            await Kafka.Admin.Partitions.ElectLeadersAsync([partition]);
+            return Kafka.Nodes.All(one => !one.IsRunning || one.Image!.FindTopic(partition.Topic)?.Partitions[0].Leader.Value == node + 1);
+        });
     }
 
     public ValueTask DisposeAsync() => Kafka.DisposeAsync();

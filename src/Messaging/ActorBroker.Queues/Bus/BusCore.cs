@@ -61,11 +61,7 @@ internal sealed class BusCore
         Release(id);
         var consumer = new BusConsumer(id, traits);
         var rotation = rotations[(int)consumer.Part];
-        var error = BusEntityRules.FindReceiveError(store.Settings, consumer.Part, traits.Bus?.IsSession == true)
-            ?? (rotation.HasExclusive || (traits.IsExclusive && rotation.Count > 0)
-                ? new(QueueError.AccessRefused, $"{store.Settings.Description} in exclusive use")
-                : null);
-        if (error is not null)
+        if (FindError(consumer) is { } error)
         {
             output.OnEnded(consumer, error);
             return;
@@ -85,6 +81,41 @@ internal sealed class BusCore
         else
         {
             claims.Add(consumer);
+        }
+    }
+
+    /// <summary>Adds a consumer of an earlier channel or leader with its session, or returns why that is not possible.</summary>
+    public QueueException? Restore(Guid id, ConsumerTraits traits, long sessionEndMs, long nowMs)
+    {
+        var consumer = new BusConsumer(id, traits);
+        var sessionId = traits.Bus is { IsSession: true } access ? access.SessionId : null;
+        var isLost = sessionId is not null && (sessionEndMs <= nowMs || store.Sessions.Find(sessionId)?.Owner is not null);
+        if ((isLost ? SessionLost() : FindError(consumer)) is { } error)
+        {
+            return error;
+        }
+
+        consumers.Add(id, consumer);
+        consumer.Holder.IsSubscribed = true;
+        ConsumerCount++;
+        if (sessionId is null)
+        {
+            rotations[(int)consumer.Part].Add(consumer.Holder);
+        }
+        else
+        {
+            store.Sessions.Lock(consumer, store.Sessions.Open(sessionId), sessionEndMs);
+        }
+
+        return null;
+    }
+
+    /// <summary>Ends a consumer without counting its deliveries, before its client's claim is applied.</summary>
+    public void Withdraw(Guid id)
+    {
+        if (Find(id) is { } consumer)
+        {
+            Remove(consumer, BusOutcome.Release);
         }
     }
 
@@ -225,6 +256,15 @@ internal sealed class BusCore
 
     private static QueueException SessionLost() =>
         new(QueueError.SessionLockLost, "The session lock has expired or was released. Accept the session again.");
+
+    private QueueException? FindError(BusConsumer consumer)
+    {
+        var rotation = rotations[(int)consumer.Part];
+        return BusEntityRules.FindReceiveError(store.Settings, consumer.Part, consumer.Access?.IsSession == true)
+            ?? (rotation.HasExclusive || (consumer.Holder.Traits.IsExclusive && rotation.Count > 0)
+                ? new(QueueError.AccessRefused, $"{store.Settings.Description} in exclusive use")
+                : null);
+    }
 
     /// <summary>An expired message can be first while the timers wait.</summary>
     private bool IsDeliverable(BusEntry entry, long nowMs) => entry.DeadlineMs > nowMs && store.Index.LockedCount < maxLocks;

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
@@ -17,16 +18,20 @@ internal interface IHolderEndpoint
 
     void End(QueueException reason);
 
-    /// <summary>Gets whether the consumer has a session's lock, which ends with the channel.</summary>
+    /// <summary>Gets whether the consumer has a session's lock, which only a claim can restore.</summary>
     bool HasSession { get; }
 }
 
 /// <summary>This node's channel to one queue, wherever that runs. It hides changes of the leader. This class is thread-safe.</summary>
-/// <remarks>When a channel ends, the next one restores the consumers and repeats the unanswered requests in their order.</remarks>
+/// <remarks>When a channel ends, the next one claims the consumers and deliveries, and repeats the unanswered requests.</remarks>
 internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
 {
     private static readonly Backoff Retries = new(2, 100);
 
+    /// <summary>How long settlements are collected before the leader is asked whether they are stored.</summary>
+    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMilliseconds(100);
+
+    private readonly Guid clientId = Guid.NewGuid();
     private readonly SortedDictionary<long, PendingCall> calls = [];
     private readonly Dictionary<Guid, IHolderEndpoint> consumers = [];
     private QueueChannel? channel;
@@ -34,6 +39,9 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
     private long lastId;
     private int failures;
     private bool isConnecting;
+    private bool isConfirming;
+    private bool isRecalled;
+    private bool isWatched;
     private bool isDeleted;
     private bool hasStopped;
 
@@ -41,8 +49,61 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
 
     public Lock Gate { get; } = new();
 
-    /// <summary>Gets the open channel, which identifies the deliveries that can still be settled. Read it under the lock.</summary>
+    /// <summary>Gets the open channel. Read it under the lock.</summary>
     public object? OpenChannel => channel is { IsOpen: true } ? channel : null;
+
+    /// <summary>Gets the deliveries that survive a change of the leader. Use it under the lock.</summary>
+    public ClientLedger Ledger { get; } = new(clients.Time);
+
+    private bool NeedsChannel => !isDeleted && (calls.Count + consumers.Count > 0 || isRecalled || !Ledger.IsEmpty);
+
+    /// <summary>Connects to the leader, which waits for a client's claim. Returns false if this is another client.</summary>
+    public bool Recall(Guid client)
+    {
+        lock (Gate)
+        {
+            if (isDeleted || (client != clientId && client != Guid.Empty))
+            {
+                return false;
+            }
+
+            isRecalled = true;
+            Connect();
+            return true;
+        }
+    }
+
+    /// <summary>Records a settlement until it is stored, and returns its request. The caller holds the lock, and sends that.</summary>
+    /// <param name="pending">The messages that the next leader would get to settle. It loses those that the queue takes back.</param>
+    public SettleMessages Settle(Guid holder, IEnumerable<QueueDelivery> deliveries, Settlement settlement, out PendingSettlement? pending)
+    {
+        if (channel is { IsOpen: true, IsRecorded: false } open)
+        {
+            pending = null;
+            return new(
+                holder, [.. deliveries.Where(one => one.Channel == open).Select(static one => one.Note.Offset)],
+                settlement == Settlement.Unseen && !open.AcceptsClaims ? Settlement.Restore : settlement);
+        }
+
+        pending = Ledger.Settle(holder, deliveries, settlement, isSent: OpenChannel is not null);
+        ConfirmLater();
+        return new(holder, [.. pending.Messages.Select(static message => message.Offset)], settlement);
+    }
+
+    /// <summary>Records that a holder returns its messages. The caller holds the lock.</summary>
+    public void Release(Guid holder)
+    {
+        Ledger.Close(holder, isSent: OpenChannel is not null);
+        ConfirmLater();
+    }
+
+    /// <summary>Waits until a leader has stored the settlements so far, and returns false if the request fails.</summary>
+    public Task<bool> ConfirmAsync()
+    {
+        var done = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Confirm(done.SetResult);
+        return done.Task;
+    }
 
     /// <summary>Sends a request, and repeats it until it is answered, the queue is deleted, or the request timeout has passed.</summary>
     /// <param name="complete">Gets the reply and the channel that it came on, on any thread. It must not block.</param>
@@ -108,7 +169,8 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         {
             // A queue that fails directly after it has opened the channel must not reset the backoff.
             failures = OpenChannel is null ? failures : 0;
-            if (calls.Count == 0 && consumers.Count == 0)
+            SetWatched(calls.Count > 0 || (OpenChannel is null && NeedsChannel));
+            if (!NeedsChannel)
             {
                 return;
             }
@@ -171,18 +233,62 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         }
     }
 
-    private void Connect()
+    private void Confirm(Action<bool> complete)
     {
-        if (channel is null && !isConnecting && !isDeleted && calls.Count + consumers.Count > 0)
+        long count;
+        lock (Gate)
         {
-            isConnecting = true;
-            _ = ConnectAsync(failures == 0 ? default : Retries.Delay(failures));
+            count = Ledger.SettlementCount;
+        }
+
+        Call(new SettleMessages(Guid.Empty, [], Settlement.Acknowledge), (reply, _) =>
+        {
+            lock (Gate)
+            {
+                Ledger.Confirm(reply.Error is null ? count : 0);
+            }
+
+            complete(reply.Error is null);
+        });
+    }
+
+    private void ConfirmLater()
+    {
+        if (!isConfirming && !isDeleted && Ledger.HasPending)
+        {
+            isConfirming = true;
+            clients.RunAfter(ConfirmationDelay, () => Confirm(_ =>
+            {
+                lock (Gate)
+                {
+                    isConfirming = false;
+                    ConfirmLater();
+                }
+            }));
         }
     }
 
-    private async Task ConnectAsync(TimeSpan delay)
+    private void SetWatched(bool value)
     {
-        await Task.Delay(delay, clients.Time).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        if (isWatched != value)
+        {
+            isWatched = value;
+            clients.SetWatched(this, value);
+        }
+    }
+
+    private void Connect()
+    {
+        SetWatched(true);
+        if (channel is null && !isConnecting && NeedsChannel)
+        {
+            isConnecting = true;
+            clients.RunAfter(failures == 0 ? default : Retries.Delay(failures), () => _ = ConnectAsync());
+        }
+    }
+
+    private async Task ConnectAsync()
+    {
         if (!await clients.ExistsAsync(queue).ConfigureAwait(false))
         {
             clients.Remove(this);
@@ -215,25 +321,41 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         }
 
         var (call, consumer) = (default(PendingCall), default(IHolderEndpoint));
+        List<IHolderEndpoint>? sessions = null;
         lock (Gate)
         {
             switch (from == channel ? message : null)
             {
-                case QueueOpened:
-                    OnOpened(from);
+                case QueueOpened opened:
+                    sessions = opened.AcceptsClaims ? null : TakeSessions();
+                    OnOpened(from, opened);
                     break;
-                case PeerReply:
+                case PeerReply reply:
                     calls.Remove(message.Id, out call);
+                    if (call is not null && reply.Error is null && from.IsRecorded)
+                    {
+                        Ledger.Record(call.Request, reply, from);
+                    }
+
                     break;
                 case DeliverMessages deliveries when consumers.TryGetValue(deliveries.Holder, out consumer):
                     consumer.Charge(deliveries);
+                    if (from.IsRecorded)
+                    {
+                        Ledger.Record(deliveries, from);
+                    }
+
                     break;
                 case ConsumerEnded end:
                     consumers.Remove(end.Holder, out consumer);
                     break;
             }
+
+            ConfirmLater();
         }
 
+        sessions?.ForEach(static session =>
+            session.End(new(QueueError.SessionLockLost, "The session lock was lost, because the entity has moved.")));
         call?.Complete((PeerReply)message, from);
         if (message is ConsumerEnded(_, var error, var reason))
         {
@@ -245,10 +367,48 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         }
     }
 
-    private void OnOpened(QueueChannel opened)
+    private List<IHolderEndpoint> TakeSessions()
     {
-        (opened.IsOpen, lastEnd) = (true, new("it has not responded"));
+        var sessions = consumers.Where(static one => one.Value.HasSession).ToList();
+        sessions.ForEach(session => consumers.Remove(session.Key));
+        return sessions.ConvertAll(static session => session.Value);
+    }
+
+    private void OnOpened(QueueChannel opened, QueueOpened leader)
+    {
+        opened.IsOpen = true;
+        opened.AcceptsClaims = leader.AcceptsClaims;
+
+        // A stream stores nothing about its consumers, and the channel to a local transient queue ends only with the queue.
+        opened.IsRecorded = leader.AcceptsClaims && !queue.Kind.KeepsConsumedMessages && queue.Home?.Node != clients.NodeId;
+        lastEnd = new("it has not responded");
+        isRecalled = false;
         var waiting = calls.Values.ToList();
+        if (opened.IsRecorded)
+        {
+            Claim(waiting);
+        }
+        else
+        {
+            Ledger.Forfeit();
+            Resubscribe();
+        }
+
+        waiting.ForEach(Send);
+    }
+
+    private void Claim(List<PendingCall> waiting)
+    {
+        var settling = waiting.Where(static call => call.WasSent).Select(static call => call.Request).OfType<ChangeEntity>()
+            .SelectMany(static change => change.Settlements).Select(static settlement => settlement.Token);
+        var id = ++lastId;
+        var claim = Ledger.CreateClaim(
+            clientId, clients.NodeId, id, holder => consumers.GetValueOrDefault(holder)?.CreateSubscription(), [.. settling]);
+        Send(new(claim with { Id = id }, static (_, _) => { }, isRepeatable: false));
+    }
+
+    private void Resubscribe()
+    {
         foreach (var consumer in consumers.Values)
         {
             if (consumer.CreateSubscription() is { } subscription)
@@ -256,8 +416,6 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
                 Send(new(subscription with { Id = ++lastId }, (reply, _) => OnRestored(subscription.Holder, reply), isRepeatable: false));
             }
         }
-
-        waiting.ForEach(Send);
     }
 
     private void OnRestored(Guid holder, PeerReply reply)
@@ -274,7 +432,6 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
     private void OnEnded(QueueChannel ended, ChannelEnded reason, bool notifies)
     {
         List<PendingCall> lost;
-        List<KeyValuePair<Guid, IHolderEndpoint>> sessions;
         lock (Gate)
         {
             if (channel != ended)
@@ -284,15 +441,11 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
 
             (notifies ? ended.Port : null)?.Send(reason);
             (channel, lastEnd, lost) = (null, reason, Take(static call => !call.IsRepeatable));
-            sessions = [.. consumers.Where(static one => one.Value.HasSession)];
-            sessions.ForEach(session => consumers.Remove(session.Key));
             failures++;
             Connect();
         }
 
         lost.ForEach(call => call.Complete(Unavailable(), null));
-        sessions.ForEach(session => session.Value.End(
-            new(QueueError.SessionLockLost, $"The session lock was lost, because the entity has moved: {reason.Reason}.")));
     }
 
     private sealed class PendingCall(PeerMessage request, Action<PeerReply, object?> complete, bool isRepeatable)
@@ -316,6 +469,11 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         public IPeerPort? Port { get; set; }
 
         public bool IsOpen { get; set; }
+
+        public bool AcceptsClaims { get; set; }
+
+        /// <summary>Gets or sets whether the ledger has the channel's deliveries. Otherwise, they end with the channel.</summary>
+        public bool IsRecorded { get; set; }
 
         public void Send(PeerMessage message) => client.Receive(this, message);
     }

@@ -10,11 +10,41 @@ namespace ActorBroker.Queues.Clients;
 /// <summary>The channels of this node to the queues that it uses. This class is thread-safe.</summary>
 internal sealed class QueueClients(ServiceContext context, TopologyStore topology, PeerNetwork peers)
 {
+    /// <summary>How often idle clients are checked. A leader that steps down or is fenced ends their channels anyway.</summary>
+    private const int IdleCheckMs = 10_000;
+
     private readonly ConcurrentDictionary<Guid, QueueClient> clients = [];
+    private readonly ConcurrentDictionary<QueueClient, bool> watched = [];
+    private object? checkedQueues;
+    private int sinceIdleCheckMs;
 
     public PeerNetwork Peers => peers;
 
     public TimeProvider Time => context.Time;
+
+    public int NodeId => context.NodeId;
+
+    /// <inheritdoc cref="RecallClient"/>
+    public PeerReply Recall(RecallClient request) =>
+        new() { Count = clients.GetValueOrDefault(request.Queue)?.Recall(request.Client) == true ? 1 : 0 };
+
+    /// <summary>Sets whether a client waits for a channel or a reply, and so needs every <see cref="Check"/>.</summary>
+    public void SetWatched(QueueClient client, bool isWatched) =>
+        _ = isWatched ? watched.TryAdd(client, true) : watched.TryRemove(client, out _);
+
+    /// <summary>Runs an action on a timer, and so outside the caller's lock even without a delay.</summary>
+    public void RunAfter(TimeSpan delay, Action action)
+    {
+        ITimer? timer = null;
+        timer = Time.CreateTimer(_ => Run(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        timer.Change(delay, Timeout.InfiniteTimeSpan);
+
+        void Run()
+        {
+            timer!.Dispose();
+            action();
+        }
+    }
 
     public QueueClient Of(QueueDefinition queue) =>
         clients.GetOrAdd(queue.Id, static (_, args) => new(args.queue, args.Item2), (queue, this));
@@ -73,15 +103,26 @@ internal sealed class QueueClients(ServiceContext context, TopologyStore topolog
 
     public void Check(int elapsedMs)
     {
-        foreach (var (_, client) in clients)
+        var checksAll = sinceIdleCheckMs >= IdleCheckMs;
+        sinceIdleCheckMs = checksAll ? 0 : sinceIdleCheckMs + elapsedMs;
+        foreach (var client in checksAll ? clients.Values : watched.Keys)
         {
-            client.Check(elapsedMs, context.Options.Queues.RequestTimeoutMs);
+            // The paused node of a transient queue may return.
+            var graceMs = client.Queue.Home is null ? 0 : AbsentNodes.GraceMs;
+            client.Check(elapsedMs, context.Options.Queues.RequestTimeoutMs + graceMs);
         }
     }
 
     /// <summary>Closes the clients of deleted queues, or all clients if the service is stopping.</summary>
     public void RemoveDeleted()
     {
+        var queues = topology.State.Queues;
+        if (ReferenceEquals(queues, checkedQueues) && !context.Stopping.IsCancellationRequested)
+        {
+            return;
+        }
+
+        checkedQueues = queues;
         foreach (var (_, client) in clients.Where(one => context.Stopping.IsCancellationRequested || IsDeleted(one.Value.Queue)))
         {
             Remove(client);

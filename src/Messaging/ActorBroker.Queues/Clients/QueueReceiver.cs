@@ -6,7 +6,7 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues.Clients;
 
 /// <summary>A message that a receiver holds.</summary>
-/// <param name="Channel">The channel that it came on. After that has ended, the queue has taken the message back.</param>
+/// <param name="Channel">The channel that it came on, which distinguishes it from a later delivery of the message.</param>
 internal readonly record struct QueueDelivery(QueueMessage Message, DeliveryNote Note, object? Channel)
 {
     public bool IsRedelivered => Note.IsRedelivered || Message.IsResent;
@@ -63,7 +63,10 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
             {
                 if (channel == client.OpenChannel)
                 {
-                    traits = Queue.IsStream ? wanted with { Start = new(reply.Count) { Resumes = reply.Next } } : wanted;
+                    traits = Queue.IsStream ? wanted with { Start = new(reply.Count) { Resumes = reply.Next } }
+                        : reply.SessionIds is [var session] ? wanted with { Bus = wanted.Bus! with { SessionId = session } }
+                        : wanted;
+                    client.Ledger.Open(id, traits, reply);
                     client.SetConsumer(id, this);
                     done.SetResult(reply);
                     return;
@@ -112,6 +115,11 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
         bool isAutoAck, int maxCount = 1, int maxBytes = 1 << 20, bool isContiguous = false)
     {
         var done = new TaskCompletionSource<(QueueDelivery[], long)>(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (client.Gate)
+        {
+            client.Ledger.Open(id);
+        }
+
         client.Call(new GetMessages(id, isAutoAck, maxCount, maxBytes, isContiguous), (reply, channel) => _ = reply.Error is { } error
             ? done.TrySetException(new QueueException(error, reply.Reason!))
             : done.TrySetResult((Combine(reply.Messages, reply.Notes!, channel), reply.Count)));
@@ -123,7 +131,7 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
     {
         lock (client.Gate)
         {
-            client.Notify(CreateSettlement(deliveries, settlement));
+            client.Notify(client.Settle(id, deliveries, settlement, out _));
         }
     }
 
@@ -133,7 +141,7 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
         lock (client.Gate)
         {
             (credit, byteCredit) = (credit + messages, byteCredit + bytes);
-            client.Notify(CreateSettlement(deliveries, settlement) with { Grant = new(id, messages, bytes) });
+            client.Notify(client.Settle(id, deliveries, settlement, out _) with { Grant = new(id, messages, bytes) });
         }
     }
 
@@ -141,12 +149,18 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
     public async Task<bool> SettleAsync(IReadOnlyCollection<QueueDelivery> deliveries, Settlement settlement)
     {
         Task<PeerReply> call;
+        PendingSettlement? pending;
         lock (client.Gate)
         {
-            call = client.CallOnChannelAsync(CreateSettlement(deliveries, settlement));
+            call = client.CallOnChannelAsync(client.Settle(id, deliveries, settlement, out pending));
         }
 
-        return await call.ConfigureAwait(false) is { Error: null } reply && reply.Count == deliveries.Count;
+        if (await call.ConfigureAwait(false) is { Error: null } reply)
+        {
+            return reply.Count == deliveries.Count;
+        }
+
+        return pending is not null && await client.ConfirmAsync().ConfigureAwait(false) && pending.Messages.Count == deliveries.Count;
     }
 
     /// <summary>Stops the deliveries. Held messages can still be settled. An auto-delete queue is deleted with its last consumer.</summary>
@@ -184,18 +198,19 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
         return deliveries;
     }
 
-    private SettleMessages CreateSettlement(IEnumerable<QueueDelivery> deliveries, Settlement settlement)
-    {
-        var channel = client.OpenChannel;
-        return new(id, [.. deliveries.Where(one => one.Channel == channel).Select(static one => one.Note.Offset)], settlement);
-    }
-
     private async Task EndAsync(bool releases)
     {
         Task<PeerReply> call;
+        bool awaitsLeader;
         lock (client.Gate)
         {
             traits = null;
+            awaitsLeader = releases && client.Ledger.HasPending;
+            if (releases)
+            {
+                client.Release(id);
+            }
+
             call = client.CallOnChannelAsync(new CancelConsumer(id, releases));
         }
 
@@ -203,6 +218,11 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
         lock (client.Gate)
         {
             client.SetConsumer(id, null);
+        }
+
+        if (reply.Error is not null && awaitsLeader)
+        {
+            await client.ConfirmAsync().ConfigureAwait(false);
         }
 
         if (reply.IsRetired)

@@ -1,3 +1,5 @@
+using ActorBroker.Queues.Messages;
+
 namespace ActorBroker.Queues.Core;
 
 /// <param name="IsAutoAck">Whether a message is finished when it is delivered.</param>
@@ -25,6 +27,9 @@ internal sealed class MessageHolder(Guid id, ConsumerTraits traits)
     /// <summary>Gets or sets the footprint of further deliveries. The last delivery may exceed it.</summary>
     public long ByteCredit { get; set; }
 
+    /// <summary>Gets the consumer's place in the order of the subscriptions, which it keeps under the next leader.</summary>
+    public long Rank { get; init; }
+
     public bool IsSubscribed { get; set; }
 
     public bool IsInRotation { get; set; }
@@ -46,8 +51,31 @@ internal sealed class ConsumerRotation(bool hasSingleActive, bool activatesByPri
     public void Add(MessageHolder consumer)
     {
         consumer.IsSubscribed = true;
-        subscribed.Add(consumer);
+        subscribed.Insert(subscribed.FindLastIndex(other => other.Rank <= consumer.Rank) + 1, consumer);
         Offer(consumer);
+    }
+
+    /// <summary>Makes a restored consumer that holds messages the single active one, unless another one is.</summary>
+    public void Resume(MessageHolder consumer) => active ??= consumer.IsSubscribed ? consumer : null;
+
+    /// <summary>Returns how many messages the consumers would accept now. It stops counting at a limit.</summary>
+    public long SumCredit(long limit)
+    {
+        if (hasSingleActive)
+        {
+            return Peek() is { } single ? CreditOf(single) : 0;
+        }
+
+        var sum = 0L;
+        for (var index = 0; index < subscribed.Count && sum < limit; index++)
+        {
+            sum += CreditOf(subscribed[index]);
+        }
+
+        return sum;
+
+        static long CreditOf(MessageHolder consumer) =>
+            consumer.HasCredit ? Math.Min(consumer.Credit, 1 + (consumer.ByteCredit / QueueMessage.OverheadBytes)) : 0;
     }
 
     public void Remove(MessageHolder consumer)

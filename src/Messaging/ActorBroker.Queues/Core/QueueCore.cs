@@ -14,53 +14,71 @@ internal enum Settlement
 
     /// <summary>Requeues a message that an operator has only examined, without counting towards its delivery limit.</summary>
     Restore,
+
+    /// <summary>Returns a message that no client has seen to its place, without flagging it.</summary>
+    Unseen,
 }
 
 /// <summary>Hands a message to a consumer, and returns its footprint, which is charged to the consumer's byte credit.</summary>
 internal delegate int DeliveryHandler(MessageHolder consumer, QueueEntry entry);
 
 /// <summary>The state machine of a queue. It does no I/O and has no clock. See docs/internals/queues.md.</summary>
-/// <remarks>
-/// Messages below <see cref="LoadedEnd"/> are entries of the window. Those from there to <see cref="CountedEnd"/>, the tail, are only
-/// counted, so that a backlog costs no memory.
-/// </remarks>
-/// <param name="progress">Null for a transient queue, whose window has all its messages.</param>
-internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueProgress? progress, int maxHeld, int priorityWindow)
-    : IProgressSource
+internal sealed class QueueCore : IProgressSource
 {
-    /// <summary>The number of pending dead letters at which expiry and length limits wait.</summary>
+    /// <summary>The number of unsent dead letters at which expiry and length limits wait.</summary>
     private const int MaxDying = 4096;
 
-    private readonly OpenEntries open = new();
-    private readonly ReadyEntries ready = new(settings.IsQuorum, settings.MaxPriority);
-    private readonly ConsumerRotation consumers = new(settings.HasSingleActiveConsumer, settings.IsQuorum);
+    private readonly QueueProgress? progress;
+    private readonly int maxHeld;
+    private readonly ReadyEntries ready;
+    private readonly ConsumerRotation consumers;
     private readonly Dictionary<Guid, MessageHolder> holders = [];
-    private long tailCount;
-    private long tailBytes;
-    private long tailPrioritized;
+    private readonly Dictionary<long, DeathReason> rejected = [];
+
+    /// <summary>The time since which a consumer has waited only for a write. The wait must not make its messages expire.</summary>
+    private long stalledMs = long.MaxValue;
+
+    /// <summary>The time at which the head was last found to be due, and had to wait for a write.</summary>
+    private long dueMs = long.MinValue;
+
+    /// <param name="progress">Null for a transient queue.</param>
+    /// <param name="priorityWindow">The number of ranges that may be stored for messages that have overtaken a backlog.</param>
+    public QueueCore(QueueSettings settings, long startOffset, QueueProgress? progress, int maxHeld, int priorityWindow)
+    {
+        this.progress = progress;
+        this.maxHeld = maxHeld;
+        Settings = settings;
+        ready = new(settings.IsQuorum, settings.MaxPriority);
+        consumers = new(settings.HasSingleActiveConsumer, settings.IsQuorum);
+        Window = new(ready, startOffset, progress, priorityWindow);
+        Reservation = progress is null ? null : new(progress, Window, ready, consumers);
+    }
 
     /// <summary>Gets or sets the settings. A policy cannot change the type, the priorities or the consumer mode.</summary>
-    public QueueSettings Settings { get; set; } = settings;
+    public QueueSettings Settings { get; set; }
 
-    public long LoadedEnd { get; private set; } = startOffset;
+    public QueueWindow Window { get; }
 
-    public long CountedEnd { get; private set; } = startOffset;
+    /// <summary>Gets the reservation of a durable queue.</summary>
+    public DeliveryReservation? Reservation { get; }
 
-    /// <summary>Gets the lowest offset that is not finished.</summary>
-    public long StartOffset => open.First?.Offset ?? LoadedEnd;
+    /// <summary>Gets or sets whether no message may leave, because the next one is not known yet or the node is stopping.</summary>
+    public bool IsPaused { get; set; }
 
-    public long ReadyCount => ready.Count + tailCount;
+    public long CountedEnd => Window.CountedEnd;
 
-    public long ReadyBytes => ready.Bytes + tailBytes;
+    public long StartOffset => Window.StartOffset;
+
+    public long ReadyCount => ready.Count + Window.TailCount;
+
+    public long ReadyBytes => ready.Bytes + Window.TailBytes;
 
     public int HeldCount { get; private set; }
 
     /// <summary>Gets the number of dead letters that are not yet stored at their destinations.</summary>
-    public int DyingCount => open.Count - ready.Count - HeldCount;
+    public int DyingCount => Window.EntryCount - ready.Count - HeldCount;
 
     public int ConsumerCount => consumers.Count;
-
-    public long MemoryBytes => open.MemoryBytes;
 
     public QueueCounters Counters { get; } = new();
 
@@ -71,76 +89,31 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
 
     public bool HasMessageToGet => ready.Count > 0 && HeldCount < maxHeld;
 
-    /// <summary>Gets the ready entries of the window, by priority and then by age.</summary>
-    public IEnumerable<QueueEntry> Window =>
-        ready.All.OrderByDescending(entry => ready.LevelOf(entry.Priority)).ThenBy(static entry => entry.Offset);
+    /// <summary>Gets the ready entries in no particular order.</summary>
+    public IEnumerable<QueueEntry> Ready => ready.All;
 
     /// <summary>Gets whether the next message may be in the tail, so that more must be loaded first.</summary>
-    public bool NeedsMessages => tailCount > 0 && (ready.Count == 0 || (tailPrioritized > 0 && ready.Count < priorityWindow));
+    public bool NeedsMessages => Window.NextToLoad is not null;
 
     /// <summary>Gets or sets whether messages outlive their deadlines, because the clock may be wrong.</summary>
     public bool IsExpirySuspended { get; set; }
 
     /// <summary>Gets the time at which the head expires, if that can be acted on.</summary>
-    public long NextExpiryMs => Head is { } head && DyingCount < MaxDying ? ExpiryOf(head) : long.MaxValue;
-
-    /// <summary>Counts a message at or above <see cref="CountedEnd"/> as part of the tail.</summary>
-    public void Count(long offset, int size, byte priority)
-    {
-        if (progress?.IsFinished(offset) != true)
-        {
-            AddToTail(size, priority, +1);
-        }
-
-        CountedEnd = offset + 1;
-    }
-
-    /// <summary>Passes over offsets that have no messages, such as transaction markers.</summary>
-    public void CountTo(long end)
-    {
-        CountedEnd = Math.Max(CountedEnd, end);
-        SkipEmptyTail();
-    }
-
-    /// <summary>Moves the next message of the tail into the window.</summary>
-    public void Load(in MessageFacts facts, QueueMessage? message)
-    {
-        LoadTo(facts.Offset);
-        if (progress?.IsFinished(facts.Offset) != true)
-        {
-            var entry = new QueueEntry(facts) { Message = message };
-            progress?.Restore(entry);
-            AddToTail(facts.Size, facts.Priority, -1);
-            open.Add(entry);
-            ready.Add(entry);
-        }
-
-        LoadedEnd = facts.Offset + 1;
-    }
-
-    /// <summary>Passes over offsets of the tail that have no unfinished messages.</summary>
-    public void LoadTo(long end)
-    {
-        if (end > LoadedEnd)
-        {
-            progress?.Finish(LoadedEnd, end - 1);
-            LoadedEnd = end;
-        }
-    }
+    public long NextExpiryMs => Head is { } head && DeadLetters.Count < MaxDying ? ExpiryOf(head) : long.MaxValue;
 
     /// <summary>Returns whether further messages would exceed a length limit.</summary>
     public bool WouldOverflow(long count, long bytes) =>
         ReadyCount + count > Settings.MaxLength || ReadyBytes + bytes > Settings.MaxLengthBytes;
 
     /// <returns>False if the queue has an exclusive consumer, or if this one is exclusive and the queue has others.</returns>
-    public bool TrySubscribe(Guid id, ConsumerTraits traits)
+    public bool TrySubscribe(Guid id, ConsumerTraits traits, long rank = 0)
     {
         if (consumers.HasExclusive || (traits.IsExclusive && consumers.Count > 0))
         {
             return false;
         }
 
-        consumers.Add(holders[id] = new(id, traits));
+        consumers.Add(holders[id] = new(id, traits) { Rank = rank });
         return true;
     }
 
@@ -165,17 +138,43 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
         }
     }
 
-    /// <summary>Cancels a consumer, and requeues its messages.</summary>
-    public void Release(Guid id)
+    /// <summary>Cancels a consumer, and returns its messages to the queue.</summary>
+    public void Release(Guid id, Settlement settlement = Settlement.Requeue)
     {
         Cancel(id);
         foreach (var offset in holders.GetValueOrDefault(id)?.Held.Keys.Order().ToList() ?? [])
         {
-            Settle(id, offset, Settlement.Requeue);
+            holders[id].Held.Remove(offset, out var entry);
+            HeldCount--;
+            Settle(entry!, settlement);
         }
 
         holders.Remove(id);
     }
+
+    /// <summary>Takes ready entries that clients claim. The caller must hold, settle or reject each of them.</summary>
+    public Dictionary<long, QueueEntry> TakeClaimed(Func<QueueEntry, bool> isClaimed)
+    {
+        var taken = ready.Remove(isClaimed);
+        foreach (var entry in taken.Values)
+        {
+            entry.IsClaimed = true;
+            Reservation?.OnDelivered(entry);
+        }
+
+        return taken;
+    }
+
+    /// <summary>Gives a claimed entry back to its holder.</summary>
+    public void Hold(Guid id, QueueEntry entry)
+    {
+        var holder = OpenHolder(id);
+        holder.Held.Add(entry.Offset, entry);
+        HeldCount++;
+        consumers.Resume(holder);
+    }
+
+    public bool IsHeld(long offset) => holders.Values.Any(holder => holder.Held.ContainsKey(offset));
 
     /// <returns>False if the consumer does not hold the message.</returns>
     public bool Settle(Guid id, long offset, Settlement settlement)
@@ -186,52 +185,78 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
         }
 
         HeldCount--;
-        if (settlement == Settlement.Acknowledge)
+        Reservation?.Turnover.Add();
+        Settle(entry, settlement);
+        return true;
+    }
+
+    /// <summary>Settles an entry that is neither ready nor held.</summary>
+    public void Settle(QueueEntry entry, Settlement settlement)
+    {
+        entry.Returns += settlement == Settlement.Requeue ? 1 : 0;
+        switch (settlement)
         {
-            Counters.Acknowledged++;
-            Finish(entry);
+            case Settlement.Acknowledge:
+                Counters.Acknowledged++;
+                Finish(entry);
+                break;
+            case Settlement.Unseen:
+                ready.Return(entry);
+                break;
+            case Settlement.Reject:
+                Reject(entry, DeathReason.Rejected);
+                break;
+            case Settlement.Requeue when entry.Returns > Settings.DeliveryLimit:
+                Reject(entry, DeathReason.DeliveryLimit);
+                break;
+            default:
+                entry.IsRedelivered = true;
+                entry.MayBeDeadLettered = false;
+                Reservation?.OnReturned(entry);
+                if (settlement == Settlement.Requeue)
+                {
+                    progress?.Return(entry);
+                }
+
+                ready.Return(entry);
+                break;
         }
-        else if (settlement == Settlement.Restore)
+    }
+
+    /// <summary>Dead-letters or drops an entry that a consumer has given up.</summary>
+    public void Reject(QueueEntry entry, DeathReason reason)
+    {
+        if (Reservation is not null && Settings.DeadLetterExchange is not null)
         {
-            entry.IsRedelivered = true;
-            ready.Return(entry);
-        }
-        else if (settlement == Settlement.Reject || ++entry.Returns > Settings.DeliveryLimit)
-        {
-            Discard(entry, settlement == Settlement.Reject ? DeathReason.Rejected : DeathReason.DeliveryLimit);
-        }
-        else
-        {
-            entry.IsRedelivered = true;
-            progress?.Return(entry);
-            ready.Return(entry);
+            rejected.Add(entry.Offset, reason);
+            Reservation.OnReturned(entry);
         }
 
-        return true;
+        Discard(entry, reason);
     }
 
     /// <summary>Delivers, expires and drops messages, until nothing is left to do or <see cref="NeedsMessages"/> is true.</summary>
     public void Advance(long nowMs, DeliveryHandler deliver)
     {
-        if (consumers.Count > 0)
-        {
-            progress?.Reserve(LoadedEnd);
-        }
-
-        while (!NeedsMessages && Head is { } head)
+        Invariant.Check(HeldCount >= 0 && DyingCount >= DeadLetters.Count);
+        var offeredMs = Math.Min(stalledMs, nowMs);
+        var delivered = Counters.Delivered;
+        stalledMs = long.MaxValue;
+        while (!IsPaused && !NeedsMessages && Head is { } head)
         {
             // A message with a TTL of 0 is delivered if a consumer is waiting for it.
             var expiryMs = ExpiryOf(head);
-            if (expiryMs >= nowMs && HeldCount < maxHeld && consumers.Peek() is { } consumer)
+            if (expiryMs >= offeredMs && HeldCount < maxHeld && consumers.Peek() is { } consumer)
             {
-                if (!MayHandOut(head))
+                if (Reservation?.MayDeliver(head) == false)
                 {
+                    stalledMs = !progress!.StoresCheckpoints ? long.MaxValue : Counters.Delivered == delivered ? offeredMs : nowMs;
                     return;
                 }
 
                 consumers.Charge(consumer, HandOut(consumer, consumer.Traits.IsAutoAck, deliver));
             }
-            else if (IsDue(head, nowMs) && (Settings.DeadLetterExchange is null || (DyingCount < MaxDying && MayHandOut(head))))
+            else if (IsDue(head, nowMs) && (Settings.DeadLetterExchange is null || MayDeadLetter(head, nowMs)))
             {
                 Discard(ready.Dequeue(), expiryMs <= nowMs ? DeathReason.Expired : DeathReason.MaxLength);
             }
@@ -243,12 +268,22 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
     }
 
     /// <summary>Returns whether the counts are about to change, because <see cref="Advance"/> waits for a load or a write.</summary>
-    public bool IsSettling(long nowMs) => NeedsMessages || (Head is { } head && progress?.IsReserved(head.Offset) == false
-        && ((HeldCount < maxHeld && consumers.Peek() is not null) || (DyingCount < MaxDying && IsDue(head, nowMs))));
+    public bool IsSettling(long nowMs) => IsPaused || NeedsMessages || (Head is { } head && (IsDue(head, nowMs)
+        ? DeadLetters.Count < MaxDying
+        : HeldCount < maxHeld && consumers.Peek() is not null));
 
     /// <summary>Returns whether <see cref="TryGet"/> must wait for a write or for more messages to be loaded.</summary>
-    public bool MustWait(long nowMs) =>
-        NeedsMessages || (Head is { } head && (!MayHandOut(head) || (ExpiryOf(head) <= nowMs && DyingCount < MaxDying)));
+    /// <param name="count">The number of messages that the write should allow.</param>
+    public bool MustWait(long nowMs, int count = 1)
+    {
+        if (!IsPaused && !NeedsMessages && Head is { } next && Reservation?.MayDeliver(next) == false)
+        {
+            Reservation.Request(count);
+            return true;
+        }
+
+        return IsPaused || NeedsMessages || NextExpiryMs <= nowMs;
+    }
 
     /// <summary>Hands the head to a client that is not a consumer.</summary>
     public bool TryGet(Guid id, bool isAutoAck, long nowMs, DeliveryHandler deliver)
@@ -258,7 +293,7 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
             return false;
         }
 
-        HandOut(holders.GetValueOrDefault(id) ?? (holders[id] = new(id, new())), isAutoAck, deliver);
+        HandOut(OpenHolder(id), isAutoAck, deliver);
         return true;
     }
 
@@ -271,20 +306,39 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
             Finish(ready.Dequeue());
         }
 
-        (tailCount, tailBytes, tailPrioritized) = (0, 0, 0);
-        SkipEmptyTail();
+        Window.FinishTails();
         return count;
     }
 
     public void Finish(QueueEntry entry)
     {
-        open.Remove(entry);
-        progress?.Finish(entry.Offset, entry.Offset);
+        Window.Finish(entry);
+        rejected.Remove(entry.Offset);
+    }
+
+    /// <summary>Drops an entry's message from memory if the log has it.</summary>
+    public void Evict(QueueEntry entry)
+    {
+        if (progress is not null)
+        {
+            Window.Evict(entry);
+        }
     }
 
     /// <inheritdoc cref="QueueProgress.BeginWrite"/>
-    public ShareProgressState BeginWrite() =>
-        progress!.BeginWrite(StartOffset, (int)Math.Min(int.MaxValue, LoadedEnd - StartOffset - open.Count));
+    public ShareProgressState BeginWrite()
+    {
+        if (progress!.StoresCheckpoints)
+        {
+            Reservation!.BeginWrite(dueMs == long.MinValue ? [] : ListDue(dueMs), Settings.IsQuorum);
+            dueMs = long.MinValue;
+        }
+
+        var finishedCount = CountedEnd - StartOffset - Window.EntryCount - Window.TailCount;
+        Invariant.Check(finishedCount >= 0);
+        return progress.BeginWrite(
+            StartOffset, int.CreateSaturating(finishedCount), Window.BeginWrite() with { Rejected = [.. rejected.Take(MaxDying)] });
+    }
 
     /// <summary>Releases the memory that an idle queue does not need.</summary>
     public void TrimExcess()
@@ -298,8 +352,8 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
 
         if (progress is not null)
         {
-            open.EvictAll();
-            progress.Forget(LoadedEnd);
+            Window.EvictAll();
+            progress.Forget(Window.LoadedEnd);
         }
     }
 
@@ -309,11 +363,51 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
     private bool IsDue(QueueEntry head, long nowMs) =>
         ExpiryOf(head) <= nowMs || (Settings.Overflow == OverflowMode.DropHead && WouldOverflow(0, 0));
 
-    private bool MayHandOut(QueueEntry entry) => progress?.MayHandOut(entry.Offset, LoadedEnd) != false;
+    private bool MayDeadLetter(QueueEntry head, long nowMs)
+    {
+        if (DeadLetters.Count < MaxDying && Reservation?.MayDeadLetter(head) == false)
+        {
+            dueMs = nowMs;
+            return false;
+        }
+
+        return DeadLetters.Count < MaxDying;
+    }
+
+    /// <summary>Returns the head, and the following entries that have expired or exceed a length limit.</summary>
+    private IEnumerable<QueueEntry> ListDue(long nowMs)
+    {
+        var (count, bytes) = (0L, 0L);
+        foreach (var entry in Window.Levels.SelectMany(level => ready.FreshOf(level.Index)).Take(MaxDying))
+        {
+            if (ExpiryOf(entry) > nowMs && !(Settings.Overflow == OverflowMode.DropHead && WouldOverflow(-count, -bytes)))
+            {
+                break;
+            }
+
+            count++;
+            bytes += entry.Size;
+            yield return entry;
+        }
+
+        if (Head is { } head)
+        {
+            yield return head;
+        }
+    }
+
+    private MessageHolder OpenHolder(Guid id) => holders.GetValueOrDefault(id) ?? (holders[id] = new(id, new()));
 
     private int HandOut(MessageHolder holder, bool isAutoAck, DeliveryHandler deliver)
     {
         var entry = ready.Dequeue();
+        entry.IsRedelivered |= Reservation?.IsFlagged(entry) == true;
+        Reservation?.OnDelivered(entry);
+        if (isAutoAck || !holder.IsSubscribed)
+        {
+            Reservation?.Turnover.Add();
+        }
+
         var bytes = deliver(holder, entry);
         Counters.Delivered++;
         Counters.Redelivered += entry.IsRedelivered ? 1 : 0;
@@ -325,11 +419,7 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
 
         holder.Held.Add(entry.Offset, entry);
         HeldCount++;
-        if (progress is not null)
-        {
-            open.Evict(entry);
-        }
-
+        Evict(entry);
         return bytes;
     }
 
@@ -342,17 +432,10 @@ internal sealed class QueueCore(QueueSettings settings, long startOffset, QueueP
         }
         else
         {
+            Reservation?.OnDeadLettered(entry, reason);
             DeadLetters.Enqueue((entry, reason));
         }
     }
-
-    private void AddToTail(int size, byte priority, int sign)
-    {
-        (tailCount, tailBytes) = (tailCount + sign, tailBytes + (sign * size));
-        tailPrioritized += ready.LevelOf(priority) > 0 ? sign : 0;
-    }
-
-    private void SkipEmptyTail() => LoadTo(tailCount == 0 ? CountedEnd : LoadedEnd);
 }
 
 /// <summary>The totals of a queue since its leader took over.</summary>

@@ -22,58 +22,17 @@ internal sealed class QueueEntry(in MessageFacts facts)
     /// <summary>Gets or sets whether a consumer may have seen the message.</summary>
     public bool IsRedelivered { get; set; }
 
+    /// <summary>Gets or sets whether an earlier leader may have sent the message to the dead-letter exchange.</summary>
+    public bool MayBeDeadLettered { get; set; }
+
+    /// <summary>Gets or sets whether a client has reported what became of the message under an earlier leader.</summary>
+    public bool IsClaimed { get; set; }
+
     /// <summary>Gets or sets the message if it is in memory. A durable queue can read it from its log.</summary>
     public QueueMessage? Message { get; set; }
 
-    /// <summary>Gets or sets the entry with the next lower offset.</summary>
+    /// <summary>Gets or sets the entry of the same priority level with the next lower offset.</summary>
     public QueueEntry? Previous { get; set; }
 
     public QueueEntry? Next { get; set; }
-}
-
-/// <summary>The entries of a window in the order of their offsets, which can finish in any order.</summary>
-internal sealed class OpenEntries
-{
-    private QueueEntry? last;
-
-    public QueueEntry? First { get; private set; }
-
-    public int Count { get; private set; }
-
-    /// <summary>Gets the footprint of the messages that are in memory.</summary>
-    public long MemoryBytes { get; private set; }
-
-    public void Add(QueueEntry entry)
-    {
-        (entry.Previous, last) = (last, entry);
-        entry.Previous?.Next = entry;
-        First ??= entry;
-        Count++;
-        MemoryBytes += entry.Message?.Footprint ?? 0;
-    }
-
-    public void Remove(QueueEntry entry)
-    {
-        First = entry == First ? entry.Next : First;
-        last = entry == last ? entry.Previous : last;
-        entry.Previous?.Next = entry.Next;
-        entry.Next?.Previous = entry.Previous;
-        (entry.Previous, entry.Next) = (null, null);
-        Count--;
-        Evict(entry);
-    }
-
-    public void Evict(QueueEntry entry)
-    {
-        MemoryBytes -= entry.Message?.Footprint ?? 0;
-        entry.Message = null;
-    }
-
-    public void EvictAll()
-    {
-        for (var entry = First; entry is not null && MemoryBytes > 0; entry = entry.Next)
-        {
-            Evict(entry);
-        }
-    }
 }

@@ -17,8 +17,8 @@ internal interface IProgressSource
 
 /// <summary>What a durable queue has stored about its messages, and the changes that it has yet to store. It does no I/O.</summary>
 /// <remarks>
-/// Deliveries are not stored one by one. A leader reserves offsets ahead, and delivers only below the stored reservation. The next leader
-/// flags every unfinished message below it as redelivered.
+/// Entities, and queues below services.version 1, reserve a fixed number of offsets as a range, and deliver only below its end. The next
+/// leader flags every unfinished message in it. Other queues use a <see cref="DeliveryReservation"/>.
 /// </remarks>
 internal sealed class QueueProgress
 {
@@ -27,6 +27,15 @@ internal sealed class QueueProgress
 
     private const int ReservedAhead = 8192;
 
+    /// <summary>Exceeds the writes that an earlier host in the same leader epoch can still have in flight.</summary>
+    private const int SequenceGap = 1024;
+
+    private readonly Dictionary<Guid, int> clients;
+    private long sequence;
+
+    /// <summary>The sequence of the first checkpoint that has the current clients.</summary>
+    private long clientsSequence;
+    private bool isCheckpointStale;
     private long flaggedBelow;
     private IReadOnlyList<ShareProgressRange> stored;
     private List<ShareProgressRange> changes = [];
@@ -35,20 +44,72 @@ internal sealed class QueueProgress
     private long writingBelow;
 
     /// <param name="logEnd">The end of the log when this leader took over.</param>
-    public QueueProgress(IReadOnlyList<ShareProgressRange> stored, long logEnd)
+    public QueueProgress(IReadOnlyList<ShareProgressRange> stored, long logEnd, QueueCheckpoint? inherited = null)
     {
         this.stored = stored;
         reservedBelow = requestedBelow = writingBelow = stored.Count == 0 ? 0 : stored[^1].Last + 1;
         flaggedBelow = Math.Min(reservedBelow, logEnd);
+        Inherited = inherited;
+        StoresCheckpoints = inherited is not null;
+        UncertainEnd = inherited?.UncertainEnd ?? flaggedBelow;
+        clients = new(inherited?.Clients ?? []);
+        sequence = inherited?.Sequence + SequenceGap ?? 0;
     }
 
-    public bool HasChanges => changes.Count > 0 || IsUrgent;
+    /// <summary>Gets the previous leader's checkpoint, if it has stored one.</summary>
+    public QueueCheckpoint? Inherited { get; }
+
+    public int LeaderEpoch { get; init; }
+
+    public bool StoresCheckpoints { get; private set; }
+
+    /// <inheritdoc cref="QueueCheckpoint.UncertainEnd"/>
+    public long UncertainEnd { get; private set; }
+
+    /// <inheritdoc cref="QueueCheckpoint.Clients"/>
+    public IReadOnlyDictionary<Guid, int> Clients => clients;
+
+    public IEnumerable<ShareProgressRange> FinishedRanges => stored.Where(static range => range.IsFinished);
+
+    public bool IsWriting { get; private set; }
+
+    public bool HasChanges => changes.Count > 0 || IsUrgent || isCheckpointStale;
 
     /// <summary>Gets or sets whether the queue waits for the next write.</summary>
     public bool IsUrgent { get; set; }
 
     /// <summary>Gets or sets whether a write must succeed before the next delivery, to prove that this node is still the leader.</summary>
-    public bool NeedsConfirmation { get; set; }
+    /// <remarks>It is also true until a change of the clients is stored, so that the next leader knows whom to wait for.</remarks>
+    public bool NeedsConfirmation { get => field || clientsSequence > sequence - (IsWriting ? 1 : 0); set; }
+
+    /// <summary>Starts to store checkpoints, once all nodes can read them.</summary>
+    public void EnableCheckpoints()
+    {
+        StoresCheckpoints = true;
+        if (clients.Count > 0 || sequence > 0)
+        {
+            OnClientsChanged();
+        }
+    }
+
+    public void AddClient(Guid client, int node)
+    {
+        if (clients.TryAdd(client, node))
+        {
+            OnClientsChanged();
+        }
+    }
+
+    public void RemoveClient(Guid client)
+    {
+        if (clients.Remove(client))
+        {
+            OnClientsChanged();
+        }
+    }
+
+    /// <summary>Requests a write, which is not urgent.</summary>
+    public void MarkChanged() => isCheckpointStale = true;
 
     public bool IsFinished(long offset) => Find(offset).IsFinished;
 
@@ -61,16 +122,13 @@ internal sealed class QueueProgress
     public void AssumeDelivered(long end)
     {
         flaggedBelow = Math.Max(flaggedBelow, end);
+        UncertainEnd = Math.Max(UncertainEnd, end);
         if (end > requestedBelow)
         {
             changes.Add(new(requestedBelow, end - 1, IsFinished: false, 0));
             (requestedBelow, IsUrgent) = (end, true);
         }
     }
-
-    /// <summary>Applies what earlier leaders have stored about an entry.</summary>
-    public void Restore(QueueEntry entry) =>
-        (entry.Returns, entry.IsRedelivered) = (Find(entry.Offset).DeliveryCount, WasReserved(entry.Offset));
 
     /// <summary>Returns how often a message was returned to earlier leaders.</summary>
     public int ReturnsOf(long offset) => Find(offset).DeliveryCount;
@@ -92,14 +150,13 @@ internal sealed class QueueProgress
     public bool MayHandOut(long offset, long loadedEnd)
     {
         Reserve(loadedEnd);
-        IsUrgent |= NeedsConfirmation;
-        return IsReserved(offset) && !NeedsConfirmation;
+        return TryConfirm() && IsReserved(offset);
     }
 
     /// <summary>Returns whether no other leader can have accepted messages. If not, a write is requested that will prove it.</summary>
     public bool TryConfirm()
     {
-        IsUrgent |= NeedsConfirmation;
+        IsUrgent |= NeedsConfirmation && !IsWriting;
         return !NeedsConfirmation;
     }
 
@@ -121,15 +178,37 @@ internal sealed class QueueProgress
         changes.Add(new(offset, offset, IsFinished: false, (short)Math.Min(returns, FinishedCount - 1)));
 
     /// <summary>Returns the changes to write. Only one write may be in flight, and a failed write ends the queue's term.</summary>
-    public ShareProgressState BeginWrite(long startOffset, int finishedCount)
+    public ShareProgressState BeginWrite(long startOffset, int finishedCount, QueueCheckpoint? content = null)
     {
         var ranges = Flatten(
             changes.Where(range => range.Last >= startOffset).Select(range => range with { First = Math.Max(range.First, startOffset) }));
         (changes, writingBelow, IsUrgent) = ([], requestedBelow, false);
-        return new(startOffset, finishedCount, ranges);
+        IsWriting = true;
+        isCheckpointStale = false;
+        var checkpoint = (content ?? new()) with
+        {
+            Sequence = ++sequence,
+            LeaderEpoch = LeaderEpoch,
+            UncertainEnd = UncertainEnd,
+            Clients = [.. clients],
+        };
+        return new(startOffset, finishedCount, ranges) { Checkpoint = StoresCheckpoints ? checkpoint.Encode() : null };
     }
 
-    public void EndWrite() => reservedBelow = writingBelow;
+    public void EndWrite()
+    {
+        reservedBelow = writingBelow;
+        IsWriting = false;
+    }
+
+    private void OnClientsChanged()
+    {
+        if (StoresCheckpoints)
+        {
+            clientsSequence = sequence + 1;
+            MarkChanged();
+        }
+    }
 
     /// <summary>Removes overlaps, which the coordinator would merge one at a time. The higher delivery count wins.</summary>
     private static List<ShareProgressRange> Flatten(IEnumerable<ShareProgressRange> ranges)

@@ -9,6 +9,8 @@ internal sealed class ReadyEntries(bool isQuorum, byte maxPriority)
 {
     private const int HighInARow = 2;
 
+    private static readonly Queue<QueueEntry> None = [];
+
     private readonly Level?[] levels = new Level?[isQuorum ? 2 : maxPriority + 1];
     private Queue<QueueEntry>? quorumReturns;
     private int highInARow;
@@ -23,6 +25,11 @@ internal sealed class ReadyEntries(bool isQuorum, byte maxPriority)
             .SelectMany(static level => level.Returned.UnorderedItems.Select(static item => item.Element).Concat(level.Fresh))
             .Concat(quorumReturns ?? []);
 
+    public int ReturnedCount => Count - levels.Sum(static level => level?.Fresh.Count ?? 0);
+
+    /// <summary>Returns a level's entries that have not been handed out, oldest first. The caller must not change them.</summary>
+    public Queue<QueueEntry> FreshOf(int level) => levels[level]?.Fresh ?? None;
+
     public int LevelOf(byte priority) => isQuorum ? priority > 4 ? 1 : 0 : Math.Min(priority, maxPriority);
 
     public void Add(QueueEntry entry)
@@ -33,7 +40,7 @@ internal sealed class ReadyEntries(bool isQuorum, byte maxPriority)
 
     public void Return(QueueEntry entry)
     {
-        if (isQuorum)
+        if (isQuorum && entry.IsRedelivered)
         {
             (quorumReturns ??= []).Enqueue(entry);
         }
@@ -52,12 +59,37 @@ internal sealed class ReadyEntries(bool isQuorum, byte maxPriority)
         if (quorumReturns?.TryDequeue(out var entry) is not true)
         {
             var level = NextLevel();
-            entry = level.Returned.Count > 0 ? level.Returned.Dequeue() : level.Fresh.Dequeue();
+            entry = level.StartsWithReturned ? level.Returned.Dequeue() : level.Fresh.Dequeue();
             highInARow = (highInARow + 1) % (HighInARow + 1);
         }
 
         (Count, Bytes) = (Count - 1, Bytes - entry!.Size);
         return entry;
+    }
+
+    /// <summary>Removes the entries that match, and returns them by offset. The others keep their order.</summary>
+    public Dictionary<long, QueueEntry> Remove(Func<QueueEntry, bool> matches)
+    {
+        var removed = All.Where(matches).ToDictionary(static entry => entry.Offset);
+        foreach (var level in levels.OfType<Level>())
+        {
+            var returned = level.Returned.UnorderedItems.Where(item => !removed.ContainsKey(item.Priority)).ToList();
+            level.Returned.Clear();
+            level.Returned.EnqueueRange(returned);
+            Filter(level.Fresh);
+        }
+
+        Filter(quorumReturns ?? []);
+        Count -= removed.Count;
+        Bytes -= removed.Values.Sum(static entry => (long)entry.Size);
+        return removed;
+
+        void Filter(Queue<QueueEntry> entries)
+        {
+            var kept = entries.Where(entry => !removed.ContainsKey(entry.Offset)).ToList();
+            entries.Clear();
+            kept.ForEach(entries.Enqueue);
+        }
     }
 
     /// <summary>Releases the memory of the levels that are empty.</summary>
@@ -85,11 +117,12 @@ internal sealed class ReadyEntries(bool isQuorum, byte maxPriority)
     {
         public Queue<QueueEntry> Fresh { get; } = [];
 
-        /// <summary>Gets the returned entries, which are all older than the fresh ones.</summary>
         public PriorityQueue<QueueEntry, long> Returned { get; } = new();
 
         public bool IsEmpty => Fresh.Count == 0 && Returned.Count == 0;
 
-        public QueueEntry Peek() => Returned.Count > 0 ? Returned.Peek() : Fresh.Peek();
+        public bool StartsWithReturned => Returned.Count > 0 && (Fresh.Count == 0 || Returned.Peek().Offset < Fresh.Peek().Offset);
+
+        public QueueEntry Peek() => StartsWithReturned ? Returned.Peek() : Fresh.Peek();
     }
 }

@@ -30,10 +30,11 @@ internal sealed class ActiveEntity : IActiveQueue
     private readonly EntityConsumers consumers = new();
     private readonly ExpiryGate expiry;
     private readonly Action wake;
-    private readonly Queue<(HostChannel Channel, PeerMessage Request)> arrived = [];
+    private readonly ClaimGate claims;
     private readonly List<(HostChannel Channel, PeerMessage Request, long End)> waiting = [];
     private QueueDefinition queue;
     private long usedMs;
+    private long turnMs;
     private bool isServing;
 
     public ActiveEntity(HostServices services, QueueMailbox mailbox, QueueDefinition queue, ILeaderLog log, ShareProgressState stored)
@@ -50,6 +51,7 @@ internal sealed class ActiveEntity : IActiveQueue
             new(services, mailbox, queue.Id, store, core, reader));
         (changes, queries) = (new(services, mailbox, parts), new(parts));
         (consumers.Core, consumers.Queries, consumers.Changes) = (core, queries, changes);
+        claims = new(services, mailbox, queue.Id, log, progress, new EntityClaims(services, store, consumers, Receive));
     }
 
     public bool IsRetired { get; private set; }
@@ -91,9 +93,9 @@ internal sealed class ActiveEntity : IActiveQueue
     private bool IsPaused => parts.Log.IsBehind && !parts.Writer.AwaitsReader && !parts.Writer.IsInFlight
         && store.Ledger.Count >= (isServing ? MaxMessages : (2L * MaxMessages) + 1_000_000);
 
-    public void Handle(HostChannel channel, PeerMessage message) => arrived.Enqueue((channel, message));
+    public void Handle(HostChannel channel, PeerMessage message) => claims.Receive(channel, message);
 
-    public void Detach(HostChannel channel) => arrived.Enqueue((channel, new ChannelEnded("")));
+    public void Detach(HostChannel channel) => claims.Receive(channel, new ChannelEnded(""));
 
     public void EndTurn()
     {
@@ -136,7 +138,7 @@ internal sealed class ActiveEntity : IActiveQueue
     public void Maintain(bool isIdle)
     {
         store.Forget(services.Context.Time.ExpiryNowMs());
-        if (isServing && parts.Writer.IsIdle && arrived.Count == 0)
+        if (isServing && parts.Writer.IsIdle && claims.IsIdle)
         {
             store.Relocate(MinFinishedToRelocate, MaxRelocationsInTurn);
         }
@@ -153,7 +155,7 @@ internal sealed class ActiveEntity : IActiveQueue
         }
     }
 
-    public Task CloseAsync() => IsRetired || !isServing ? Task.CompletedTask : parts.Progress.CloseAsync();
+    public Task CloseAsync() => IsRetired || claims.IsRecovering ? Task.CompletedTask : parts.Progress.CloseAsync();
 
     /// <summary>Completes a stored batch, and returns whether the log must be read.</summary>
     private bool Collect(long nowMs)
@@ -175,9 +177,11 @@ internal sealed class ActiveEntity : IActiveQueue
     private void Serve(long nowMs)
     {
         parts.Writer.Collect(nowMs);
-        while (!IsRetired && arrived.TryDequeue(out var next))
+        turnMs = nowMs;
+        claims.Advance(nowMs);
+        if (claims.IsRecovering)
         {
-            Run(next.Channel, next.Request, nowMs, Accept);
+            return;
         }
 
         Advance(nowMs);
@@ -206,6 +210,8 @@ internal sealed class ActiveEntity : IActiveQueue
         parts.Progress.EndTurn(nowMs);
         mailbox.WakeAt(Math.Min(idleMs, core.NextDeadlineMs), nowMs);
     }
+
+    private void Receive(HostChannel channel, PeerMessage request) => Run(channel, request, turnMs, Accept);
 
     private void Advance(long nowMs)
     {

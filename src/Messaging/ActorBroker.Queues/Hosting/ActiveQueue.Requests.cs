@@ -4,12 +4,15 @@ using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.Hosting;
 
-internal sealed partial class ActiveQueue : IActiveQueue
+internal sealed partial class ActiveQueue : IClaimTarget
 {
     private const int MaxPeekBytes = 8 << 20;
 
     /// <summary>The requests that need exact counts, each with the end of the log at its arrival.</summary>
     private readonly List<(HostChannel Channel, PeerMessage Request, long End)> waiting = [];
+
+    /// <summary>The messages that waiting requests have already taken.</summary>
+    private readonly Dictionary<PeerMessage, DeliveryBatch> partialGets = new(ReferenceEqualityComparer.Instance);
 
     public void Handle(HostChannel channel, PeerMessage message)
     {
@@ -21,14 +24,57 @@ internal sealed partial class ActiveQueue : IActiveQueue
             case PublishMessages publish:
                 intake.Add(channel, publish);
                 break;
+            default:
+                claims.Receive(channel, message);
+                break;
+        }
+    }
+
+    bool IClaimTarget.Prepare(long end)
+    {
+        core.Window.ClaimedEnd = Math.Min(Math.Max(end, consumers.RejectedEnd), durable?.Log.StableOffset ?? 0);
+        if (core.Window.HasLoadedClaims)
+        {
+            return true;
+        }
+
+        mailbox.Post();
+        return false;
+    }
+
+    void IClaimTarget.Restore(List<ClientClaim> claimed, bool isComplete)
+    {
+        if (!isComplete)
+        {
+            core.Reservation!.FlagInherited();
+        }
+
+        var before = core.ConsumerCount;
+        consumers.Restore(claimed);
+        OnConsumersChanged(before);
+    }
+
+    void IClaimTarget.Suspend(HostChannel channel) => consumers.HoldersOf(channel).ForEach(core.Drain);
+
+    void IClaimTarget.Release(HostChannel channel)
+    {
+        var before = core.ConsumerCount;
+        consumers.HoldersOf(channel).ForEach(holder => consumers.Release(holder));
+        OnConsumersChanged(before);
+    }
+
+    void IClaimTarget.Accept(HostChannel channel, PeerMessage message)
+    {
+        switch (IsRetired ? null : message)
+        {
             case SubscribeConsumer { Traits.Bus: null } subscribe:
                 Subscribe(channel, subscribe);
                 break;
-            case GrantCredit grant when Owns(channel, grant.Holder):
+            case GrantCredit grant when consumers.Owns(channel, grant.Holder):
                 core.Grant(grant.Holder, grant.Credit, grant.Bytes);
                 break;
             case SettleMessages settle:
-                var count = Owns(channel, settle.Holder)
+                var count = consumers.Owns(channel, settle.Holder)
                     ? settle.Offsets.Count(offset => core.Settle(settle.Holder, offset, settle.Settlement))
                     : 0;
                 ReplyWhenStored(channel, settle, new() { Count = count });
@@ -51,42 +97,55 @@ internal sealed partial class ActiveQueue : IActiveQueue
         }
     }
 
-    private bool Owns(HostChannel channel, Guid holder) => holders.GetValueOrDefault(holder) == channel;
+    private void OnConsumersChanged(int before)
+    {
+        if (core.ConsumerCount > 0)
+        {
+            abandonedMs = long.MaxValue;
+        }
+        else if (before > 0)
+        {
+            usedMs = services.NowMs;
+            abandonedMs = queue.IsAutoDelete ? usedMs + AutoDeleteGraceMs : long.MaxValue;
+        }
+    }
 
     private void Subscribe(HostChannel channel, SubscribeConsumer request)
     {
-        // A node can restore a consumer before the end of its old channel has arrived.
-        core.Release(request.Holder);
-        if (!core.TrySubscribe(request.Holder, request.Traits))
+        var reply = consumers.Subscribe(channel, request);
+        abandonedMs = long.MaxValue;
+        if (reply.Error is null && durable is not null && queue.IsAutoDelete && !WasConsumed)
         {
-            holders.Remove(request.Holder);
-            channel.Reply(request, PeerReply.Failed(QueueError.AccessRefused, $"{queue.Name.AsQueue} in exclusive use"));
-            return;
+            _ = MarkConsumedAsync(() => ReplyWhenStored(channel, request, reply));
         }
-
-        (holders[request.Holder], abandonedMs) = (channel, long.MaxValue);
-        core.Grant(request.Holder, request.Credit, request.Bytes);
-        if (durable is null || !queue.IsAutoDelete || WasConsumed)
+        else if (request.Traits.IsExclusive || core.Settings.HasSingleActiveConsumer)
         {
-            channel.Reply(request, new());
-            return;
+            // The next leader must know that it has to wait for this consumer.
+            ReplyWhenStored(channel, request, reply);
         }
+        else
+        {
+            channel.Reply(request, reply);
+        }
+    }
 
-        // Without a topic, the change cannot be mistaken for a declaration. If it fails, the next consumer repeats it.
-        services.Topology.ChangeAsync(new(queue with { WasConsumed = true, Topic = null }))
-            .ContinueWith(_ => mailbox.Post(() => channel.Reply(request, new())), TaskScheduler.Default);
+    /// <summary>Without a topic, the change cannot be mistaken for a declaration. If it fails, the next consumer repeats it.</summary>
+    private async Task MarkConsumedAsync(Action reply)
+    {
+        Task change = services.Topology.ChangeAsync(new(queue with { WasConsumed = true, Topic = null }));
+        await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        mailbox.Post(reply);
     }
 
     private void Cancel(HostChannel channel, CancelConsumer request)
     {
         var before = core.ConsumerCount;
-        if (Owns(channel, request.Holder))
+        if (consumers.Owns(channel, request.Holder))
         {
             core.Cancel(request.Holder);
             if (request.Releases)
             {
-                core.Release(request.Holder);
-                holders.Remove(request.Holder);
+                consumers.Release(request.Holder);
             }
         }
 
@@ -132,6 +191,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
             if (channel.IsEnded || (core.CountedEnd >= end && !core.IsSettling(nowMs) && TryServe(channel, request, nowMs)))
             {
                 waiting.RemoveAt(index--);
+                partialGets.Remove(request);
                 Pump(nowMs, ref reads);
             }
         }
@@ -142,12 +202,10 @@ internal sealed partial class ActiveQueue : IActiveQueue
         switch (request)
         {
             case DescribeQueue or RetireQueue when durable?.Progress.TryConfirm() == false:
-            case GetMessages when core.MustWait(nowMs):
             case AwaitMessages when !core.HasMessageToGet:
                 return false;
             case GetMessages get:
-                channel.Reply(get, Get(channel, get, nowMs));
-                break;
+                return TryGet(channel, get, nowMs);
             case DrainConsumer drain:
                 Drain(channel, drain);
                 break;
@@ -176,7 +234,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
 
     private void Drain(HostChannel channel, DrainConsumer request)
     {
-        if (Owns(channel, request.Holder))
+        if (consumers.Owns(channel, request.Holder))
         {
             core.Drain(request.Holder);
             if (outgoing.Remove(request.Holder, out var batch))
@@ -188,18 +246,25 @@ internal sealed partial class ActiveQueue : IActiveQueue
         channel.Reply(request, new());
     }
 
-    private PeerReply Get(HostChannel channel, GetMessages request, long nowMs)
+    /// <returns>False if the request continues after a write or a load.</returns>
+    private bool TryGet(HostChannel channel, GetMessages request, long nowMs)
     {
-        if (!Owns(channel, request.Holder))
-        {
-            core.Release(request.Holder);
-            holders[request.Holder] = channel;
-        }
-
-        var batch = new DeliveryBatch();
+        consumers.Adopt(channel, request.Holder);
+        var batch = partialGets.GetValueOrDefault(request) ?? new();
         while (batch.Notes.Count < request.MaxCount && (batch.Notes is not [.., var last]
             || (batch.Bytes < request.MaxBytes && (!request.IsContiguous || core.Head?.Offset == last.Offset + 1))))
         {
+            if (core.MustWait(nowMs, request.MaxCount - batch.Notes.Count))
+            {
+                partialGets[request] = batch;
+                if (core.IsSettling(nowMs))
+                {
+                    mailbox.Post();
+                }
+
+                return false;
+            }
+
             if (!core.TryGet(request.Holder, request.IsAutoAck, nowMs, (_, entry) => batch.Add(Read(entry), entry)))
             {
                 break;
@@ -207,27 +272,33 @@ internal sealed partial class ActiveQueue : IActiveQueue
 
             if (core.NeedsMessages)
             {
-                durable!.Backlog.Load();
+                backlog.Load();
             }
         }
 
-        return batch.ToReply(core.ReadyCount);
+        channel.Reply(request, batch.ToReply(core.ReadyCount));
+        return true;
     }
 
     private PeerReply Peek(int maxCount)
     {
         var batch = new DeliveryBatch();
-        foreach (var entry in core.Window.Take(maxCount).TakeWhile(_ => batch.Bytes < MaxPeekBytes))
+        var entries = core.Ready.ToLookup(entry => core.Window.LevelOf(entry.Priority));
+        foreach (var level in core.Window.Levels.TakeWhile(HasSpace))
         {
-            batch.Add(Read(entry), entry);
-        }
+            foreach (var entry in entries[level].OrderBy(static entry => entry.Offset).TakeWhile(HasSpace))
+            {
+                batch.Add(Read(entry), entry.Offset, entry.Returns, entry.IsRedelivered || core.Reservation?.IsFlagged(entry) == true);
+            }
 
-        foreach (var (offset, message) in (durable?.Backlog.ReadTail() ?? []).Take(maxCount - batch.Notes.Count)
-            .TakeWhile(_ => batch.Bytes < MaxPeekBytes))
-        {
-            batch.Add(message, offset, 0, isRedelivered: false);
+            foreach (var (offset, message) in backlog.ReadTail(level).TakeWhile(HasSpace))
+            {
+                batch.Add(message, offset, 0, isRedelivered: false);
+            }
         }
 
         return batch.ToReply(core.ReadyCount);
+
+        bool HasSpace<T>(T _) => batch.Notes.Count < maxCount && batch.Bytes < MaxPeekBytes;
     }
 }

@@ -29,7 +29,12 @@ internal sealed partial class ActiveQueue : IActiveQueue
     private readonly ExpiryGate expiry;
     private readonly DurableParts? durable;
     private readonly DeliveryHandler deliver;
-    private readonly Dictionary<Guid, HostChannel> holders = [];
+    private readonly QueueBacklog backlog;
+    private readonly QueueConsumers consumers;
+    private readonly ClaimGate claims;
+
+    /// <summary>The offset up to which a new leader must count before it knows the message with the highest priority.</summary>
+    private readonly long unorderedEnd;
     private readonly Dictionary<Guid, DeliveryBatch> outgoing = [];
     private DeadLetterSender? deadLetters;
     private object? policies;
@@ -46,10 +51,14 @@ internal sealed partial class ActiveQueue : IActiveQueue
         var (options, progress) = (services.Options, log is null ? null : ProgressWriter.Resume(services, queue, log, stored!));
         var start = log is null ? 0 : Math.Max(stored!.StartOffset, log.StartOffset);
         core = new(FindSettings(), start, progress, options.MaxUnacknowledged, options.PriorityWindow);
-        durable = log is null ? null : new(log, progress!, new(queue, log, core, progress!), new(services, mailbox, log, core, progress!));
+        durable = log is null ? null : new(log, progress!, new(services, mailbox, log, core, progress!));
+        backlog = new(queue, log is null ? null! : log.Read, core);
+        consumers = new(queue, core, progress);
+        claims = new(services, mailbox, queue.Id, log, progress, this);
+        unorderedEnd = log is not null && (core.Settings.MaxPriority > 0 || core.Window.Levels.Length > 1) ? log.StableOffset : 0;
         intake = durable is null
             ? new MemoryIntake(services, mailbox, core, OnOverflowed)
-            : new LogIntake(mailbox, core, OnOverflowed, durable.Log, durable.Backlog);
+            : new LogIntake(mailbox, core, OnOverflowed, durable.Log, backlog);
     }
 
     /// <summary>Gets whether the queue must be deleted, and accepts no more requests.</summary>
@@ -65,9 +74,11 @@ internal sealed partial class ActiveQueue : IActiveQueue
         LastLoss = deadLetters?.LastLoss,
     };
 
+    private bool IsBehind => core.CountedEnd < durable?.Log.StableOffset;
+
     private bool WasConsumed => queue.IsAutoDelete && services.Topology.State.Queues.GetValueOrDefault(queue.Name)?.WasConsumed == true;
 
-    private DeadLetterSender DeadLetters => deadLetters ??= new(services, mailbox, queue, core, durable?.Progress, Read);
+    private DeadLetterSender DeadLetters => deadLetters ??= new(services, mailbox, queue, core, Read);
 
     /// <summary>Does everything that the requests and events of a turn have made possible.</summary>
     /// <exception cref="IOException">The queue must be loaded again.</exception>
@@ -88,6 +99,12 @@ internal sealed partial class ActiveQueue : IActiveQueue
         var (nowMs, reads) = (services.NowMs, MaxReadsInTurn);
         core.Settings = ReferenceEquals(policies, services.Topology.State.AllPolicies) ? core.Settings : FindSettings();
         durable?.Writer.BeginTurn();
+        claims.Advance(nowMs);
+        if (IsRetired)
+        {
+            return;
+        }
+
         Pump(nowMs, ref reads);
         for (ReportMemory(); intake.Advance(nowMs); ReportMemory())
         {
@@ -97,17 +114,27 @@ internal sealed partial class ActiveQueue : IActiveQueue
         ServeWaiting(nowMs, ref reads);
         foreach (var (holder, batch) in outgoing)
         {
-            holders[holder].Notify(new DeliverMessages(holder, [.. batch.Notes]) { Messages = batch.Messages });
+            consumers.ChannelOf(holder).Notify(new DeliverMessages(holder, [.. batch.Notes]) { Messages = batch.Messages });
         }
 
         outgoing.Clear();
-        if ((core.DyingCount > 0 && DeadLetters.Send(nowMs, isLast: IsRetired)) || reads <= 0)
+        var unsent = core.DeadLetters.Count;
+        var hasFinished = core.DyingCount > 0 && DeadLetters.Send(nowMs, isLast: IsRetired);
+        if (hasFinished || core.DeadLetters.Count < unsent || reads <= 0)
         {
             mailbox.Post();
         }
 
+        if (claims.IsRecovering)
+        {
+            WatchLog();
+            return;
+        }
+
         var endMs = FindEndMs(nowMs);
         IsRetired |= endMs <= nowMs;
+        core.Reservation?.Review(nowMs);
+        mailbox.WakeAt(core.Reservation?.NextChangeMs ?? long.MaxValue, nowMs);
         durable?.Writer.EndTurn(nowMs);
         ReportMemory();
 
@@ -123,34 +150,28 @@ internal sealed partial class ActiveQueue : IActiveQueue
         if (isIdle)
         {
             core.TrimExcess();
-            durable?.Backlog.TrimExcess();
+            backlog.TrimExcess();
         }
     }
 
     /// <summary>Gets whether finished records are still in the log.</summary>
     public bool HasRecordsToFree => durable?.Log.StartOffset < core.StartOffset;
 
-    /// <summary>Returns the messages of a channel that has ended.</summary>
-    public void Detach(HostChannel channel)
-    {
-        var before = core.ConsumerCount;
-        foreach (var holder in holders.Where(one => one.Value == channel).Select(static one => one.Key).ToList())
-        {
-            core.Release(holder);
-            holders.Remove(holder);
-        }
-
-        if (before > 0 && core.ConsumerCount == 0)
-        {
-            usedMs = services.NowMs;
-            abandonedMs = queue.IsAutoDelete ? usedMs + AutoDeleteGraceMs : long.MaxValue;
-        }
-    }
+    public void Detach(HostChannel channel) => claims.Receive(channel, new ChannelEnded(""));
 
     public Task CloseAsync()
     {
         ReportMemory(0);
-        return IsRetired || durable is null ? Task.CompletedTask : durable.Writer.CloseAsync();
+        if (IsRetired || durable is null || claims.IsRecovering)
+        {
+            return Task.CompletedTask;
+        }
+
+        // The clients of a stopping node have just sent their last settlements.
+        claims.Flush();
+        durable.Writer.BeginTurn();
+        core.Reservation!.Close();
+        return durable.Writer.CloseAsync();
     }
 
     /// <summary>Returns the time at which an unused queue is deleted.</summary>
@@ -175,20 +196,22 @@ internal sealed partial class ActiveQueue : IActiveQueue
 
     /// <summary>Returns whether dead letters are on their way, or may be after the next load or write.</summary>
     private bool HasDeadLetters(long nowMs) => core.DyingCount > 0
-        || (core.Settings.DeadLetterExchange is not null && (core.IsSettling(nowMs) || durable?.Backlog.IsBehind == true));
+        || (core.Settings.DeadLetterExchange is not null && (core.IsSettling(nowMs) || IsBehind));
 
     private void Pump(long nowMs, ref int reads)
     {
-        while (reads > 0 && durable?.Backlog.Count(Math.Min(intake.CountLimit, durable.Log.StableOffset)) == true)
+        while (reads > 0 && durable is not null && backlog.Count(Math.Min(intake.CountLimit, durable.Log.StableOffset)))
         {
             reads -= 4;
         }
+
+        core.IsPaused = claims.IsRecovering || core.CountedEnd < unorderedEnd || services.Context.Stopping.IsCancellationRequested;
 
         // Counting a long log must not starve the deliveries.
         var loads = MaxReadsInTurn;
         for (core.Advance(nowMs, deliver); core.NeedsMessages && loads > 0; core.Advance(nowMs, deliver))
         {
-            durable!.Backlog.Load();
+            backlog.Load();
             loads--;
         }
 
@@ -201,7 +224,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
         if (durable is not null && intake.CountLimit == long.MaxValue)
         {
             durable.Log.Watch(durable.Wake ??= () => mailbox.Post());
-            if (durable.Backlog.IsBehind)
+            if (IsBehind)
             {
                 mailbox.Post();
             }
@@ -211,7 +234,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
     private int Deliver(MessageHolder holder, QueueEntry entry) =>
         (outgoing.GetValueOrDefault(holder.Id) ?? (outgoing[holder.Id] = new())).Add(Read(entry), entry);
 
-    private QueueMessage Read(QueueEntry entry) => entry.Message ?? durable!.Backlog.Read(entry.Offset);
+    private QueueMessage Read(QueueEntry entry) => entry.Message ?? backlog.Read(entry.Offset);
 
     private void OnOverflowed(QueueMessage message)
     {
@@ -228,7 +251,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
         return DelayLevels.LevelOf(queue) is null ? state.SettingsOf(queue) : DelayLevels.Settings;
     }
 
-    private void ReportMemory() => ReportMemory(durable is null ? core.MemoryBytes : 0);
+    private void ReportMemory() => ReportMemory(durable is null ? core.Window.MemoryBytes : 0);
 
     private void ReportMemory(long bytes)
     {
@@ -239,7 +262,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
         }
     }
 
-    private sealed record DurableParts(ILeaderLog Log, QueueProgress Progress, QueueBacklog Backlog, ProgressWriter Writer)
+    private sealed record DurableParts(ILeaderLog Log, QueueProgress Progress, ProgressWriter Writer)
     {
         public Action? Wake { get; set; }
     }

@@ -29,7 +29,7 @@ internal sealed class ActiveStream : IActiveQueue
         // The intake needs only the counters and the absent limits of a core. No append reaches this one's start.
         var core = new QueueCore(new(), long.MaxValue, null, 0, 0);
         (counters, retention) = (core.Counters, new(services, mailbox, stream));
-        intake = new(mailbox, core, static _ => { }, log, new(stream, log, core, new([], 0)));
+        intake = new(mailbox, core, static _ => { }, log, new(stream, log.Read, core));
     }
 
     public bool IsRetired { get; private set; }

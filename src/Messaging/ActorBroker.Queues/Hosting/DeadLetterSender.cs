@@ -8,8 +8,7 @@ namespace ActorBroker.Queues.Hosting;
 /// <summary>Publishes a queue's dead letters, or a delay queue's due messages. Each stays in the queue until it is confirmed.</summary>
 /// <remarks>Each destination has its own <see cref="LetterLane"/>, so a blocked one holds back only its own messages.</remarks>
 internal sealed class DeadLetterSender(
-    HostServices services, QueueMailbox mailbox, QueueDefinition queue, QueueCore core, QueueProgress? progress,
-    Func<QueueEntry, QueueMessage> read)
+    HostServices services, QueueMailbox mailbox, QueueDefinition queue, QueueCore core, Func<QueueEntry, QueueMessage> read)
 {
     /// <summary>The bytes in flight to one destination, and the bytes that one turn reads.</summary>
     private const int WindowBytes = 4 << 20;
@@ -124,7 +123,7 @@ internal sealed class DeadLetterSender(
     private void TakeNext(long nowMs)
     {
         var (entry, reason) = core.DeadLetters.Peek();
-        var letter = new Letter(entry, reason, sequence, nowMs) { WasSent = progress?.WasReserved(entry.Offset) == true };
+        var letter = new Letter(entry, reason, sequence, nowMs) { WasSent = entry.MayBeDeadLettered };
         var routed = Route(letter);
         if (letters >= MaxLetters && !isLastTurn && FindBacklog(routed) is { } lane)
         {

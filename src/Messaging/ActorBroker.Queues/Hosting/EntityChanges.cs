@@ -144,7 +144,7 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
             {
                 parts.Core.Locks.Settle(entry, request.Settlements[index].Outcome, request.Settlements[index].Properties, isLogged);
             }
-            else
+            else if (channel.SettledTokens?.Remove(request.Settlements[index].Token) != true)
             {
                 lost.Add(index);
             }

@@ -37,10 +37,9 @@ internal sealed class EntityConsumers : IBusOutput
         }
     }
 
-    /// <summary>Settles by offset, as the clients of other protocols do, and returns the number of messages that the holder had.</summary>
-    public int Settle(HostChannel channel, SettleMessages request)
+    public void Settle(BusEntry entry, Settlement settlement)
     {
-        var outcome = request.Settlement switch
+        var outcome = settlement switch
         {
             Settlement.Acknowledge => BusOutcome.Complete,
             Settlement.Requeue => BusOutcome.Abandon,
@@ -48,10 +47,16 @@ internal sealed class EntityConsumers : IBusOutput
             _ => BusOutcome.Release,
         };
         var reason = outcome == BusOutcome.DeadLetter ? BusRecords.Reason("Rejected", "A consumer has rejected the message.") : null;
+        Core.Locks.Settle(entry, outcome, reason, isLogged: false);
+    }
+
+    /// <summary>Settles by offset, as the clients of other protocols do, and returns the number of messages that the holder had.</summary>
+    public int Settle(HostChannel channel, SettleMessages request)
+    {
         var (held, count) = (Owns(channel, request.Holder) ? Core.Find(request.Holder)?.Held : null, 0);
         foreach (var entry in request.Offsets.Select(offset => held?.GetValueOrDefault(offset)).OfType<BusEntry>())
         {
-            Core.Locks.Settle(entry, outcome, reason, isLogged: false);
+            Settle(entry, request.Settlement);
             count++;
         }
 
@@ -80,11 +85,46 @@ internal sealed class EntityConsumers : IBusOutput
 
     public void Detach(HostChannel channel)
     {
-        foreach (var holder in channels.Where(one => one.Value == channel).Select(static one => one.Key).ToList())
+        foreach (var holder in HoldersOf(channel))
         {
             Core.Release(holder);
-            channels.Remove(holder);
-            subscribing.Remove(holder);
+            Withdraw(holder);
+        }
+    }
+
+    /// <summary>Stops the deliveries to a failed channel, and ends the consumers that still wait for a session.</summary>
+    public void Suspend(HostChannel channel)
+    {
+        foreach (var holder in HoldersOf(channel))
+        {
+            Core.Grant(holder, -Core.Find(holder)?.Holder.Credit ?? 0, 0);
+            if (subscribing.ContainsKey(holder))
+            {
+                Withdraw(holder);
+            }
+        }
+    }
+
+    /// <summary>Replaces a client's consumers with the claimed ones. After a late claim, a session may have had another owner.</summary>
+    public void Restore(ClientClaim claim, long nowMs)
+    {
+        HoldersOf(claim.Channel).ForEach(Withdraw);
+        foreach (var (holder, subscription, _, sessionEndMs, _) in claim.Request.Holders)
+        {
+            channels[holder] = claim.Channel;
+            if (subscription is null)
+            {
+                continue;
+            }
+
+            if (Core.Restore(holder, subscription.Traits, claim.IsOnTime ? sessionEndMs : 0, nowMs) is { } error)
+            {
+                claim.Channel.Notify(new ConsumerEnded(holder, error.Kind, error.Message));
+            }
+            else
+            {
+                Core.Grant(holder, subscription.Credit, subscription.Bytes);
+            }
         }
     }
 
@@ -135,5 +175,15 @@ internal sealed class EntityConsumers : IBusOutput
         {
             Send(consumer, () => channel!.Notify(new ConsumerEnded(consumer.Id, reason.Kind, reason.Message)));
         }
+    }
+
+    private List<Guid> HoldersOf(HostChannel channel) =>
+        [.. channels.Where(one => one.Value.Client.Id == channel.Client.Id).Select(static one => one.Key)];
+
+    private void Withdraw(Guid holder)
+    {
+        Core.Withdraw(holder);
+        channels.Remove(holder);
+        subscribing.Remove(holder);
     }
 }

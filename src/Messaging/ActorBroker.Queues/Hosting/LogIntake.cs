@@ -42,7 +42,7 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
             }
         }
 
-        while (PeekPublish() is not null && last?.MayBeFollowed() != false && Gather() is { } write)
+        while (PeekPublish() is not null && last?.MayBeFollowed() != false && Gather(nowMs) is { } write)
         {
             writes.Enqueue(last = write);
             if (write.Messages is [])
@@ -76,7 +76,11 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
             }
             else if (write.Messages.Count > 0)
             {
-                backlog.Add(write.Messages, write.BaseOffset, nowMs);
+                if (write.BaseOffset + write.Messages.Count <= log.StableOffset)
+                {
+                    backlog.Add(write.Messages, write.BaseOffset, nowMs);
+                }
+
                 Core.Counters.Published += write.Messages.Count;
                 (committedEnd, hasCommitted) = (write.BaseOffset + write.Messages.Count, true);
             }
@@ -87,7 +91,7 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
         return hasCommitted;
     }
 
-    private LogWrite? Gather()
+    private LogWrite? Gather(long nowMs)
     {
         // A limit can be applied only to an exact count.
         if (Core.Settings.Overflow != OverflowMode.DropHead && Core.CountedEnd < Math.Min(committedEnd, log.StableOffset))
@@ -100,7 +104,7 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
         {
             var message = publish.Next;
             var isFull = IsFullFor(message, unseenCount, unseenBytes);
-            if ((isFull && unseenCount > 0 && Core.ConsumerCount > 0)
+            if ((isFull && ((unseenCount > 0 && Core.ConsumerCount > 0) || Core.IsSettling(nowMs)))
                 || (write.Messages.Count > 0 && (bytes += message.Footprint) > MaxBatchBytes))
             {
                 break; // Consumers may take the messages in flight, or the batch is full.

@@ -11,13 +11,13 @@ namespace ActorBroker.Queues.Hosting;
 internal sealed class ProgressWriter(
     HostServices services, QueueMailbox mailbox, ILeaderLog log, IProgressSource core, QueueProgress progress)
 {
-    /// <summary>How long acknowledgements are collected if no client waits for them. A failover in that time redelivers them.</summary>
+    /// <summary>How long acknowledgements are collected if no client waits for them. Their nodes remember them meanwhile.</summary>
     private const int LingerMs = 25;
 
     private const int TrimIntervalMs = 5000;
 
     private List<Action>? waiters;
-    private Task? writing;
+    private Task<bool>? writing;
     private Task trimming = Task.CompletedTask;
     private long dueMs = long.MaxValue;
     private long storedStart = core.StartOffset;
@@ -52,7 +52,11 @@ internal sealed class ProgressWriter(
     /// </summary>
     public static QueueProgress Resume(HostServices services, QueueDefinition queue, ILeaderLog log, ShareProgressState stored)
     {
-        var progress = new QueueProgress(stored.Ranges, log.EndOffset);
+        var end = log.PositionAt(log.EndOffset);
+        var checkpoint = stored.Checkpoint is { } bytes ? QueueCheckpoint.Decode(bytes) : null;
+        checkpoint = checkpoint?.Below(log.Validate(end with { LeaderEpoch = checkpoint.LeaderEpoch }));
+        var progress = new QueueProgress(stored.Ranges, end.Offset, checkpoint) { LeaderEpoch = end.LeaderEpoch };
+        FollowVersion(services, progress);
         if (stored.StartOffset >= 0 && log.StartOffset is var start && start > stored.StartOffset)
         {
             QueueTrace.ReaderMoved(services.Logger, queue.Name.AsQueue, LogBreak.Between(new(queue.Topic!, 0), stored.StartOffset, start));
@@ -71,7 +75,12 @@ internal sealed class ProgressWriter(
     public void WhenStored(Action action) => (waiters ??= []).Add(action);
 
     /// <summary>Holds deliveries back while another leader may exist, except directly after a write that this one was allowed.</summary>
-    public void BeginTurn() => (progress.NeedsConfirmation, isJustWritten) = (!isJustWritten && log.MayBeReplaced, false);
+    public void BeginTurn()
+    {
+        FollowVersion(services, progress);
+        progress.NeedsConfirmation = !isJustWritten && log.MayBeReplaced;
+        isJustWritten = false;
+    }
 
     public void EndTurn(long nowMs)
     {
@@ -112,8 +121,21 @@ internal sealed class ProgressWriter(
     public async Task CloseAsync()
     {
         var last = progress.HasChanges ? core.BeginWrite() : null;
-        await (writing ?? Task.CompletedTask).ConfigureAwait(false);
-        await (last is null ? Task.CompletedTask : log.WriteProgressAsync(last)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A checkpoint is valid only together with the ranges of all earlier writes.
+        var isIntact = writing is null || await writing.ConfigureAwait(false);
+        if (last is not null && isIntact)
+        {
+            await log.WriteProgressAsync(last).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static void FollowVersion(HostServices services, QueueProgress progress)
+    {
+        if (!progress.StoresCheckpoints && services.Context.ServicesVersion >= 1)
+        {
+            progress.EnableCheckpoints();
+        }
     }
 
     /// <summary>The group's coordinator creates the state, so that it does not do so again when a Kafka consumer joins.</summary>
@@ -138,7 +160,7 @@ internal sealed class ProgressWriter(
         }
     }
 
-    private async Task WriteAsync(ShareProgressState change, List<Action>? done)
+    private async Task<bool> WriteAsync(ShareProgressState change, List<Action>? done)
     {
         var write = log.WriteProgressAsync(change);
         await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -149,5 +171,6 @@ internal sealed class ProgressWriter(
             (writing, storedStart, isJustWritten) = (null, change.StartOffset, true);
             done?.ForEach(static action => action());
         });
+        return write.IsCompletedSuccessfully;
     }
 }

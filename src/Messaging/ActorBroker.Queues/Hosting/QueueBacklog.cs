@@ -5,23 +5,26 @@ using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.Hosting;
 
-/// <summary>Feeds a durable queue's core from its log, and reads the messages that are not in memory.</summary>
-internal sealed class QueueBacklog(QueueDefinition queue, ILeaderLog log, QueueCore core, QueueProgress progress)
+/// <inheritdoc cref="ILeaderLog.Read"/>
+internal delegate ReadOnlyMemory<byte> BatchReader(long from, int maxBytes, out long next);
+
+/// <summary>Feeds a queue's core from its log or its spill files, and reads the messages that are not in memory.</summary>
+internal sealed class QueueBacklog(QueueDefinition queue, BatchReader read, QueueCore core)
 {
     private const int CountBytes = 1 << 20;
     private const int ChunkBytes = 64 * 1024;
     private const int MaxLoadCount = 256;
+    private const int MaxPeekChunks = 1024;
 
     /// <summary>The footprint of newly appended messages that is kept for consumers, to save reading them back.</summary>
     private const int MaxCachedBytes = 4 << 20;
 
+    private readonly QueueWindow window = core.Window;
     private readonly int? delayLevel = DelayLevels.LevelOf(queue);
 
     /// <summary>Two chunks let requeued messages alternate with new ones.</summary>
     private LogChunk? recent;
     private LogChunk? earlier;
-
-    public bool IsBehind => core.CountedEnd < log.StableOffset;
 
     /// <summary>Counts one read of the records below an offset, and returns whether there were any.</summary>
     public bool Count(long limit)
@@ -32,21 +35,21 @@ internal sealed class QueueBacklog(QueueDefinition queue, ILeaderLog log, QueueC
             return false;
         }
 
-        MessageDecoder.ForEach(log.Read(from, CountBytes, out var next).Span, (in record) =>
+        MessageDecoder.ForEach(read(from, CountBytes, out var next).Span, (in record) =>
         {
             if (record.Offset >= from && record.Offset < limit)
             {
-                core.Count(record.Offset, record.Value.Bytes.Length, MessageDecoder.PriorityOf(record));
+                window.Count(record.Offset, record.Value.Bytes.Length, MessageDecoder.PriorityOf(record));
             }
         });
-        core.CountTo(Math.Min(next, limit));
+        window.CountTo(Math.Min(next, limit));
         return next > from;
     }
 
     /// <summary>Takes messages that this queue has appended, unless other records must be counted first.</summary>
     public void Add(List<QueueMessage> messages, long baseOffset, long nowMs)
     {
-        if (baseOffset != core.CountedEnd || baseOffset + messages.Count > log.StableOffset)
+        if (baseOffset != core.CountedEnd)
         {
             return;
         }
@@ -54,36 +57,44 @@ internal sealed class QueueBacklog(QueueDefinition queue, ILeaderLog log, QueueC
         foreach (var message in messages)
         {
             var facts = MessageFacts.Of(message, core.CountedEnd, nowMs);
-            var isNext = core.LoadedEnd == core.CountedEnd && core.ConsumerCount > 0 && core.MemoryBytes < MaxCachedBytes
-                && core.ReadyCount < MaxCachedBytes / QueueMessage.OverheadBytes;
-            core.Count(facts.Offset, facts.Size, facts.Priority);
-            if (isNext)
+            var level = window.LevelOf(facts.Priority);
+            var isNext = level.TailCount == 0 && window.MayAdvance(level);
+            var isCached = core.ConsumerCount > 0 && window.MemoryBytes < MaxCachedBytes
+                && core.ReadyCount - window.TailCount < MaxCachedBytes / QueueMessage.OverheadBytes;
+            window.Count(facts.Offset, facts.Size, facts.Priority);
+            if (isNext && (isCached || level.First is null))
             {
-                core.Load(facts, message);
+                window.Load(WithDelay(facts, message), isCached ? message : null);
             }
         }
     }
 
-    /// <summary>Moves some messages from the tail into the window.</summary>
+    /// <summary>Creates entries for some messages of the tail that the core needs next.</summary>
     public void Load()
     {
-        var (chunk, index) = Find(core.LoadedEnd);
-        for (var end = index + MaxLoadCount; index < chunk.Messages.Count; index++)
+        var level = window.NextToLoad!;
+        if (level.Cursor >= core.CountedEnd)
+        {
+            throw new IOException($"the {queue.Name.AsQueue} has lost {level.TailCount} records below offset {core.CountedEnd}");
+        }
+
+        var (chunk, index) = Find(level.Cursor);
+        for (var count = 0; index < chunk.Messages.Count; index++)
         {
             var (facts, message) = chunk.Messages[index];
-            if (index == end || facts.Offset >= core.CountedEnd)
+            if (count == MaxLoadCount)
             {
-                core.LoadTo(Math.Min(facts.Offset, core.CountedEnd));
                 return;
             }
 
-            long? leavesMs = delayLevel is not { } level ? null
-                : message.Schedule is { } schedule ? DelayLevels.LeavesAt(schedule, level)
-                : 0;
-            core.Load(leavesMs is null ? facts : facts with { TtlMs = leavesMs - facts.EnqueuedMs }, null);
+            if (window.IsInTail(level, facts))
+            {
+                window.Load(WithDelay(facts, message), null);
+                count++;
+            }
         }
 
-        core.LoadTo(Math.Min(chunk.Next, core.CountedEnd));
+        level.Cursor = Math.Min(chunk.Next, core.CountedEnd);
     }
 
     public QueueMessage Read(long offset) =>
@@ -91,18 +102,18 @@ internal sealed class QueueBacklog(QueueDefinition queue, ILeaderLog log, QueueC
             ? chunk.Messages[index].Message
             : throw new IOException($"topic {queue.Topic} has lost the record at offset {offset}");
 
-    /// <summary>Returns the ready messages that follow the window.</summary>
-    public IEnumerable<(long Offset, QueueMessage Message)> ReadTail()
+    /// <summary>Returns the first messages of a level's tail.</summary>
+    public IEnumerable<(long Offset, QueueMessage Message)> ReadTail(PriorityLevel level)
     {
-        for (var from = core.LoadedEnd; from < core.CountedEnd;)
+        var from = window.LoadedEndOf(level);
+        var remaining = level.TailCount;
+        for (var chunks = 0; remaining > 0 && from < core.CountedEnd && chunks < MaxPeekChunks; chunks++)
         {
             var (chunk, index) = Find(from);
-            foreach (var (facts, message) in chunk.Messages.Skip(index).Where(one => one.Facts.Offset < core.CountedEnd))
+            foreach (var (facts, message) in chunk.Messages.Skip(index).Where(one => window.IsInTail(level, one.Facts)))
             {
-                if (!progress.IsFinished(facts.Offset))
-                {
-                    yield return (facts.Offset, message);
-                }
+                remaining--;
+                yield return (facts.Offset, message);
             }
 
             from = chunk.Next;
@@ -110,6 +121,10 @@ internal sealed class QueueBacklog(QueueDefinition queue, ILeaderLog log, QueueC
     }
 
     public void TrimExcess() => (recent, earlier) = (null, null);
+
+    private MessageFacts WithDelay(MessageFacts facts, QueueMessage message) => delayLevel is { } level
+        ? facts with { TtlMs = (message.Schedule is { } schedule ? DelayLevels.LeavesAt(schedule, level) : 0) - facts.EnqueuedMs }
+        : facts;
 
     /// <summary>Returns the chunk that covers an offset, and the index of its first message at or after the offset.</summary>
     private (LogChunk Chunk, int Index) Find(long offset)
@@ -120,18 +135,20 @@ internal sealed class QueueBacklog(QueueDefinition queue, ILeaderLog log, QueueC
         }
 
         var messages = recent.Messages;
-        var index = (int)Math.Min(offset - recent.From, messages.Count);
-        while (index > 0 && messages[index - 1].Facts.Offset >= offset)
+        var (low, high) = (0, (int)Math.Min(offset - recent.From, messages.Count));
+
+        // Without gaps, the first probe finds it.
+        for (var probe = high - 1; low < high; probe = (low + high) >>> 1)
         {
-            index--;
+            (low, high) = messages[probe].Facts.Offset < offset ? (probe + 1, high) : (low, probe);
         }
 
-        return (recent, index);
+        return (recent, low);
     }
 
     private LogChunk ReadChunk(long from)
     {
-        var messages = MessageDecoder.Decode(log.Read(from, ChunkBytes, out var next).Span, from, queue.Name.Name);
+        var messages = MessageDecoder.Decode(read(from, ChunkBytes, out var next).Span, from, queue.Name.Name);
         return next > from ? new(from, next, messages) : throw new IOException($"topic {queue.Topic} returned no records at offset {from}");
     }
 

@@ -67,7 +67,7 @@ internal sealed class QueueHost
             channels.Add(channel);
             if (active is not null)
             {
-                channel.Notify(new QueueOpened());
+                channel.Notify(new QueueOpened(AcceptsClaims: true));
             }
         });
         return channel;
@@ -105,7 +105,7 @@ internal sealed class QueueHost
                 active = Queue.IsStream ? new ActiveStream(services, mailbox, Queue, log!)
                     : Queue.Bus is null ? new ActiveQueue(services, mailbox, Queue, log, stored)
                     : new ActiveEntity(services, mailbox, Queue, log!, stored!);
-                channels.ForEach(static channel => channel.Notify(new QueueOpened()));
+                channels.ForEach(static channel => channel.Notify(new QueueOpened(AcceptsClaims: true)));
             }
         });
     }

@@ -21,6 +21,8 @@ namespace ActorBroker.Queues.Peers;
 [JsonDerivedType(typeof(DisconnectClient), "disconnect")]
 [JsonDerivedType(typeof(OpenQueue), "open")]
 [JsonDerivedType(typeof(QueueOpened), "opened")]
+[JsonDerivedType(typeof(RecallClient), "recall")]
+[JsonDerivedType(typeof(ClaimDeliveries), "claim")]
 [JsonDerivedType(typeof(PublishMessages), "publish")]
 [JsonDerivedType(typeof(SubscribeConsumer), "subscribe")]
 [JsonDerivedType(typeof(GrantCredit), "grant")]
@@ -100,6 +102,8 @@ internal sealed record PeerReply : PeerMessage
 
     public SyncTopology? Position { get; init; }
 
+    public ClaimResult? Claim { get; init; }
+
     public long[]? Sequences { get; init; }
 
     /// <summary>Gets the indexes of the locks that have been lost.</summary>
@@ -134,15 +138,17 @@ internal sealed record ListClients : PeerMessage;
 /// <summary>Sets the count to 1 if the node has the client.</summary>
 internal sealed record DisconnectClient(string Name, string Reason) : PeerMessage;
 
-/// <summary>Opens a channel to a queue. Its end returns the unsettled messages of the channel's consumers.</summary>
+/// <summary>Opens a channel to a queue. After its end, the client must claim its unsettled messages, or they return.</summary>
 internal sealed record OpenQueue(EntityName Name, Guid Queue) : PeerMessage;
 
-internal sealed record QueueOpened : PeerMessage;
+/// <param name="AcceptsClaims">Whether the leader understands <see cref="ClaimDeliveries"/>.</param>
+internal sealed record QueueOpened(bool AcceptsClaims = false) : PeerMessage;
 
 /// <summary>Completes when the messages are stored, and sets the indexes of those that a full queue has rejected.</summary>
 internal sealed record PublishMessages : PeerMessage;
 
 /// <summary>For a session's consumer, completes when the session is locked, and sets its id and the end of its lock.</summary>
+/// <remarks>A queue sets the count to the consumer's rank.</remarks>
 internal sealed record SubscribeConsumer(Guid Holder, ConsumerTraits Traits, long Credit, long Bytes) : PeerMessage;
 
 internal sealed record GrantCredit(Guid Holder, long Credit, long Bytes) : PeerMessage;

@@ -20,13 +20,12 @@ public sealed class AmqpFailoverTests
         var (confirming, plain) = (await connection.ConfirmingAsync(), await connection.CreateChannelAsync());
         var inbox = await plain.ConsumeAsync(queue);
         await confirming.SendAsync(queue, "before");
-        var stale = await inbox.NextAsync();
+        var held = await inbox.NextAsync();
 
         await cluster.Kafka.Nodes[leader].KillAsync();
         await confirming.SendAsync(queue, "after");
-        var again = await inbox.NextAsync();
-        await plain.BasicAckAsync(stale.Tag, multiple: false);
-        Assert.Equal(("before", true, "after"), (again.Text, again.IsRedelivered, (await inbox.NextAsync()).Text));
+        await plain.BasicAckAsync(held.Tag, multiple: false);
+        Assert.Equal("after", (await inbox.NextAsync()).Text);
 
         await cluster.Kafka.Nodes[(leader + 1) % 3].KillAsync();
         var nacked = confirming.SendAsync(queue, "unknown");

@@ -45,8 +45,8 @@ public sealed class BusStorageTests(AzureClusters clusters)
         await ReloadAsync(cluster, queue);
 
         var counts = await cluster.EntitiesOf().CountAsync((await OpenAsync(cluster, queue)).Queue);
-        Assert.Equal((Count, 1), (counts.Active, counts.Sessions));
-        await Eventually.Holds(() => session.IsClosed);
+        Assert.Equal((Count, 2), (counts.Active, counts.Sessions));
+        await session.RenewSessionLockAsync();
     }
 
     [Fact]

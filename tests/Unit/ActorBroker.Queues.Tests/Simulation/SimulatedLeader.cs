@@ -46,14 +46,14 @@ internal sealed class SimulatedLeader
         var unseen = store.Log.FindAll(facts => facts.Offset >= Core.CountedEnd && facts.Offset < end);
         foreach (var facts in unseen.Take(most))
         {
-            Core.Count(facts.Offset, facts.Size, facts.Priority);
+            Core.Window.Count(facts.Offset, facts.Size, facts.Priority);
             if (!world.WasFinishedAtTakeover(this, facts.Offset))
             {
                 ready.Add(facts.Offset, facts);
             }
         }
 
-        Core.CountTo(unseen.Count <= most ? end : Core.CountedEnd);
+        Core.Window.CountTo(unseen.Count <= most ? end : Core.CountedEnd);
     }
 
     public void Advance(int loadSize)
@@ -61,10 +61,10 @@ internal sealed class SimulatedLeader
         for (Core.Advance(world.NowMs, Deliver), TakeDeadLetters(); Core.NeedsMessages;
             Core.Advance(world.NowMs, Deliver), TakeDeadLetters())
         {
-            foreach (var facts in store.Log.FindAll(facts => facts.Offset >= Core.LoadedEnd && facts.Offset < Core.CountedEnd)
-                .Take(loadSize))
+            var level = Core.Window.NextToLoad!;
+            foreach (var facts in store.Log.FindAll(facts => Core.Window.IsInTail(level, facts)).Take(loadSize))
             {
-                Core.Load(facts, null);
+                Core.Window.Load(facts, null);
             }
         }
 
