@@ -70,25 +70,22 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
 
         var writer = open();
         var (previous, interrupted) = await writer.BeginAsync(clusterId, all, cancellation);
-        BackupManifest manifest;
-        for (var plan = 1; ; plan++)
+        BackupManifest? manifest = null;
+        for (var plan = 1; manifest is null; plan++)
         {
-            var topics = selected.ConvertAll(name => available[name]);
-            var planner = new BackupPlanner(client, progress, previous, interrupted);
-            manifest = new(clusterId, (previous?.Run ?? 0) + 1, planner.StartedAt, await planner.PlanAsync(topics, cancellation));
-            await ChooseFilesAsync(writer, manifest, planner, cancellation);
-            var (passedEnd, isOutrun) = await CopyAsync(writer, manifest, planner, cancellation);
-            await CheckTopicIdsAsync(topics, cancellation);
-            if (passedEnd || plan == MaxPlans || planner.FindGrown(manifest, request) is null)
+            var deleted = await DeletionWatch.RunAsync(client.Admin, selected, token => FollowPlanAsync(plan, token), cancellation);
+            if (deleted is [var first, ..] && (request.IsExplicit || plan >= 4 * MaxPlans))
             {
-                manifest = planner.Complete(manifest, request, passedEnd, isOutrun);
-                break;
+                throw new BackupException($"Topic {first} was deleted during the backup. Run the backup again.");
             }
 
-            // The next plan continues like a resumed run, with the files that are copied so far.
-            available = (await client.Admin.ListTopicsAsync(cancellation: cancellation)).Where(IsCopyable)
-                .ToDictionary(static topic => topic.Name);
-            (selected, interrupted) = ([.. request.SelectTopics(available.Keys)], manifest);
+            deleted.ForEach(name => progress.Warn($"Topic {name} was deleted during the backup."));
+            if (manifest is null)
+            {
+                available = (await client.Admin.ListTopicsAsync(cancellation: cancellation)).Where(IsCopyable)
+                    .ToDictionary(static topic => topic.Name);
+                selected = [.. request.SelectTopics(available.Keys)];
+            }
         }
 
         var copied = manifest.Topics.Select(static topic => (topic.Name, topic.Generation)).ToHashSet();
@@ -108,6 +105,23 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
         }
 
         return new(manifest, previous);
+
+        async Task FollowPlanAsync(int plan, CancellationToken token)
+        {
+            var topics = selected.ConvertAll(name => available[name]);
+            var planner = new BackupPlanner(client, progress, previous, interrupted);
+            BackupManifest planned = new(clusterId, (previous?.Run ?? 0) + 1, planner.StartedAt, await planner.PlanAsync(topics, token));
+            await ChooseFilesAsync(writer, planned, planner, token);
+
+            // A further plan continues like a resumed run, with the files that are copied so far.
+            interrupted = planned;
+            var (passedEnd, isOutrun) = await CopyAsync(writer, planned, planner, token);
+            await CheckTopicIdsAsync(topics, token);
+            if (passedEnd || plan >= MaxPlans || planner.FindGrown(planned, request) is null)
+            {
+                manifest = planner.Complete(planned, request, passedEnd, isOutrun);
+            }
+        }
     }
 
     private static async Task ChooseFilesAsync(
@@ -186,8 +200,14 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
         {
             // Other partitions keep adding files, which the checkpoint's directory sync would not cover.
             var topics = manifest.Topics.Select(static topic => topic with { Partitions = [.. topic.Partitions] });
-            await writer.CheckpointAsync(manifest with { Topics = [.. topics] }, cancellation);
-            Volatile.Write(ref checkpointAtMs, Environment.TickCount64 + CheckpointIntervalMs);
+            try
+            {
+                await writer.CheckpointAsync(manifest with { Topics = [.. topics] }, cancellation);
+            }
+            finally
+            {
+                Volatile.Write(ref checkpointAtMs, Environment.TickCount64 + CheckpointIntervalMs);
+            }
         }
     }
 }

@@ -246,6 +246,23 @@ public sealed class PreservedOffsetsTests(BackupClusters clusters) : BackupScena
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_topic_that_is_deleted_during_a_backup_is_left_out()
+    {
+        await Create();
+        await Produce("a");
+        var kept = $"{Topic}-kept";
+        (await SourceAdmin.CreateTopicsAsync([new NewTopic(kept, 1, 1)]))[0].ThrowIfFailed();
+        var progress = new QuietProgress(() => SourceAdmin.DeleteTopicsAsync([Topic]));
+        using var client = new BatchClient(new() { BootstrapServers = Clusters.Source.Address });
+        using var writer = BackupDirectory.OpenForWriting(BackupPath);
+
+        var result = await new BackupRun(client, () => writer, progress).RunAsync(new(names => names.Intersect([Topic, kept])), default);
+
+        Assert.Equal(kept, Assert.Single(result.Manifest.Topics).Name);
+    }
+
+    [Fact]
     public async Task A_share_group_keeps_its_settings_and_the_state_of_its_records()
     {
         await Create();
