@@ -1,6 +1,7 @@
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Amqp.Channels;
 
@@ -33,15 +34,16 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
 
     public bool IsAutoAck { get; } = subscription?.Traits.IsAutoAck ?? false;
 
-    public bool IsQuorum { get; } = receiver.Queue.IsQuorum;
-
-    public bool IsStream { get; } = receiver.Queue.IsStream;
+    public QueueKind Kind { get; } = receiver.Queue.Kind;
 
     /// <summary>Gets or sets whether more messages can arrive. The receiver is closed when this is false and all are settled.</summary>
     public bool IsActive { get; set; } = true;
 
     /// <summary>Gets or sets whether the queue may send messages, which is the case from consume-ok until basic.cancel.</summary>
     public bool IsGranting { get; set; }
+
+    /// <summary>Gets whether the credit is being withdrawn, during which none may be granted.</summary>
+    public bool IsDraining { get; private set; }
 
     public bool IsScheduled { get; set; }
 
@@ -127,6 +129,15 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
         {
             receiver.Grant(messages, bytes);
         }
+    }
+
+    /// <summary>Withdraws the credit, and completes in a later turn, after the deliveries that it has allowed.</summary>
+    public async Task DrainAsync()
+    {
+        IsDraining = true;
+        await receiver.DrainAsync().ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
+        IsDraining = false;
+        credit = 0;
     }
 
     public void TrimExcess() => settled.TrimExcess();

@@ -17,17 +17,10 @@ internal sealed partial class ChannelConsumers
 
     private readonly DeliveryLedger ledger = new();
     private readonly List<ChannelConsumer> changedConsumers = [];
-
-    /// <summary>Deliveries beyond the global prefetch. Each queue is offered all the free credit, so several can use it.</summary>
-    private readonly Queue<(ChannelConsumer Consumer, QueueDelivery Delivery)> heldBack = [];
+    private readonly SharedPrefetch shared = new(channel);
 
     private int prefetch;
-    private int globalPrefetch;
-
-    /// <summary>The number of consumers' deliveries that count against the global prefetch.</summary>
-    private int globalUnsettled;
-
-    private bool IsGlobalWindowFull => globalPrefetch > 0 && globalUnsettled >= globalPrefetch;
+    private bool isGlobal;
 
     /// <summary>Has a consumer's settlements and credit sent at the end of this turn.</summary>
     public void Schedule(ChannelConsumer consumer)
@@ -55,24 +48,24 @@ internal sealed partial class ChannelConsumers
         var (start, credit) = (output.Position, 0L);
         foreach (ref readonly var delivery in deliveries.AsSpan())
         {
-            if (consumer.IsAutoAck || (consumer.IsActive && heldBack.Count == 0 && !IsGlobalWindowFull))
+            if (consumer.IsAutoAck || (consumer.IsActive && shared.MayDeliver))
             {
                 Deliver(consumer, delivery, nowMs);
                 credit += delivery.Note.Bytes;
             }
             else if (consumer.IsActive)
             {
-                heldBack.Enqueue((consumer, delivery));
+                shared.Hold(consumer, delivery, nowMs);
             }
             else
             {
-                consumer.Settle(delivery, Settlement.Requeue);
+                consumer.Settle(delivery, Settlement.Unseen);
             }
         }
 
         services.TrackDeliveries(start, consumer, credit);
         channel.MarkActive();
-        if (globalPrefetch > 0)
+        if (shared.Limit > 0)
         {
             channel.Schedule();
         }
@@ -85,7 +78,7 @@ internal sealed partial class ChannelConsumers
         WriteContent(consumer, delivery);
         if (!consumer.IsAutoAck)
         {
-            globalUnsettled++;
+            shared.Unsettled++;
             Track(tag, consumer, delivery, nowMs);
         }
     }
@@ -100,12 +93,12 @@ internal sealed partial class ChannelConsumers
     private void WriteContent(ChannelConsumer consumer, in QueueDelivery delivery)
     {
         var properties = delivery.Message.Properties;
-        if (consumer.IsQuorum && delivery.Note.Returns > 0)
+        if (consumer.Kind.CountsDeliveries && delivery.Note.Returns > 0)
         {
             var headers = properties.Headers ?? FieldTable.Empty;
             properties = properties with { Headers = headers.With("x-delivery-count", (long)delivery.Note.Returns) };
         }
-        else if (consumer.IsStream)
+        else if (consumer.Kind.KeepsConsumedMessages)
         {
             var headers = properties.Headers ?? FieldTable.Empty;
             properties = properties with { Headers = headers.With(ConsumerArguments.StreamOffset, delivery.Note.Offset) };
@@ -132,7 +125,7 @@ internal sealed partial class ChannelConsumers
     private void Settle(ulong tag, bool isMultiple, Settlement outcome) =>
         ledger.Remove(tag, isMultiple, (Owner: this, Outcome: outcome), static (state, open) =>
         {
-            state.Owner.globalUnsettled -= open.Consumer.Subscription is null ? 0 : 1;
+            state.Owner.shared.Unsettled -= open.Consumer.Subscription is null ? 0 : 1;
             open.Consumer.Settle(open.Delivery, state.Outcome);
         });
 
@@ -142,7 +135,7 @@ internal sealed partial class ChannelConsumers
     /// <summary>Returns the credit of a delivery that a transaction has settled.</summary>
     public void OnCommitted(ChannelConsumer consumer)
     {
-        globalUnsettled -= consumer.Subscription is null ? 0 : 1;
+        shared.Unsettled -= consumer.Subscription is null ? 0 : 1;
         consumer.Unsettled--;
         Schedule(consumer);
     }
@@ -166,7 +159,9 @@ internal sealed partial class ChannelConsumers
             throw new AmqpException(ReplyCode.NotImplemented, $"prefetch_size!=0 ({method.PrefetchBytes})");
         }
 
-        (prefetch, globalPrefetch) = method.IsGlobal ? (prefetch, method.Prefetch) : (method.Prefetch, 0);
+        isGlobal = method.IsGlobal && method.Prefetch > 0;
+        prefetch = method.IsGlobal ? prefetch : method.Prefetch;
+        shared.Limit = method.IsGlobal || services.Owner.AdjustsPrefetch ? method.Prefetch : 0;
         if (!method.IsGlobal && services.Owner.AdjustsPrefetch)
         {
             foreach (var consumer in consumers.Values)
@@ -187,45 +182,33 @@ internal sealed partial class ChannelConsumers
         }
     }
 
-    private void RequeueHeldBack(ChannelConsumer canceled)
-    {
-        for (var count = heldBack.Count; count > 0; count--)
-        {
-            var next = heldBack.Dequeue();
-            if (next.Consumer == canceled)
-            {
-                canceled.Settle(next.Delivery, Settlement.Requeue);
-            }
-            else
-            {
-                heldBack.Enqueue(next);
-            }
-        }
-    }
-
     public void SendSettlements() => changedConsumers.ForEach(static consumer => consumer.SendSettlements());
 
     public void Flush()
     {
-        while (channel.IsOpen && !IsGlobalWindowFull && heldBack.TryDequeue(out var next))
+        while (channel.IsOpen && shared.TryTake(out var next))
         {
             var start = output.Position;
             Deliver(next.Consumer, next.Delivery, services.NowMs);
             services.TrackDeliveries(start, next.Consumer, next.Delivery.Note.Bytes);
         }
 
-        if (globalPrefetch > 0)
+        if (shared.Limit > 0)
         {
             ScheduleAllConsumers();
         }
 
-        var shared = globalPrefetch > 0 ? Math.Max(0, globalPrefetch - globalUnsettled) : ChannelConsumer.Unlimited;
+        if (channel.IsOpen && !channel.IsLeaving)
+        {
+            shared.StartTurn(services.FetchQuota.IsThrottled);
+        }
+
         foreach (var consumer in changedConsumers)
         {
             consumer.IsScheduled = false;
-            if (consumer.IsGranting && channel.IsOpen && !channel.IsLeaving)
+            if (consumer is { IsGranting: true, IsDraining: false } && channel.IsOpen && !channel.IsLeaving)
             {
-                consumer.Grant(shared, services.FetchQuota.IsThrottled);
+                consumer.Grant(shared.Offer, services.FetchQuota.IsThrottled);
                 continue;
             }
 
@@ -246,6 +229,7 @@ internal sealed partial class ChannelConsumers
             return;
         }
 
+        shared.Tick(nowMs);
         var ageMs = ledger.Count == 0 ? 0 : nowMs - ledger.FindOldestMs();
         if (ageMs > 0 && holders.Any(consumer => consumer.Unsettled > 0 && IsOverdue(consumer, ageMs))
             && ledger.All.FirstOrDefault(open => IsOverdue(open.Consumer, nowMs - open.SentMs)).Consumer is { } late)
@@ -288,7 +272,7 @@ internal sealed partial class ChannelConsumers
     public void TrimExcess()
     {
         ledger.TrimExcess();
-        heldBack.TrimExcess();
+        shared.TrimExcess();
         foreach (var consumer in holders)
         {
             consumer.TrimExcess();

@@ -11,9 +11,6 @@ namespace ActorBroker.Amqp.Channels;
 /// <summary>Manages a channel's consumers and their deliveries.</summary>
 internal sealed partial class ChannelConsumers(AmqpChannel channel)
 {
-    /// <summary>What a prefetch of 0 means on a quorum queue.</summary>
-    private const int QuorumPrefetch = 2000;
-
     private readonly ChannelServices services = channel.Services;
     private readonly AmqpWriter output = channel.Services.Owner.Output;
     private readonly ushort number = channel.Number;
@@ -30,7 +27,7 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
     /// <summary>Gets the routing key of the channel's direct reply-to consumer; null if it has none.</summary>
     public string? ReplyAddress => replyConsumer?.Address;
 
-    public int Prefetch => globalPrefetch > 0 ? globalPrefetch : prefetch;
+    public int Prefetch => isGlobal ? shared.Limit : prefetch;
 
     public int Unacknowledged => ledger.Count;
 
@@ -118,17 +115,17 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
     }
 
     private int PrefetchOf(QueueDefinition queue, bool isAutoAck) =>
-        isAutoAck ? 0 : prefetch == 0 && queue.IsQuorum ? QuorumPrefetch : prefetch;
+        isAutoAck ? 0 : prefetch == 0 ? queue.Kind.DefaultPrefetch : prefetch;
 
     private void CheckNewConsumer(BasicConsume method, QueueDefinition queue)
     {
         ConsumerArguments.Validate(method.Arguments, queue);
-        if (globalPrefetch > 0 && (queue.IsQuorum || queue.IsStream))
+        if (isGlobal && !queue.Kind.SupportsGlobalPrefetch)
         {
             throw new AmqpException(ReplyCode.NotImplemented, $"{queue.Name.AsQueue} does not support global qos");
         }
 
-        if (queue.IsStream && (prefetch == 0 || method.IsAutoAck))
+        if (queue.Kind.KeepsConsumedMessages && (prefetch == 0 || method.IsAutoAck))
         {
             throw method.IsAutoAck
                 ? new(ReplyCode.NotImplemented, $"automatic acknowledgement not supported by stream queues {queue.Name.AsQueue}")
@@ -240,7 +237,7 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
         if (consumer is { IsActive: true, Subscription.Tag: var tag } && consumers.Remove(tag))
         {
             services.ConsumerCount--;
-            RequeueHeldBack(consumer);
+            shared.Return(consumer);
         }
 
         (consumer.IsActive, consumer.IsGranting) = (false, false);
@@ -264,10 +261,10 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
     public Task CloseAsync()
     {
         CancelReplies();
+        shared.Return(null);
         SendSettlements();
         services.ConsumerCount -= consumers.Count;
         consumers.Clear();
-        heldBack.Clear();
         ledger.Clear();
         foreach (var consumer in holders.ToList())
         {

@@ -20,13 +20,13 @@ internal static class ConsumerArguments
         {
             var problem = name switch
             {
-                Priority when queue.IsStream => "every consumer of a stream gets every message",
+                Priority when queue.Kind.KeepsConsumedMessages => "every consumer of a stream gets every message",
                 Priority when FieldTable.AsInteger(value) is null => $"\"expected integer, got {Equivalence.TypeOf(value)}\"",
                 QueueArguments.ConsumerTimeout => QueueArguments.FindProblem(name, value),
 
                 // It concerns mirrored queues, which RabbitMQ 4 has removed. A consumer survives a change of the leader.
                 "x-cancel-on-ha-failover" when value is not bool => $"{{unacceptable_type,{Equivalence.TypeOf(value)}}}",
-                StreamOffset when !queue.IsStream => "the queue is not a stream",
+                StreamOffset when !queue.Kind.KeepsConsumedMessages => "the queue is not a stream",
                 StreamOffset when StartOf(arguments, 0) is null =>
                     "expected first, last, next, an offset, a timestamp or an age such as 1h",
                 "x-stream-filter" or "x-stream-match-unfiltered" => "stream filters are not implemented; filter in the consumer",

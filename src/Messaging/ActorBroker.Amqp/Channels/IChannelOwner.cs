@@ -14,7 +14,7 @@ internal interface IChannelOwner
     /// <summary>Gets whether the client has announced that it accepts basic.cancel.</summary>
     bool AcceptsCancels { get; }
 
-    /// <summary>Gets whether the client expects a prefetch that is not global to apply to its running consumers too.</summary>
+    /// <summary>Gets whether the client expects a prefetch that is not global to limit the whole channel, as in the specification.</summary>
     bool AdjustsPrefetch { get; }
 
     SerialMailbox Mailbox { get; }

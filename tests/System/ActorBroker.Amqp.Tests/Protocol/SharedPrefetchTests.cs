@@ -1,0 +1,42 @@
+using RabbitMQ.Client;
+
+namespace ActorBroker.Amqp.Tests.Protocol;
+
+[Collection(nameof(AmqpClusters))]
+public sealed class SharedPrefetchTests(AmqpClusters clusters)
+{
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData("py-amqp", "quorum", false)]
+    [InlineData("other", "classic", true)]
+    public async Task A_worker_holds_only_its_prefetch_of_several_queues_and_serves_each(string product, string type, bool isGlobal)
+    {
+        var factory = clusters.Three.CreateFactory();
+        factory.ClientProperties["product"] = product;
+        await using var connection = await factory.CreateConnectionAsync();
+        var (channel, worker) = (await connection.ConfirmingAsync(), await connection.CreateChannelAsync());
+        var inbox = new Inbox(worker);
+        var queues = new string[3];
+        await worker.BasicQosAsync(0, 1, isGlobal);
+        for (var index = 0; index < queues.Length; index++)
+        {
+            queues[index] = await channel.DurableAsync(("x-queue-type", type));
+            await worker.BasicConsumeAsync(queues[index], autoAck: false, inbox);
+        }
+
+        await Task.WhenAll(from number in Enumerable.Range(0, 9) from queue in queues select channel.SendAsync(queue, $"{queue} {number}"));
+        List<Received> received = [];
+        while (received.Count < 27)
+        {
+            received.Add(await inbox.NextAsync());
+            await Eventually.Holds(async () => received.Count > 4
+                || (await Task.WhenAll(queues.Select(queue => channel.MessageCountAsync(queue)))).Sum(one => one) == 27 - received.Count);
+            await worker.BasicAckAsync(received[^1].Tag, multiple: false);
+        }
+
+        Assert.DoesNotContain(received, one => one.IsRedelivered);
+        Assert.All(queues, queue => Assert.Equal(
+            "012345678", string.Concat(received.Where(one => one.Text[..^2] == queue).Select(one => one.Text[^1]))));
+        Assert.Equal(3, received.Take(9).DistinctBy(one => one.Text[..^2]).Count());
+    }
+}
