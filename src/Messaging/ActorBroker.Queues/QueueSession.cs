@@ -233,6 +233,7 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
             return;
         }
 
+        service.Shared.ExclusiveQueues[queue.Id] = queue;
         lock (exclusive)
         {
             exclusive[queue.Name] = queue;

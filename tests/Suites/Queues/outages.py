@@ -15,6 +15,8 @@ from waiting import expect, require, retry
 QUEUES = ["a", "b", "c"]
 AMQP_PORT_DISTANCE = 50
 MAX_RESUME_SECONDS = 20
+PAUSE_SECONDS = 17
+"""Longer than queues.request-timeout."""
 CONNECTION_ERRORS = (pika.exceptions.AMQPError, AMQPConnectorException, OSError)
 
 
@@ -142,7 +144,23 @@ def lose_transient_queue(cluster):
     cluster.wait_in_sync()
 
 
+def pause_exclusive_queue(cluster):
+    """The queue outlives the fencing of its node, and gets what was published meanwhile."""
+    with connect(cluster, 1) as owner, connect(cluster, 2) as publisher:
+        channel = owner.channel()
+        channel.queue_declare("patient", exclusive=True)
+        cluster.pause(1)
+        retry(lambda: require(1 not in cluster.metadata().brokers, "node 1 is not fenced"))
+        publisher.channel().basic_publish("", "patient", b"meanwhile")
+        publisher.sleep(PAUSE_SECONDS)
+        cluster.resume(1)
+        cluster.avoided.discard(1)
+        cluster.wait_in_sync()
+        retry(lambda: require(channel.basic_get("patient")[2] == b"meanwhile", "the paused node's queue has not got its message"))
+
+
 def run(trial, minutes):
+    pause_exclusive_queue(trial.cluster)
     lose_transient_queue(trial.cluster)
     cluster, load, gaps = trial.cluster, Load(trial.cluster), collections.defaultdict(list)
     load.declare()

@@ -197,6 +197,7 @@ internal sealed class QueueHost
     private void Retire()
     {
         isRetired = true;
+        services.ExclusiveQueues.TryRemove(Queue.Id, out _);
         StopNow("it is being deleted");
         _ = services.Outlets.Queues.ForgetAsync(Queue);
     }
