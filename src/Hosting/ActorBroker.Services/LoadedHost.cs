@@ -65,7 +65,10 @@ internal sealed class LoadedHost : IAsyncDisposable
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public IReadOnlyList<string> GetProblems() =>
-        [.. services.Health.Read().Where(static finding => finding.Part != HealthBoard.NodePart).Select(static finding => finding.Text)];
+    [
+        .. services.Health.Read(includesAdvice: true).Where(static finding => finding.Part != HealthBoard.NodePart)
+            .Select(static finding => finding.Text),
+    ];
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public string DescribeActors() => actors.Describe();

@@ -1,20 +1,19 @@
 """Random sequences of operations, run on RabbitMQ and on ActorBroker. Every response, return and delivery must be the same."""
+import concurrent.futures
 import contextlib
 import random
-import tempfile
-import time
 
 import pika
-from free_port import free_port
-from launcher import Launcher
 
 STEPS = 60
+BATCH = 100
+"""The sequences that share a restart. Each has its own virtual host."""
 KEYS = ["", "a", "b", "a.b", "a.b.c", "b.a"]
 PATTERNS = [*KEYS, "#", "*", "a.#", "*.b", "#.c", "a.*.c"]
 HEADERS = [{}, {"x": 1}, {"x": 1, "y": "2"}, {"y": "2"}, {"x": "1"}]
 QUEUES = ["q0", "q1", "q2", "q3"]
 EXCHANGES = ["e0", "e1", "e2"]
-RETRY_SECONDS = [0.004, 0.05, 0.25]
+RETRY_SECONDS = [0.01, 0.05, 0.25]
 """RabbitMQ dead-letters and requeues asynchronously. A sequence that differs is repeated with a longer pause after each step."""
 
 
@@ -32,6 +31,17 @@ def queue_arguments(rng, is_quorum):
     if not is_quorum and arguments.get("x-max-length") == 0 and "x-overflow" not in arguments:
         arguments["x-max-length"] = 1  # A documented difference: RabbitMQ drops a requeued message although a consumer is waiting.
     return arguments
+
+
+def policy(rng):
+    """A quorum queue's reject-publish is a documented difference, so only classic queues get an overflow."""
+    target = rng.choice(["all", "queues", "classic_queues", "quorum_queues", "exchanges"])
+    choices = [{"max-length": rng.randrange(1, 4)}, {"max-length-bytes": 12}, {"delivery-limit": rng.randrange(-1, 3)},
+               {"dead-letter-exchange": "", "dead-letter-routing-key": "q0"}, {"queue-mode": "lazy"}, {"max-age": "1h"},
+               {"alternate-exchange": rng.choice(EXCHANGES)}, {"message-ttl": 3_600_000}]
+    choices += [{"overflow": rng.choice(["reject-publish", "reject-publish-dlx"])}] if target == "classic_queues" else []
+    definition = {key: value for choice in rng.sample(choices, rng.randrange(1, 4)) for key, value in choice.items()}
+    return "set_policy", rng.randrange(3), rng.choice(["1", "2", "3", "^[[:alpha:]][1-3]$"]), target, definition
 
 
 def generate(seed):
@@ -74,17 +84,24 @@ def generate(seed):
         (1, lambda: ("delete_queue", rng.choice(classic), rng.random() < 0.5, rng.random() < 0.5)),
         (1, lambda: ("delete_exchange", rng.choice(EXCHANGES), rng.random() < 0.5)),
         (1, lambda: ("reopen",)),
+        (4, lambda: policy(rng)),
+        (1, lambda: ("delete_policy", rng.randrange(3))),
     ]
     steps += [rng.choices([make for _, make in makers], [weight for weight, _ in makers])[0]() for _ in range(STEPS)]
+    steps.insert(len(steps) - rng.randrange(STEPS), ("restart",))
     return [*steps, ("reopen",), *[("drain", name) for name in QUEUES]]
 
 
 class Client:
     """Receives on one channel, and does everything else on another, so that an error there returns no messages."""
 
-    def __init__(self, ports, pause):
-        self.connections = [pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port)) for port in (ports[0], ports[-1])]
-        self.pause, self.published, self.quorum = pause, 0, set()
+    def __init__(self, server, host, pause):
+        self.server, self.host, self.pause, self.published, self.quorum = server, host, pause, 0, set()
+        server.call("PUT", f"vhosts/{host}")
+        self.restart()
+
+    def restart(self):
+        self.connections = [self.server.connect(self.host, node) for node in (1, self.server.launcher.nodes)]
         self.events, self.held, self.consumers = [], [], []
         self.control_channel, self.receiver = None, self.connections[1].channel()
 
@@ -191,7 +208,14 @@ class Client:
     def delete_exchange(self, exchange, if_unused):
         self.control.exchange_delete(exchange, if_unused)
 
-    def reopen(self):
+    def set_policy(self, priority, pattern, target, definition):
+        body = {"pattern": pattern, "apply-to": target, "priority": priority, "definition": definition}
+        return self.server.call("PUT", f"policies/{self.host}/p{priority}", body)[0]
+
+    def delete_policy(self, priority):
+        return self.server.call("DELETE", f"policies/{self.host}/p{priority}")[0]
+
+    def wind_down(self):
         """The order in which a closing channel returns messages to a quorum queue is unspecified, so they are requeued first."""
         while self.consumers:
             self.cancel(0)
@@ -199,53 +223,52 @@ class Client:
             if queue in self.quorum:
                 self.receiver.basic_reject(tag)
                 self.connections[1].sleep(self.pause)
+
+    def reopen(self):
+        self.wind_down()
         self.receiver.close()
         self.held, self.receiver = [], self.connections[1].channel()
 
     def close(self):
-        self.connections[1].close()
-        for queue in QUEUES:
-            self.control.queue_delete(queue)
-        for exchange in EXCHANGES:
-            self.control.exchange_delete(exchange)
-        self.connections[0].close()
+        for connection in self.connections:
+            connection.close()
+        self.server.call("DELETE", f"vhosts/{self.host}")
 
 
-def find_difference(steps, rabbitmq_ports, our_ports, pause):
-    with contextlib.closing(Client(rabbitmq_ports, pause)) as theirs, contextlib.closing(Client(our_ports, pause)) as ours:
+def compare(seed, servers, pause):
+    """Yields None when it waits for the restart, and then the first difference, or an empty text."""
+    steps, difference = generate(seed), ""
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(contextlib.closing(Client(server, f"s{seed}-{pause}", pause))) for server in servers]
         for index, step in enumerate(steps):
-            expected, found = theirs.step(*step), ours.step(*step)
+            if step == ("restart",):
+                for client in clients:
+                    client.wind_down()
+                yield None
+            expected, found = (client.step(*step) for client in clients)
             if expected != found:
                 history = "".join(f"\n    {one}" for one in steps[:index + 1])
-                return f"step {index} differs:{history}\n  RabbitMQ:    {expected}\n  ActorBroker: {found}"
-    return None
+                difference = f"step {index} differs:{history}\n  RabbitMQ:    {expected}\n  ActorBroker: {found}"
+                break
+    while True:
+        yield difference
 
 
-def wait_until_open(port):
-    for _ in range(300):
-        with contextlib.suppress(pika.exceptions.AMQPError):
-            return pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port)).close()
-        time.sleep(0.2)
-    raise RuntimeError(f"port {port} accepts no AMQP connection")
+def find_differences(seeds, servers, pause):
+    runs = [compare(seed, servers, pause) for seed in seeds]
+    with concurrent.futures.ThreadPoolExecutor(max(4, int(pause * 150))) as pool:
+        list(pool.map(next, runs))
+        list(pool.map(lambda server: server.restart(), servers))
+        return {seed: difference for seed, difference in zip(seeds, pool.map(next, runs), strict=True) if difference}
 
 
-def run(rabbitmq_script, nodes, first_seed, count):
-    with tempfile.TemporaryDirectory(prefix="queues.") as directory, contextlib.ExitStack() as stack:
-        rabbitmq = Launcher(f"{directory}/rabbitmq", free_port(10, 20, 21), script=rabbitmq_script)
-        ours = Launcher(f"{directory}/ours", free_port(101, 201, 300), nodes,
-                        {"amqp.listener": "127.0.0.1:{port+300}", "console.enabled": "false"})
-        for launcher in (rabbitmq, ours):
-            stack.callback(launcher.stop)
-            launcher.start()
-        ports = [ours.port + 300 + index for index in range(nodes)]
-        for port in ports:
-            wait_until_open(port)
-        results = []
-        for seed in range(first_seed, first_seed + count):
-            for pause in RETRY_SECONDS:
-                if not (difference := find_difference(generate(seed), [rabbitmq.port], ports, pause)):
-                    break
-            results.append(difference is None)
-            if difference or len(results) % 25 == 0:
-                print(f"seed {seed}: {difference or f'{results.count(True)} of {len(results)} sequences agree'}", flush=True)
-        return results
+def run(servers, first_seed, count):
+    differences = dict.fromkeys(range(first_seed, first_seed + count))
+    for pause in RETRY_SECONDS:
+        seeds, differences = list(differences), {}
+        for start in range(0, len(seeds), BATCH):
+            differences |= find_differences(seeds[start:start + BATCH], servers, pause)
+            print(f"with pauses of {pause} s, {len(differences)} of {len(seeds[:start + BATCH])} sequences differ", flush=True)
+    for seed, difference in differences.items():
+        print(f"seed {seed}: {difference}")
+    return [seed not in differences for seed in range(first_seed, first_seed + count)]

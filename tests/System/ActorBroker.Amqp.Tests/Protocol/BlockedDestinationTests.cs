@@ -1,0 +1,66 @@
+using ActorBroker.Model;
+using RabbitMQ.Client;
+using static ActorBroker.Amqp.Tests.Protocol.ClientCalls;
+
+namespace ActorBroker.Amqp.Tests.Protocol;
+
+[Trait("Category", "Slow")]
+public sealed class BlockedDestinationTests
+{
+    [Theory]
+    [InlineData(true, 6000, 1000)]
+    [InlineData(false, 12, 1 << 20)]
+    public async Task A_blocked_queue_holds_back_only_its_own_messages(bool isDelayed, int count, int size)
+    {
+        await using var cluster = await AmqpCluster.StartAsync(3);
+        await using var connection = await cluster.ConnectAsync();
+        var channel = await connection.ConfirmingAsync();
+        var (blocked, healthy) = (await channel.DurableAsync(), await channel.DurableAsync());
+        var target = await channel.ExchangeAsync(isDelayed ? "x-delayed-message" : "topic", ("x-delayed-type", "topic"));
+        var entry = isDelayed ? target : await channel.ExchangeAsync("fanout");
+        if (!isDelayed)
+        {
+            await channel.QueueBindAsync(await channel.DurableAsync(("x-message-ttl", 0), ("x-dead-letter-exchange", target)), entry, "");
+        }
+
+        await channel.QueueBindAsync(blocked, target, "#");
+        await channel.QueueBindAsync(healthy, target, "both");
+        var partition = new TopicPartition($"queue.{blocked}", 0);
+        await cluster.Kafka.Admin.Partitions.ReassignAsync(new Dictionary<TopicPartition, IReadOnlyList<int>?> { [partition] = [2] });
+        await Eventually.Holds(async () => (await cluster.Kafka.Admin.DescribeTopicsAsync([partition.Topic]))[0].Partitions[0].Isr is [2]);
+        var delay = new BasicProperties { Headers = Table(("x-delay", 64)) };
+        await cluster.Kafka.Nodes[1].KillAsync();
+        var sender = await connection.CreateChannelAsync();
+
+        for (var number = 0; number <= count; number++)
+        {
+            await sender.SendAsync(number == count ? "both" : "one", $"{number}".PadRight(size), delay, entry);
+        }
+
+        Assert.Equal($"{count}", (await (await channel.ConsumeAsync(healthy)).NextAsync()).Text.TrimEnd());
+        await cluster.Kafka.Nodes[1].StartAsync();
+        var late = await (await channel.ConsumeAsync(blocked, autoAck: true)).TakeAsync(count + 1);
+        Assert.Equal(Enumerable.Range(0, count + 1).Select(number => $"{number}"), late.Select(one => one.Text.TrimEnd()));
+    }
+
+    [Fact]
+    public async Task The_retries_for_a_full_queue_do_not_reach_the_other_destinations()
+    {
+        await using var cluster = await AmqpCluster.StartAsync();
+        await using var connection = await cluster.ConnectAsync();
+        var channel = await connection.ConfirmingAsync();
+        var exchange = await channel.ExchangeAsync("fanout");
+        var full = await channel.DurableAsync(("x-max-length", 1), ("x-overflow", "reject-publish"));
+        var healthy = await channel.DurableAsync();
+        await channel.QueueBindAsync(full, exchange, "");
+        await channel.QueueBindAsync(healthy, exchange, "");
+        var source = await channel.DurableAsync(
+            Quorum, ("x-message-ttl", 0), ("x-dead-letter-exchange", exchange), ("x-dead-letter-strategy", "at-least-once"));
+
+        await channel.FillAsync(source, 3);
+        await Eventually.Holds(async () => await channel.MessageCountAsync(healthy) >= 3);
+
+        Assert.Equal(["0", "1", "2"], (await (await channel.ConsumeAsync(full)).TakeAsync(3)).Select(one => one.Text).Order());
+        Assert.Equal("0 1 2", await channel.DrainAsync(healthy));
+    }
+}
