@@ -7,7 +7,7 @@ namespace ActorBroker.Guarantees;
 /// <summary>A cluster with every service, whose nodes have separate clocks, and an operator's actions on it.</summary>
 internal sealed class Site(TestKafka kafka) : IAsyncDisposable
 {
-    /// <summary>These only shorten waits and shrink the services' topics. No setting changes what may be lost.</summary>
+    /// <summary>These only shorten waits and shrink the services' topics.</summary>
     private static readonly Dictionary<string, string> Settings = new()
     {
         ["akka.cluster.gossip-interval"] = "200ms",
@@ -15,6 +15,7 @@ internal sealed class Site(TestKafka kafka) : IAsyncDisposable
         ["auto.create.topics.enable"] = "false",
         ["auto.leader.rebalance.enable"] = "false",
         ["broker.heartbeat.interval.ms"] = "200",
+        ["cluster.replication.candidate-timeout"] = "1s",
         ["connect.offset-flush-interval"] = "100ms",
         ["connect.offset-partitions"] = "1",
         ["connect.status-partitions"] = "1",

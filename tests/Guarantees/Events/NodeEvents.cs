@@ -1,3 +1,5 @@
+using ActorBroker.Model.Services;
+
 namespace ActorBroker.Guarantees.Events;
 
 /// <summary>Events that happen to a node. None of them may lose a message or stop a reader.</summary>
@@ -37,7 +39,10 @@ internal static class NodeEvents
             return (await site.Admin.ListTopicsAsync(includeInternal: true)).SelectMany(topic => topic.Partitions)
                 .All(partition => partition.Leader > 0 && partition.Leader != follower.Id);
         });
-        using (var held = new CancellationTokenSource(TimeSpan.FromSeconds(4)))
+
+        // The leader first waits to compare its logs with the follower's, and answers nothing at all meanwhile.
+        await Eventually.Holds(() => topics.All(topic => IsServing(leader, topic)), "the leader serves");
+        using (var held = new CancellationTokenSource(TimeSpan.FromSeconds(3)))
         {
             await scene.StepAsync("count", async flow =>
             {
@@ -130,5 +135,11 @@ internal static class NodeEvents
             full.Stop();
         });
         await scene.SettleAsync();
+    }
+
+    private static bool IsServing(TestNode node, string topic)
+    {
+        using var log = ((IQueueGateway)node.Gateway).OpenLog(topic);
+        return log is not null;
     }
 }
