@@ -7,7 +7,7 @@ using ActorBroker.Services.Runtime;
 namespace ActorBroker.Mqtt;
 
 /// <summary>Reports one node's MQTT metrics and health. See docs/operations/mqtt.md.</summary>
-internal sealed class MqttMetrics(MqttCounters counters)
+internal sealed class MqttMetrics(MqttCounters[] counters)
 {
     private const int RecentMinutes = 15;
 
@@ -22,22 +22,22 @@ internal sealed class MqttMetrics(MqttCounters counters)
     public void Register(ServiceContext context)
     {
         var meter = context.Meters.Create(MqttTrace.Category);
-        Total("published", () => counters.Published, "Messages that MQTT clients have published and that are stored, including wills");
-        Total("published.bytes", () => counters.PublishedBytes, "Size of the stored messages' payloads");
-        Total("delivered", () => counters.Delivered, "PUBLISH packets sent to subscribers, including repeated ones");
-        Total("delivered.bytes", () => counters.DeliveredBytes, "Size of the delivered payloads");
-        Total("connects", () => counters.Accepted, "Accepted CONNECT packets");
-        Total("connects.refused", () => counters.Refused, "Refused CONNECT packets");
-        Total("subscriptions.refused", () => counters.RefusedSubscriptions, "Filters that were denied, invalid or over a limit");
-        Total("takeovers", () => counters.Takeovers, "Connections that were closed because another one used their client id");
-        Total("protocol.errors", () => counters.ProtocolErrors,
+        Total("published", one => one.Published, "Messages that MQTT clients have published and that are stored, including wills");
+        Total("published.bytes", one => one.PublishedBytes, "Size of the stored messages' payloads");
+        Total("delivered", one => one.Delivered, "PUBLISH packets sent to subscribers, including repeated ones");
+        Total("delivered.bytes", one => one.DeliveredBytes, "Size of the delivered payloads");
+        Total("connects", one => one.Accepted, "Accepted CONNECT packets");
+        Total("connects.refused", one => one.Refused, "Refused CONNECT packets");
+        Total("subscriptions.refused", one => one.RefusedSubscriptions, "Filters that were denied, invalid or over a limit");
+        Total("takeovers", one => one.Takeovers, "Connections that were closed because another one used their client id");
+        Total("protocol.errors", one => one.ProtocolErrors,
             "Connections that were closed for a malformed, oversized or forbidden packet");
-        Total("wills", () => counters.Wills, "Wills that were published");
-        Total("headers.omitted", () => counters.OmittedHeaders, "Record headers that subscribers did not get, because they are not text");
+        Total("wills", one => one.Wills, "Wills that were published");
+        Total("headers.omitted", one => one.OmittedHeaders, "Record headers that subscribers did not get, because they are not text");
         meter.CreateObservableCounter(
             "actorbroker.mqtt.dropped",
             () => Enum.GetValues<MessageDrop>().Select(reason => new Measurement<long>(
-                counters.Dropped(reason), new KeyValuePair<string, object?>("reason", NameOf(reason)))),
+                Dropped(reason), new KeyValuePair<string, object?>("reason", NameOf(reason)))),
             description: "Messages that did not reach the log or a subscriber, by reason");
 
         Gauge("subscriptions", () => levels.Subscriptions, "Subscriptions of this node's clients, apart from shared ones");
@@ -54,33 +54,34 @@ internal sealed class MqttMetrics(MqttCounters counters)
         context.ReportProblems("mqtt", () => levels.Problems);
         context.ReportProblems("drops", () => recentLosses);
 
-        void Total(string name, Func<long> read, string description) =>
-            meter.CreateObservableCounter($"actorbroker.mqtt.{name}", read, description: description);
+        void Total(string name, Func<MqttCounters, long> read, string description) =>
+            meter.CreateObservableCounter($"actorbroker.mqtt.{name}", () => counters.Sum(read), description: description);
 
         void Gauge(string name, Func<long> read, string description) =>
             meter.CreateObservableGauge($"actorbroker.mqtt.{name}", read, description: description);
     }
 
     /// <summary>Reads the levels in the engine's mailbox.</summary>
-    public bool Sample(MqttEngine engine)
+    public async Task SampleAsync(MqttEngine engine)
     {
-        var (coordinator, queued, inFlight) = (engine.Coordinator, 0L, 0L);
-        foreach (var connection in engine.Sessions.Connections.Values)
-        {
-            (queued, inFlight) = (queued + (connection.Session?.Outbox.Queued ?? 0), inFlight + (connection.Session?.Window.InFlight ?? 0));
-        }
-
+        var shares = await engine.AskSharesAsync(static share => (
+            Subscriptions: share.Subscriptions.Count,
+            Queued: share.Connected.Sum(static one => one.Outbox.Queued),
+            InFlight: share.Connected.Sum(static one => (long)one.Window.InFlight)));
+        var coordinator = engine.Coordinator;
+        var queued = shares.Sum(static one => one.Queued);
+        var inFlight = shares.Sum(static one => one.InFlight);
         queued += coordinator?.Sessions.All.Sum(static one => one.Holder is null
             ? one.Backlog.Count
             : 0) + coordinator?.Groups.Sum(static one => one.Queued) ?? 0;
         levels = new(
-            [.. engine.Problems], engine.Sessions.Subscriptions.Count, engine.Retained.Count, engine.Retained.Bytes,
+            [.. engine.Problems], shares.Sum(static one => one.Subscriptions), engine.Retained.Count, engine.Retained.Bytes,
                 coordinator?.Sessions.Count ?? 0,
             coordinator?.Sessions.Offline ?? 0, queued, inFlight, coordinator?.PendingWills ?? 0, coordinator?.IsReady == true ? 1 : 0);
         var nowMs = engine.Context.NowMs;
-        foreach (var reason in Losses.Where(reason => counters.Dropped(reason) > losses.GetValueOrDefault(reason).Count))
+        foreach (var reason in Losses.Where(reason => Dropped(reason) > losses.GetValueOrDefault(reason).Count))
         {
-            losses[reason] = (counters.Dropped(reason), nowMs);
+            losses[reason] = (Dropped(reason), nowMs);
         }
 
         recentLosses =
@@ -89,10 +90,11 @@ internal sealed class MqttMetrics(MqttCounters counters)
                where nowMs - loss.Value.RoseMs < RecentMinutes * 60_000
                select $"messages were dropped in the last {RecentMinutes} minutes ({NameOf(loss.Key)})",
         ];
-        return true;
     }
 
     private static string NameOf(MessageDrop reason) => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{reason}");
+
+    private long Dropped(MessageDrop reason) => counters.Sum(one => one.Dropped(reason));
 
     private sealed record Levels(
         string[] Problems, int Subscriptions, int Retained, long RetainedBytes, int Sessions, int Offline, long Queued, long InFlight,

@@ -27,15 +27,7 @@ internal sealed class MqttOperations(ServiceContext context, EngineHost host)
             context.LiveBrokers.Select(async node => (Node: node, Reply: await CallAsync(node, request).ConfigureAwait(false))))
             .ConfigureAwait(false);
         var replies = all.Select(static one => one.Reply).OfType<OperatorReply>().ToList();
-        var merged = OperatorQueries.Limit(
-            replies.Sum(static one => one.Matches), replies.SelectMany(static one => one.Clients),
-                replies.SelectMany(static one => one.Subscriptions),
-            request.Action == OperatorAction.Describe ? int.MaxValue : request.Limit) with
-        {
-            Connected = replies.Sum(static one => one.Connected),
-            Offline = replies.Max(static one => one.Offline),
-            Groups = [.. replies.SelectMany(static one => one.Groups ?? [])],
-        };
+        var merged = OperatorQueries.Merge(request, replies);
         if (isChange && merged.Matches > 0)
         {
             caller.AuditChange("mqtt-client", $"{request.Action.ToString().ToLowerInvariant()} {MqttTrace.Quote(request.Text)}");
@@ -73,14 +65,14 @@ internal sealed class MqttOperations(ServiceContext context, EngineHost host)
 
         var write = await host.AskAsync(engine =>
         {
-            var kafkaTopic = engine.Sessions.Store.Tail.StreamsOf(message.KafkaTopic) is []
-                ? engine.Sessions.Rules.KafkaTopicOf(topic)
+            var kafkaTopic = engine.Parts.Store.Tail.StreamsOf(message.KafkaTopic) is []
+                ? engine.Parts.Rules.KafkaTopicOf(topic)
                 : message.KafkaTopic;
             var empty = new OperatorWrite(new(topic, message.TopicBytes, default, 1, Retain: true)
             {
                 KafkaTopic = kafkaTopic, ClientId = Encoding.UTF8.GetBytes("actorbroker-console"), TimestampMs = engine.Context.NowMs,
             });
-            engine.Sessions.Writers.For(kafkaTopic, message.TopicBytes.Span).Add(empty);
+            engine.Parts.Writers.For(kafkaTopic, message.TopicBytes.Span).Add(empty);
             return empty;
         }).ConfigureAwait(false);
         await write.Completion.Task.WaitAsync(context.Stopping).ConfigureAwait(false);
@@ -103,7 +95,7 @@ internal sealed class MqttOperations(ServiceContext context, EngineHost host)
 
         var synced = host.AskAsync(static async engine =>
         {
-            var tail = engine.Sessions.Store.Tail;
+            var tail = engine.Parts.Store.Tail;
             var isLoaded = await engine.Context.UntilAsync(() => tail.IsStarted, (long)Timeout.TotalMilliseconds);
             await tail.SyncAsync();
             return isLoaded;
@@ -118,7 +110,7 @@ internal sealed class MqttOperations(ServiceContext context, EngineHost host)
         var isAdministrator = caller.Allows(AclOperation.Alter, AclResourceType.Cluster);
         return await host.AskAsync(engine =>
         {
-            var rules = SessionAccess.PermissionsOf(engine.Sessions, caller.Principal, caller.Groups.Principals, "");
+            var rules = SessionAccess.PermissionsOf(engine.Parts.Permissions, caller.Principal, caller.Groups.Principals, "");
             Func<bool, string, bool> allows = (isPublish, topic) =>
                 isAdministrator || (rules.IsAllowed(isPublish, topic) && !rules.IsDenied(isPublish, topic));
             return (engine.Retained.Match(filter), allows);

@@ -51,7 +51,7 @@ internal sealed class MqttService : IConnectionService, IPeerService, IInventory
         while (!host.Failure.IsCompleted)
         {
             adoption.Claim(topics.Select(static topic => (topic, TopicOwner.Service(Inventory.Mqtt))));
-            await host.AskAsync(metrics.Sample).ConfigureAwait(false);
+            await host.AskAsync(metrics.SampleAsync).Unwrap().ConfigureAwait(false);
             await Task.Delay(SampleInterval, context.Time, stopping).ConfigureAwait(false);
             if (context.Node.Health.IsReady
                 && topics.Zip(ids).FirstOrDefault(one => context.FindTopic(one.First)?.TopicId != one.Second) is ({ } name, _))
@@ -96,7 +96,7 @@ internal sealed class MqttService : IConnectionService, IPeerService, IInventory
 
     /// <summary>Devices both write and read each topic of the rules.</summary>
     public Task<IEnumerable<InventoryObject>> ListInventoryAsync(CancellationToken cancellation) => host!.AskAsync(static engine =>
-        (IEnumerable<InventoryObject>)[.. engine.Sessions.Store.Tail.Streams.Where(static stream => stream.End is null)
+        (IEnumerable<InventoryObject>)[.. engine.Parts.Store.Tail.Streams.Where(static stream => stream.End is null)
             .Select(static stream => stream.Topic)
             .Union(engine.Context.Options.HasListener ? engine.Context.Options.MessageTopics() : [])
             .Select(static topic => new InventoryObject(

@@ -225,8 +225,8 @@ internal sealed class SessionClaims(CoordinatorParts parts, ClusterSessions sess
             }
 
             // The will of the previous connection must not follow the messages of this one.
-            parts.Context.Run(SendAfterAsync(will));
-            parts.Context.Run(SendAfterAsync(parts.Context.DelayAsync(WillWaitMs)));
+            parts.Writer.Run(SendAfterAsync(will));
+            parts.Writer.Run(SendAfterAsync(parts.Context.DelayAsync(WillWaitMs)));
         });
 
         async Task SendAfterAsync(Task wait)

@@ -40,6 +40,9 @@ internal sealed class SessionCoordinator
 
     public bool IsReady => early is null && !Writer.IsStopped;
 
+    /// <inheritdoc cref="StateWriter.Failure"/>
+    public Exception? Failure => Writer.Failure;
+
     public int PendingWills => wills.Count;
 
     public IEnumerable<string> Problems => (registry?.Problems ?? []).Concat(context.UptimeMs - Writer.WritingSinceMs >= StuckMs
@@ -48,19 +51,23 @@ internal sealed class SessionCoordinator
 
     private StateWriter Writer => parts.Writer;
 
-    /// <summary>Completes when this node is not the leader any more, or a write has failed.</summary>
+    /// <summary>Completes when this node is not the leader any more, or after a failure.</summary>
     public async Task RunAsync()
     {
         try
         {
             var startedMs = context.UptimeMs;
-            context.Run(StartAsync(await log.LoadAsync()));
+            Writer.Run(StartAsync(await log.LoadAsync()));
             MqttTrace.Coordinating(context.Logger, Sessions.Count, context.UptimeMs - startedMs);
             await Writer.RunAsync();
         }
         catch (IOException error)
         {
             MqttTrace.Resigned(context.Logger, context.Options.SessionTopic, error.Message);
+        }
+        catch (Exception error) when (error is not OperationCanceledException)
+        {
+            Writer.Fail(error);
         }
         finally
         {
@@ -84,7 +91,17 @@ internal sealed class SessionCoordinator
         return message => Receive(link, message);
     }
 
-    public void Apply(int stream, LogBlock block) => index.Apply(stream, block);
+    public void Apply(int stream, LogBlock block)
+    {
+        try
+        {
+            index.Apply(stream, block);
+        }
+        catch (Exception error)
+        {
+            Writer.Fail(error);
+        }
+    }
 
     /// <summary>Ends a session for an operator, and reports whether it existed.</summary>
     public void Delete(string clientId, Action<bool> done) => Decide(() =>
@@ -131,8 +148,8 @@ internal sealed class SessionCoordinator
         var ready = EngineContext.NewSignal();
         wills.Load(stored, ready.Task);
         stored.Clear();
-        context.Run((registry = new(parts, index, Sessions, marks, streams, FindUsedOffsets(streams.Length))).RunAsync());
-        context.Run(index.StoreCheckpointsAsync());
+        Writer.Run((registry = new(parts, index, Sessions, marks, streams, FindUsedOffsets(streams.Length))).RunAsync());
+        Writer.Run(index.StoreCheckpointsAsync());
         await context.UntilAsync(() => registry.Streams is not null || Writer.IsStopped);
 
         // Otherwise, each returning session would have to search the records since the last checkpoint.

@@ -47,7 +47,7 @@ internal sealed class SharedGroup
             return false;
         }
 
-        parts.Store.Enqueue(backlog, message);
+        parts.Store.Reader.Enqueue(backlog, message);
         Schedule();
         return true;
     }
@@ -133,7 +133,7 @@ internal sealed class SharedGroup
             return first;
         }
 
-        if (parts.Store.Peek(backlog, message => TopicFilters.Matches(Pattern, message.Topic), wake)?.Position is not { } position)
+        if (parts.Store.Reader.Peek(backlog, message => TopicFilters.Matches(Pattern, message.Topic), wake)?.Position is not { } position)
         {
             return null;
         }

@@ -20,6 +20,9 @@ internal sealed class StateWriter(EngineContext context, IStateLog log)
 
     public bool IsStopped => isStopped || !log.IsLeader;
 
+    /// <summary>Gets the unexpected exception that has stopped the coordinator, if any.</summary>
+    public Exception? Failure { get; private set; }
+
     /// <summary>Gets when the append in progress started; null if there is none.</summary>
     public long? WritingSinceMs { get; private set; }
 
@@ -49,6 +52,17 @@ internal sealed class StateWriter(EngineContext context, IStateLog log)
     public void Reply(INodeChannel channel, NodeMessage message) => OnceStored(() => channel.Send(message));
 
     public void Stop() => isStopped = true;
+
+    /// <summary>Observes the coordinator's background work, such as a session's will.</summary>
+    public void Run(Task work) => context.Run(work, Fail);
+
+    /// <summary>Stops only the coordinator. Its successor loads the stored state, and no client loses its connection.</summary>
+    public void Fail(Exception error)
+    {
+        MqttTrace.CoordinatorFailed(context.Logger, context.Options.SessionTopic, error);
+        Failure ??= error;
+        Stop();
+    }
 
     /// <exception cref="IOException">A batch may not be stored, so that the state in memory is void.</exception>
     public async Task RunAsync()

@@ -58,7 +58,7 @@ internal sealed class StreamRegistry(
         {
             if (isRunning && refreshing.Add(topic))
             {
-                parts.Context.Run(
+                parts.Writer.Run(
                     RefreshAsync(topic, wanted.Contains(topic) ? true : wanted.Count > 0 && parts.Links.AreComplete ? false : null));
             }
         }

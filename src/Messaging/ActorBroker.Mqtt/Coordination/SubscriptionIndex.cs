@@ -142,7 +142,7 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         {
             if (IsBehind(stream) && catchingUp.Add(stream))
             {
-                parts.Context.Run(CatchUpAsync(stream));
+                parts.Writer.Run(CatchUpAsync(stream));
             }
         }
     }
@@ -193,7 +193,7 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
     {
         while (!parts.Writer.IsStopped && IsBehind(stream))
         {
-            if (await parts.Store.Cache.ReadAsync(new(stream, positions[stream])) is var block && IsBehind(stream))
+            if (await parts.Store.Reader.Cache.ReadAsync(new(stream, positions[stream])) is var block && IsBehind(stream))
             {
                 Apply(stream, block);
             }

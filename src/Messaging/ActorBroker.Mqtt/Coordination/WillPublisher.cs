@@ -54,7 +54,7 @@ internal sealed class WillPublisher(CoordinatorParts parts)
         var (clientId, done) = (Encoding.UTF8.GetString(will.Message.ClientId), EngineContext.NewSignal());
         var previous = FindPending(clientId);
         pending[clientId] = done.Task;
-        parts.Context.Run(RunAsync());
+        parts.Writer.Run(RunAsync());
 
         async Task RunAsync()
         {

@@ -1,16 +1,17 @@
+using System.Runtime.CompilerServices;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Mqtt.Core;
 
-/// <summary>What all parts of one node's engine share: settings, time and counters.</summary>
+/// <summary>What all parts of one actor share, which is the engine or a share of the sessions: settings, time and counters.</summary>
 /// <remarks>
-/// The engine runs in one <see cref="SynchronizationContext"/>. It waits only for its ports and for this class, and never for
+/// Each actor runs in one <see cref="SynchronizationContext"/>. It waits only for its ports and for this class, and never for
 /// <see cref="Task.WhenAll(Task[])"/> or the like, which would continue on the thread pool. A simulation can therefore repeat a run.
 /// </remarks>
 /// <param name="run">A random positive number below 2^62, which identifies this run of the service.</param>
-/// <param name="fail">Gets an unexpected exception, after which the engine must be replaced.</param>
+/// <param name="fail">Gets an unexpected exception, after which the actor's state must be replaced.</param>
 internal sealed class EngineContext(MqttOptions options, int nodeId, long run, TimeProvider time, ILogger logger, Action<Exception> fail)
 {
     public const int TickMs = 100;
@@ -19,6 +20,7 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
 
     private readonly PriorityQueue<TaskCompletionSource, (long DueMs, long Order)> delays = new();
     private readonly List<(Func<bool> Condition, long DeadlineMs, TaskCompletionSource<bool> Done)> waits = [];
+    private StrongBox<long> lastToken = new(run);
     private long tickedMs = time.NowMs();
     private long sequence;
 
@@ -26,7 +28,7 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
 
     public int NodeId => nodeId;
 
-    public long RunId => run;
+    public long RunId { get; } = run;
 
     public ILogger Logger => logger;
 
@@ -45,10 +47,17 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
     public static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Returns a number that is unique in the cluster.</summary>
-    public long NewToken() => run + ++sequence;
+    public long NewToken() => Interlocked.Increment(ref lastToken.Value);
+
+    /// <summary>Creates the context of another actor in the same run, with separate timers and counters.</summary>
+    public EngineContext CreateSibling(Action<Exception> onFailure) =>
+        new(options, nodeId, RunId, time, logger, onFailure) { lastToken = lastToken };
+
+    public void Fail(Exception error) => fail(error);
 
     /// <summary>Observes background work. Ports cancel their operations when the service stops.</summary>
-    public void Run(Task work) => _ = ObserveAsync(work);
+    /// <param name="onFailure">Ends the unit that the work belongs to; null if that is the whole actor.</param>
+    public void Run(Task work, Action<Exception>? onFailure = null) => _ = ObserveAsync(work, onFailure ?? fail);
 
     /// <summary>Runs an action in the next turn, so that long work lets others proceed.</summary>
     public void Later(Action action)
@@ -103,7 +112,7 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
         }
     }
 
-    private async Task ObserveAsync(Task work)
+    private static async Task ObserveAsync(Task work, Action<Exception> onFailure)
     {
         try
         {
@@ -115,7 +124,7 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
         }
         catch (Exception error)
         {
-            fail(error);
+            onFailure(error);
         }
     }
 }

@@ -34,7 +34,7 @@ internal enum MessageDrop
     SessionEnded,
 }
 
-/// <summary>The totals of one node. The engine writes them, and any thread may read them.</summary>
+/// <summary>The totals of one actor. It writes them, and any thread may read them.</summary>
 internal sealed class MqttCounters
 {
     private readonly long[] dropped = new long[Enum.GetValues<MessageDrop>().Length];

@@ -49,4 +49,13 @@ internal static partial class MqttTrace
 
     [LoggerMessage(7811, LogLevel.Information, "Refused the WebSocket request from {Address}: {Reason}")]
     public static partial void HandshakeRefused(ILogger logger, string address, string reason);
+
+    [LoggerMessage(7812, LogLevel.Error, "An actor of the MQTT sessions failed; closing its {Count} connections")]
+    public static partial void ShareFailed(ILogger logger, int count, Exception error);
+
+    [LoggerMessage(7813, LogLevel.Error, "The coordinator of the MQTT sessions failed; loading them again from {Topic}")]
+    public static partial void CoordinatorFailed(ILogger logger, string topic, Exception error);
+
+    [LoggerMessage(7814, LogLevel.Error, "Failed to serve an operator's request about the MQTT sessions")]
+    public static partial void QueryFailed(ILogger logger, Exception error);
 }

@@ -4,36 +4,49 @@ using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Retained;
 using ActorBroker.Mqtt.Sessions;
 using ActorBroker.Mqtt.State;
-using ActorBroker.Mqtt.Wire;
+using ActorBroker.Services.Runtime;
 
 namespace ActorBroker.Mqtt.Engine;
 
-/// <summary>Everything that one node does for MQTT, without I/O of its own. See docs/internals/mqtt.md.</summary>
-/// <remarks>
-/// Its host calls it from one <see cref="SynchronizationContext"/>: <see cref="Tick"/> every <see cref="EngineContext.TickMs"/>, and
-/// <see cref="EndTurn"/> after each group of events.
-/// </remarks>
-internal sealed class MqttEngine
+/// <summary>The actor for what a node does once for all its sessions, without I/O of its own. See docs/internals/mqtt.md.</summary>
+/// <remarks>Its host calls it in its <see cref="Mailbox"/>, and <see cref="Tick"/> every <see cref="EngineContext.TickMs"/>.</remarks>
+internal sealed class MqttEngine : ITailObserver
 {
     private const int RetainedSweepMs = 10_000;
+    private const int CoordinatorBackoffMs = 1000;
+    private const int FailureReportMs = 60_000;
 
     private readonly IMqttCluster cluster;
     private readonly MessageStore store;
     private readonly RetainedSnapshots snapshots;
-    private long tickedMs;
+    private readonly ShareLink[] shares;
+    private (string Reason, long AtMs)? coordinatorFailure;
+    private uint accepted;
     private long sweptMs;
     private bool isStarted;
-    private bool isStopping;
 
-    public MqttEngine(EngineContext context, IMqttCluster cluster, IMessageLogs logs)
+    /// <param name="shareCount">The number of actors that host the sessions.</param>
+    public MqttEngine(EngineContext context, IMqttCluster cluster, IMessageLogs logs, IActorHost actors, int shareCount)
     {
-        (Context, this.cluster, store, Retained) = (context, cluster, new(context, logs, Apply), new(context));
-        (Sessions, snapshots) = (new(context, cluster, store, Retained), new(context, cluster, store.Tail, Retained));
+        this.cluster = cluster;
+        Context = context;
+        Mailbox = actors.Spawn("mqtt engine", EndTurn, context.Fail);
+        Mailbox.ResumesAwaits = true;
+        store = new(context, logs, this);
+        Retained = new(context);
+        snapshots = new(context, cluster, store.Tail, Retained);
+        Parts = new(context, Mailbox, store, Retained, new(context, cluster, store.Tail, Notify));
+        shares = [.. Enumerable.Range(0, shareCount).Select(_ => new ShareLink(Parts, actors, shareCount))];
     }
+
+    public SerialMailbox Mailbox { get; }
 
     public EngineContext Context { get; }
 
-    public SessionServices Sessions { get; }
+    public EngineParts Parts { get; }
+
+    /// <summary>Gets the actors of the sessions. Each may be used only in its own mailbox.</summary>
+    public IEnumerable<SessionShare> Shares => shares.Select(static link => link.Share);
 
     public RetainedMessages Retained { get; }
 
@@ -43,7 +56,9 @@ internal sealed class MqttEngine
     public IEnumerable<string> Problems => store.Tail.Problems.Concat(Coordinator?.Problems ?? []).Concat(new[]
     {
         snapshots.Problem,
-        Sessions.Coordinator.IsCutOff
+        Context.UptimeMs - coordinatorFailure?.AtMs < FailureReportMs
+            ? $"the coordinator has failed and was restarted: {coordinatorFailure?.Reason}" : null,
+        Parts.Coordinator.IsCutOff
             ? $"clients cannot connect, because the leader of {Context.Options.SessionTopic} is unreachable"
             : null,
         Context.Counters.InvalidRecords is > 0 and var count
@@ -64,15 +79,19 @@ internal sealed class MqttEngine
         Tick();
     }
 
-    public ClientConnection Accept(IClientPort port)
+    /// <summary>Chooses the share of a new connection. Any thread may call it.</summary>
+    public SessionShare NextShare() => shares[Interlocked.Increment(ref accepted) % shares.Length].Share;
+
+    /// <summary>Runs a function in every share, and returns the results.</summary>
+    public async Task<List<T>> AskSharesAsync<T>(Func<SessionShare, T> ask)
     {
-        var connection = new ClientConnection(Sessions, port);
-        if (isStopping)
+        List<T> results = [];
+        foreach (var response in Array.ConvertAll(shares, link => link.AskAsync(ask)))
         {
-            connection.Close(ReasonCode.ServerShuttingDown, "the node is stopping");
+            results.Add(await response);
         }
 
-        return connection;
+        return results;
     }
 
     /// <summary>Accepts a connection from an engine, and returns the receiver of its messages.</summary>
@@ -90,7 +109,11 @@ internal sealed class MqttEngine
             next = message is NodeHello hello && Lead() is { } coordinator ? coordinator.Accept(channel, hello) : null;
             if (message is OperatorRequest request)
             {
-                new OperatorQueries(this).Serve(request, channel);
+                Context.Run(new OperatorQueries(this).ServeAsync(request, channel), error =>
+                {
+                    MqttTrace.QueryFailed(Context.Logger, error);
+                    channel.Send(new LinkClosed());
+                });
             }
             else if (next is null)
             {
@@ -105,19 +128,10 @@ internal sealed class MqttEngine
     {
         Context.Tick();
         Lead()?.Tick();
-        Sessions.Coordinator.Tick(isActive: isStarted);
-        if (Context.UptimeMs - tickedMs >= ClientConnection.TickMs)
+        Parts.Coordinator.Tick(isActive: isStarted);
+        foreach (var link in shares)
         {
-            tickedMs = Context.UptimeMs;
-            var isCutOff = Sessions.Coordinator.IsCutOff || !cluster.IsReady;
-            foreach (var connection in Sessions.Connections.Values)
-            {
-                connection.Tick();
-                if (isCutOff && connection.Session is not null)
-                {
-                    connection.Close(ReasonCode.ServerBusy, "this node cannot reach the cluster; use another one");
-                }
-            }
+            link.Tick(isCutOff: Parts.Coordinator.IsCutOff || !cluster.IsReady);
         }
 
         if (Context.UptimeMs - sweptMs >= RetainedSweepMs)
@@ -127,28 +141,40 @@ internal sealed class MqttEngine
         }
     }
 
-    public void EndTurn()
-    {
-        Sessions.EndTurn();
-        Context.EndTurn();
-    }
-
     /// <summary>Closes all connections, and completes when their ends are stored or the time is up.</summary>
     public async Task StopAsync(int timeoutMs)
     {
-        isStopping = true;
-        foreach (var connection in Sessions.Connections.Values)
+        var deadlineMs = Context.UptimeMs + timeoutMs;
+        foreach (var stopped in Shares.Select(share => share.Mailbox.AskAsync(Mailbox, () => share.StopAsync(timeoutMs))).ToList())
         {
-            connection.Close(ReasonCode.ServerShuttingDown, "the node is stopping");
+            await stopped;
         }
 
-        await Context.UntilAsync(() => Sessions.Connections.Count == 0 && Sessions.Coordinator.IsIdle, timeoutMs);
-        Sessions.Coordinator.Close();
+        await Context.UntilAsync(() => Parts.Coordinator.IsIdle, deadlineMs - Context.UptimeMs);
+        Parts.Coordinator.Close();
+    }
+
+    private void EndTurn()
+    {
+        Context.EndTurn();
+        foreach (var link in shares)
+        {
+            link.EndTurn();
+        }
+    }
+
+    private void Notify(long connection, NodeMessage message)
+    {
+        foreach (var link in shares)
+        {
+            link.Notify(connection, message);
+        }
     }
 
     private SessionCoordinator? Lead()
     {
-        if (isStarted && Coordinator is null && cluster.TryLead(Context.Options.SessionTopic) is { } log)
+        var isBackingOff = Context.UptimeMs - coordinatorFailure?.AtMs < CoordinatorBackoffMs;
+        if (isStarted && !isBackingOff && Coordinator is null && cluster.TryLead(Context.Options.SessionTopic) is { } log)
         {
             Context.Run(CoordinateAsync(new(Context, cluster, store, log)));
         }
@@ -161,29 +187,53 @@ internal sealed class MqttEngine
         Coordinator = coordinator;
         await coordinator.RunAsync();
         Coordinator = null;
+        if (coordinator.Failure is { } error)
+        {
+            coordinatorFailure = (error.Message, Context.UptimeMs);
+        }
     }
 
-    private void Apply(LogStream stream, LogBlock block)
+    private async Task ReportLossAsync(LogStream stream, LogBlock block)
     {
-        if (block.IsGone && Sessions.Subscriptions.Count > 0)
+        if ((await AskSharesAsync(static share => share.Subscriptions.Count)).Sum() > 0)
         {
             Context.Counters.Drop(MessageDrop.Retention, block.End - block.Start);
             MqttTrace.RecordsLost(Context.Logger, block.Start, block.End - 1, $"{stream.ToPartition()}");
+        }
+    }
+
+    async Task ITailObserver.ForwardAsync(int stream, LogBlock block)
+    {
+        var bytes = block.MeasureBytes();
+        foreach (var link in shares)
+        {
+            link.Forward(stream, block, bytes);
+        }
+
+        foreach (var link in shares)
+        {
+            await link.CaughtUp;
+        }
+    }
+
+    void ITailObserver.Apply(LogStream stream, LogBlock block)
+    {
+        if (block.IsGone)
+        {
+            Context.Run(ReportLossAsync(stream, block));
         }
 
         foreach (var message in block.Messages)
         {
             // Write access to one Kafka topic must not replace the retained messages of another.
             if (message.Retain && ((Retained.Find(message.Topic)?.KafkaTopic ?? stream.Topic) == stream.Topic
-                || Sessions.Rules.KafkaTopicOf(message.Topic) == stream.Topic))
+                || Parts.Rules.KafkaTopicOf(message.Topic) == stream.Topic))
             {
                 Retained.Apply(message);
             }
-
-            Sessions.Route(message);
         }
 
         Coordinator?.Apply(stream.Number, block);
-        store.Cache.Offer(stream.Number, block);
+        store.Reader.Cache.Offer(stream.Number, block);
     }
 }

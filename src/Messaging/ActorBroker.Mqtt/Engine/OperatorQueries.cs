@@ -12,9 +12,6 @@ internal sealed class OperatorQueries(MqttEngine engine)
 
     private readonly SessionCoordinator? coordinator = engine.Coordinator is { IsReady: true } ready ? ready : null;
 
-    private IEnumerable<ClientSession> Connected =>
-        engine.Sessions.Connections.Values.Where(static one => one.IsOpen).Select(static one => one.Session).OfType<ClientSession>();
-
     private IEnumerable<CoordinatedSession> Offline => coordinator?.Sessions.All.Where(static session => session.Holder is null) ?? [];
 
     /// <summary>Returns the first items in the order of client ids and filters.</summary>
@@ -24,42 +21,72 @@ internal sealed class OperatorQueries(MqttEngine engine)
         [.. subscriptions.OrderBy(static one => one.ClientId, StringComparer.Ordinal)
             .ThenBy(static one => one.Filter, StringComparer.Ordinal).Take(limit)]);
 
-    public void Serve(OperatorRequest request, INodeChannel channel)
+    /// <summary>Combines the replies of several shares or nodes.</summary>
+    public static OperatorReply Merge(OperatorRequest request, List<OperatorReply> replies) => Limit(
+        replies.Sum(static one => one.Matches), replies.SelectMany(static one => one.Clients),
+        replies.SelectMany(static one => one.Subscriptions), request.Action == OperatorAction.Describe ? int.MaxValue : request.Limit) with
     {
-        var text = request.Text;
-        switch (request.Action)
+        Connected = replies.Sum(static one => one.Connected),
+        Offline = replies.Max(static one => one.Offline),
+        Groups = [.. replies.SelectMany(static one => one.Groups ?? [])],
+    };
+
+    public async Task ServeAsync(OperatorRequest request, INodeChannel channel)
+    {
+        var replies = await engine.AskSharesAsync(share => Serve(request, share) with { Connected = share.Connected.Count() });
+        if (request.Action == OperatorAction.Delete && coordinator is not null)
         {
-            case OperatorAction.Delete when coordinator is not null:
-                coordinator.Delete(text, existed => Send(new(existed ? 1 : 0, [], [])));
-                break;
-            case OperatorAction.Disconnect:
-                var found = Connected.Where(session => session.ClientId == text).ToList();
-                found.ForEach(
-                    static session => session.Connection.Close(ReasonCode.AdministrativeAction, "an operator has closed the connection"));
-                Send(new(found.Count, [], []));
-                break;
-            case OperatorAction.ListClients:
-                var clients = Clients(static _ => true).Where(one => Has(one.ClientId) || Has(one.Principal) || Has(one.Address)).ToList();
-                Send(Limit(clients.Count, clients, [], request.Limit));
-                break;
-            case OperatorAction.ListSubscriptions:
-                var subscriptions = Subscriptions(static _ => true).Where(one => Has(one.ClientId) || Has(one.Filter)).ToList();
-                Send(Limit(subscriptions.Count, [], subscriptions,
-                    request.Limit) with { Groups = [.. Groups().Where(one => Has(one.Filter)).Take(MaxGroups)] });
-                break;
-            case OperatorAction.Describe when Clients(id => id == text).ToList() is [_, ..] same:
-                Send(Limit(same.Count, same, Subscriptions(id => id == text), int.MaxValue));
-                break;
-            default:
-                Send(new(0, [], []));
-                break;
+            coordinator.Delete(request.Text, existed => Send(new(existed ? 1 : 0, [], [])));
+            return;
         }
 
-        bool Has(string value) => value.Contains(text, StringComparison.OrdinalIgnoreCase);
+        var offline = Offline.Where(one => Concerns(request, one.ClientId));
+        var subscriptions = offline.SelectMany(static session =>
+            (session.Stored.Subscriptions ?? []).Select(one => Describe(session.ClientId, one, isConnected: false)));
+        var groups = request.Action == OperatorAction.ListSubscriptions ? Groups().Where(one => Has(request, one.Filter)) : [];
+        Send(Search(request, offline.Select(Describe), subscriptions) with { Groups = [.. groups.Take(MaxGroups)] });
 
-        void Send(OperatorReply reply) =>
-            channel.Send(reply with { Connected = Connected.Count(), Offline = coordinator?.Sessions.Offline });
+        void Send(OperatorReply own) => channel.Send(Merge(request, [.. replies, own with { Offline = coordinator?.Sessions.Offline }]));
     }
+
+    private static OperatorReply Serve(OperatorRequest request, SessionShare share)
+    {
+        var sessions = share.Connected.Where(one => Concerns(request, one.ClientId)).ToList();
+        if (request.Action == OperatorAction.Disconnect)
+        {
+            sessions.ForEach(static one => one.Connection.Close(ReasonCode.AdministrativeAction, "an operator has closed the connection"));
+            return new(sessions.Count, [], []);
+        }
+
+        var subscriptions = sessions.SelectMany(static session =>
+            session.Subscriptions.Active.Select(one => Describe(session.ClientId, one.Value, isConnected: true)));
+        return Search(request, sessions.Select(static one => one.Describe()), subscriptions);
+    }
+
+    private static OperatorReply Search(
+        OperatorRequest request, IEnumerable<MqttClientInfo> clients, IEnumerable<MqttSubscriptionInfo> subscriptions)
+    {
+        switch (request.Action)
+        {
+            case OperatorAction.ListClients:
+                var found = clients.Where(one => Has(request, one.ClientId) || Has(request, one.Principal) || Has(request, one.Address))
+                    .ToList();
+                return Limit(found.Count, found, [], request.Limit);
+            case OperatorAction.ListSubscriptions:
+                var matching = subscriptions.Where(one => Has(request, one.ClientId) || Has(request, one.Filter)).ToList();
+                return Limit(matching.Count, [], matching, request.Limit);
+            case OperatorAction.Describe:
+                var same = clients.ToList();
+                return Limit(same.Count, same, subscriptions, int.MaxValue);
+            default:
+                return new(0, [], []);
+        }
+    }
+
+    private static bool Concerns(OperatorRequest request, string clientId) =>
+        request.Action is OperatorAction.ListClients or OperatorAction.ListSubscriptions || clientId == request.Text;
+
+    private static bool Has(OperatorRequest request, string value) => value.Contains(request.Text, StringComparison.OrdinalIgnoreCase);
 
     private static MqttClientInfo Describe(CoordinatedSession session)
     {
@@ -75,15 +102,6 @@ internal sealed class OperatorQueries(MqttEngine engine)
 
     private static MqttSubscriptionInfo Describe(string clientId, MqttSubscription one, bool isConnected) =>
         new(clientId, one.Filter, one.Qos, one.NoLocal, one.RetainAsPublished, one.Id, isConnected);
-
-    private IEnumerable<MqttClientInfo> Clients(Func<string, bool> hasId) => Connected.Where(one => hasId(one.ClientId))
-        .Select(static one => one.Describe()).Concat(Offline.Where(one => hasId(one.ClientId)).Select(Describe));
-
-    private IEnumerable<MqttSubscriptionInfo> Subscriptions(Func<string, bool> hasId) => Connected.Where(one => hasId(one.ClientId))
-        .SelectMany(static session => session.Subscriptions.Active.Select(one => Describe(session.ClientId, one.Value, isConnected: true)))
-        .Concat(Offline.Where(one => hasId(one.ClientId))
-            .SelectMany(static session => (session.Stored.Subscriptions ?? [])
-                .Select(one => Describe(session.ClientId, one, isConnected: false))));
 
     private IEnumerable<MqttGroupInfo> Groups() => (coordinator?.Groups ?? []).OrderByDescending(static group => group.Queued)
         .Select(static group => new MqttGroupInfo(

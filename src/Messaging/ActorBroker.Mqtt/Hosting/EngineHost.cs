@@ -3,15 +3,17 @@ using ActorBroker.Mqtt.Engine;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Wire;
 using ActorBroker.Services.Runtime;
-using ActorBroker.Services.Runtime.Connections;
 using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Mqtt.Hosting;
 
-/// <summary>Runs a node's engine in a mailbox, with real sockets, logs and time. This class is thread-safe.</summary>
+/// <summary>Runs a node's engine and its shares with real sockets, logs and time. This class is thread-safe.</summary>
 internal sealed class EngineHost : IAsyncDisposable
 {
     private const int StopTimeoutMs = 2000;
+
+    /// <summary>Every share matches every record, and one engine serves them all, so more shares would add little.</summary>
+    private const int MaxShares = 8;
 
     /// <summary>How long a closed client has to read the last packets and close its side.</summary>
     private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(15);
@@ -19,7 +21,7 @@ internal sealed class EngineHost : IAsyncDisposable
     private readonly CancellationTokenSource stopping = new();
     private readonly TaskCompletionSource failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ServiceContext context;
-    private readonly ConnectionMailbox mailbox;
+    private readonly SerialMailbox mailbox;
     private readonly KafkaMessageLogs logs;
     private readonly MqttEngine engine;
     private readonly CancellationToken stopped;
@@ -27,19 +29,22 @@ internal sealed class EngineHost : IAsyncDisposable
 
     public EngineHost(ServiceContext context)
     {
-        (this.context, stopped, mailbox) = (context, stopping.Token, new(EndTurn, Fail) { ResumesAwaits = true });
+        this.context = context;
+        stopped = stopping.Token;
         logs = new(context, stopped);
-        Cluster = new(context, mailbox, logs, channel => engine!.Accept(channel), stopped);
+        Cluster = new(context, logs, () => engine!, stopped);
         var logger = context.Loggers.CreateLogger(MqttTrace.Category);
         engine = new(
-            new(context.Options.Mqtt, context.NodeId, Random.Shared.NextInt64(1, 1L << 62), context.Time, logger, Fail), Cluster, logs);
+            new(context.Options.Mqtt, context.NodeId, Random.Shared.NextInt64(1, 1L << 62), context.Time, logger, Fail), Cluster, logs,
+            context.Actors, Math.Min(Environment.ProcessorCount, MaxShares));
+        mailbox = engine.Mailbox;
         var (interval, tick) = (TimeSpan.FromMilliseconds(EngineContext.TickMs), (Action)engine.Tick);
         ticker = context.Time.CreateTimer(_ => mailbox.Post(tick), null, interval, interval);
     }
 
     public NodeCluster Cluster { get; }
 
-    public MqttCounters Counters => engine.Context.Counters;
+    public MqttCounters[] Counters => [engine.Context.Counters, .. engine.Shares.Select(static share => share.Context.Counters)];
 
     /// <summary>Gets a task that fails when the engine does.</summary>
     public Task Failure => failure.Task;
@@ -61,7 +66,7 @@ internal sealed class EngineHost : IAsyncDisposable
                 result.SetException(error);
             }
         });
-        return result.Task;
+        return result.Task.WaitAsync(stopped);
     }
 
     public void Accept(Stream stream)
@@ -74,8 +79,9 @@ internal sealed class EngineHost : IAsyncDisposable
     {
         using (stream)
         {
-            var port = new ClientPort(connection, stream, mailbox);
-            mailbox.Post(() => port.Start(engine.Accept(port)));
+            var share = engine.NextShare();
+            var port = new ClientPort(connection, stream, share.Mailbox);
+            share.Mailbox.Post(() => port.Start(share.Accept(port)));
             using (connection.Closing.UnsafeRegister(Abort, port))
             {
                 await port.Closed.Task.ConfigureAwait(false);
@@ -95,6 +101,11 @@ internal sealed class EngineHost : IAsyncDisposable
         await stopping.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await logs.DisposeAsync().ConfigureAwait(false);
         stopping.Dispose();
+        mailbox.Stop();
+        foreach (var share in engine.Shares)
+        {
+            share.Mailbox.Stop();
+        }
     }
 
     private void Abort(object? port) => ((ClientPort)port!).Abort(
@@ -104,6 +115,4 @@ internal sealed class EngineHost : IAsyncDisposable
             : "the credential has expired, was revoked, or could not be checked in time");
 
     private void Fail(Exception error) => failure.TrySetException(error);
-
-    private void EndTurn() => engine.EndTurn();
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Services;
+using ActorBroker.Mqtt.Engine;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Services.Runtime;
 using ActorBroker.Services.Runtime.State;
@@ -7,10 +8,8 @@ using ActorBroker.Services.Runtime.State;
 namespace ActorBroker.Mqtt.Hosting;
 
 /// <summary>Connects an engine to its broker's metadata, its state topics and the other brokers.</summary>
-/// <param name="accept">The engine's entry for a connection from itself.</param>
-internal sealed class NodeCluster(
-    ServiceContext context, SerialMailbox mailbox, KafkaMessageLogs logs, Func<INodeChannel, Action<NodeMessage>> accept,
-        CancellationToken stopping)
+/// <param name="findEngine">Returns the engine, which is created after this.</param>
+internal sealed class NodeCluster(ServiceContext context, KafkaMessageLogs logs, Func<MqttEngine> findEngine, CancellationToken stopping)
     : IMqttCluster
 {
     private const int MinBatchBytes = 24 << 20;
@@ -66,9 +65,10 @@ internal sealed class NodeCluster(
 
     public INodeChannel Connect(int node, INodeChannel receiver)
     {
+        var mailbox = findEngine().Mailbox;
         if (node == context.NodeId)
         {
-            return new LocalChannel(mailbox, accept(new LocalChannel(mailbox, receiver.Send)));
+            return new LocalChannel(mailbox, findEngine().Accept(new LocalChannel(mailbox, receiver.Send)));
         }
 
         var channel = new RemoteChannel(context, mailbox);

@@ -56,6 +56,8 @@ internal sealed record TopicFacts(Guid Id, string Origin, int Partitions, IReadO
 /// <summary>The messages in a range of offsets, which includes its start but not its end.</summary>
 internal sealed record LogBlock(long Start, long End, MqttMessage[] Messages)
 {
+    private const int MessageOverheadBytes = 300;
+
     /// <summary>Gets whether the records of this range have been deleted.</summary>
     public bool IsGone { get; init; }
 
@@ -79,6 +81,9 @@ internal sealed record LogBlock(long Start, long End, MqttMessage[] Messages)
 
         return low;
     }
+
+    /// <summary>Estimates the memory of the messages.</summary>
+    public long MeasureBytes() => Messages.Sum(static one => (long)one.Size + MessageOverheadBytes);
 
     public LogBlock Within(LogStream stream) =>
         End > stream.End ? this with { End = stream.End.Value, Messages = Messages[..IndexOf(stream.End.Value)] } : this;

@@ -4,8 +4,7 @@ using ActorBroker.Mqtt.Core;
 namespace ActorBroker.Mqtt.Logs;
 
 /// <summary>Reads each new record of all streams once for this node.</summary>
-/// <param name="apply">Gets each block before the stream's position moves past it.</param>
-internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Action<LogStream, LogBlock> apply)
+internal sealed class MessageTail(EngineContext context, IMessageLogs logs, ITailObserver observer)
 {
     private const int SyncTimeoutMs = 10_000;
     private const int RetryMs = 200;
@@ -15,16 +14,16 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
     private readonly HashSet<int> diverged = [];
     private Dictionary<string, LogStream[]> open = [];
     private Func<LogStream, LogPosition?>? findStart;
+    private int[] closed = [];
     private long[] positions = [];
-    private long[]? snapshot;
+    private TailPositions? view;
     private TaskCompletionSource<long[]>? nextSync;
     private bool isSyncing;
 
     /// <summary>Gets the registered streams, by number.</summary>
     public IReadOnlyList<LogStream> Streams { get; private set; } = [];
 
-    /// <summary>Gets the numbers of the closed streams.</summary>
-    public int[] Closed { get; private set; } = [];
+    public TailPositions View => view ??= new(Streams, closed, [.. positions]);
 
     public bool IsStarted => findStart is not null;
 
@@ -53,7 +52,7 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
     public long StartOf(LogStream stream) => Math.Max(stream.Start, findStart?.Invoke(stream)?.Offset ?? 0);
 
     /// <summary>Returns all positions. The array must not be changed.</summary>
-    public long[] Snapshot() => snapshot ??= [.. positions];
+    public long[] Snapshot() => View.Positions;
 
     /// <param name="start">Returns the offset up to which a stream needs no replay; null if that is unknown.</param>
     public void Start(Func<LogStream, LogPosition?> start)
@@ -68,7 +67,8 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
         if (streams.Zip(Streams)
             .Any(static pair => pair.First with { End = null, TopicId = default } != pair.Second with { End = null, TopicId = default }))
         {
-            throw new InvalidOperationException($"The topic {context.Options.SessionTopic} was replaced.");
+            context.Fail(new InvalidOperationException($"The topic {context.Options.SessionTopic} was replaced."));
+            return;
         }
 
         // A message from a former coordinator can arrive late.
@@ -77,13 +77,14 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
             return;
         }
 
-        (Streams, Closed) = (streams, [.. streams.Where(static stream => stream.End is not null).Select(static stream => stream.Number)]);
+        view = null;
+        (Streams, closed) = (streams, [.. streams.Where(static stream => stream.End is not null).Select(static stream => stream.Number)]);
         open = streams.Where(static stream => stream.End is null).GroupBy(static stream => stream.Topic)
             .ToDictionary(static same => same.Key, static same => same.OrderBy(static stream => stream.Partition).ToArray());
         if (findStart is not null)
         {
             var added = streams.Skip(positions.Length).ToList();
-            (positions, snapshot) = ([.. positions, .. added.Select(StartOf)], null);
+            (positions, view) = ([.. positions, .. added.Select(StartOf)], null);
             added.ForEach(stream => context.Run(ReadAsync(stream.Number)));
         }
     }
@@ -161,8 +162,9 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, Acti
 
                 if (block.End > block.Start)
                 {
-                    apply(Streams[number], block);
-                    (positions[number], snapshot) = (block.End, null);
+                    observer.Apply(Streams[number], block);
+                    (positions[number], view) = (block.End, null);
+                    await observer.ForwardAsync(number, block);
                 }
             }
             catch (IOException error)

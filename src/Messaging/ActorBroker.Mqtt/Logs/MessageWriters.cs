@@ -8,9 +8,6 @@ internal sealed class MessageWriters(EngineContext context, MessageStore store)
 {
     private readonly Dictionary<string, List<PublishWriter>> topics = [];
 
-    /// <summary>Gets or sets the size of all clients' messages that are not yet stored.</summary>
-    public long PendingBytes { get; set; }
-
     public PublishWriter For(string kafkaTopic, ReadOnlySpan<byte> key)
     {
         var count = store.Tail.StreamsOf(kafkaTopic).Length;

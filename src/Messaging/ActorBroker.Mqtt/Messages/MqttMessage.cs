@@ -29,6 +29,9 @@ internal sealed record MqttMessage(string Topic, ReadOnlyMemory<byte> TopicBytes
     /// <summary>Gets where the message was read.</summary>
     public StreamOffset Position { get; init; }
 
+    /// <summary>Gets whether this retained message comes from the stored snapshot, which can be ahead of the node's tail.</summary>
+    public bool IsFromSnapshot { get; init; }
+
     public int Size => TopicBytes.Length + Payload.Length + Properties.Length + ClientId.Length;
 
     /// <summary>An interval of 0 lasts a second, so that the message reaches those who are connected.</summary>

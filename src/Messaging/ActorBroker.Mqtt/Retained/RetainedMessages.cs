@@ -7,11 +7,13 @@ using ActorBroker.Mqtt.Topics;
 namespace ActorBroker.Mqtt.Retained;
 
 /// <summary>The last retained message of each topic. Every node derives them from a stored snapshot and the records after it.</summary>
+/// <remarks>Only the engine changes them. Any actor may find and match them, and may be behind the engine in the logs.</remarks>
 internal sealed class RetainedMessages(EngineContext context)
 {
     /// <summary>The key of the snapshot's offsets. It is not a valid topic name.</summary>
     public const string MarksKey = "#offsets";
 
+    private readonly Lock gate = new();
     private readonly TopicTree<MqttMessage> byTopic = new();
     private readonly Dictionary<StreamOffset, MqttMessage> byPosition = [];
 
@@ -40,16 +42,25 @@ internal sealed class RetainedMessages(EngineContext context)
     {
         foreach (var (topic, value) in stored)
         {
-            Replace(topic, Decode(topic, value)?.ToMessage());
+            Replace(topic, Decode(topic, value) is { } saved ? saved.ToMessage() with { IsFromSnapshot = true } : null);
         }
     }
 
-    public MqttMessage? Find(string topic) => byTopic.Find(topic);
+    public MqttMessage? Find(string topic)
+    {
+        using var held = gate.EnterScope();
+        return byTopic.Find(topic);
+    }
 
-    public MqttMessage? Find(StreamOffset position) => byPosition.GetValueOrDefault(position);
+    public MqttMessage? Find(StreamOffset position)
+    {
+        using var held = gate.EnterScope();
+        return byPosition.GetValueOrDefault(position);
+    }
 
     public List<MqttMessage> Match(string filter)
     {
+        using var held = gate.EnterScope();
         List<MqttMessage> found = [];
         byTopic.MatchFilter(filter, found);
         return found;
@@ -58,7 +69,7 @@ internal sealed class RetainedMessages(EngineContext context)
     /// <summary>Returns the setting whose limit keeps a message from being retained; null if it fits.</summary>
     public string? FindLimit(MqttMessage message)
     {
-        var (options, previous) = (context.Options, byTopic.Find(message.Topic));
+        var (options, previous) = (context.Options, Find(message.Topic));
         return message.Payload.IsEmpty ? null
             : previous is null && Count >= options.MaxRetainedMessages ? "mqtt.max-retained-messages"
             : CostOf(message) - CostOf(previous) is > 0 and var growth && Bytes + growth > options.MaxRetainedBytes
@@ -85,6 +96,7 @@ internal sealed class RetainedMessages(EngineContext context)
 
     private void Replace(string topic, MqttMessage? message)
     {
+        using var held = gate.EnterScope();
         if (byTopic.Find(topic) is { } previous)
         {
             byPosition.Remove(previous.Position);

@@ -17,6 +17,7 @@ internal sealed class ClientConnection
 
     private readonly IClientPort port;
     private string clientId = "";
+    private uint expirySeconds;
     private long heardMs;
     private bool hasConnect;
     private bool isAccepted;
@@ -24,11 +25,12 @@ internal sealed class ClientConnection
     private bool isPaused;
     private bool isAwake;
     private bool isPortClosed;
+    private bool isDiscarded;
     private Closure? closure;
     private (EvictConnection Message, long DeadlineMs)? eviction;
     private List<AssignMessages>? earlyAssignments;
 
-    public ClientConnection(SessionServices services, IClientPort port)
+    public ClientConnection(SessionShare services, IClientPort port)
     {
         (Services, this.port, Writer, Number, heardMs) =
             (services, port, new(port), services.Context.NewToken(), services.Context.UptimeMs);
@@ -43,7 +45,7 @@ internal sealed class ClientConnection
         services.Connections[Number] = this;
     }
 
-    public SessionServices Services { get; }
+    public SessionShare Services { get; }
 
     public long Number { get; }
 
@@ -61,6 +63,9 @@ internal sealed class ClientConnection
     public int UnsentBytes => port.UnsentBytes;
 
     public bool IsOpen => closure is null;
+
+    /// <summary>Gets whether the state in memory may be wrong after an exception, so that none of it may be stored.</summary>
+    public bool IsAborted { get; private set; }
 
     /// <summary>Gets whether the client may still read acknowledgements, as when it has closed only its sending side.</summary>
     public bool MayAcknowledge => !isPortClosed && closure is null or { Code: null };
@@ -139,7 +144,55 @@ internal sealed class ClientConnection
         }
     }
 
+    /// <summary>Observes the session's background work.</summary>
+    public void Run(Task work) => Context.Run(work, Abort);
+
+    /// <summary>Runs a step whose exception ends only this connection.</summary>
+    public void Guard(Action<ClientConnection> step)
+    {
+        try
+        {
+            step(this);
+        }
+        catch (Exception error)
+        {
+            Abort(error);
+        }
+    }
+
+    /// <summary>Ends the connection as the loss of its node would. The client resumes from what is stored.</summary>
+    /// <param name="error">Null if the cause has been logged.</param>
+    public void Abort(Exception? error = null)
+    {
+        if (error is not null)
+        {
+            MqttTrace.ConnectionFailed(Context.Logger, MqttTrace.Quote(clientId), error);
+        }
+
+        IsAborted = true;
+        Close(ReasonCode.UnspecifiedError, "the server has failed; its log has the details");
+    }
+
     public void EndTurn()
+    {
+        if (!IsAborted)
+        {
+            Guard(static self => self.Advance());
+        }
+
+        if (IsAborted && !isDiscarded)
+        {
+            isDiscarded = true;
+            var end = new ConnectionEnd(isAccepted && closure!.PublishesWill, closure!.ExpirySeconds ?? expirySeconds);
+            Session?.Inbox.Abandon();
+            Services.Connections.Remove(Number);
+            Services.Engine.Release(Number, clientId, end);
+            Guard(self => self.Session?.End(end));
+            Guard(static self => self.ClosePort());
+        }
+    }
+
+    private void Advance()
     {
         try
         {
@@ -199,29 +252,43 @@ internal sealed class ClientConnection
         }
         else
         {
-            MqttTrace.ConnectionFailed(Context.Logger, MqttTrace.Quote(clientId), error);
-            Close(ReasonCode.UnspecifiedError, "the server has failed; its log has the details");
+            Abort(error);
         }
     }
 
     private void Finish(Closure closed)
     {
         var isIdle = Session?.Inbox.IsIdle != false;
-        if (!isPortClosed && (isIdle || closed.Code is not null))
+        if (isIdle || closed.Code is not null)
         {
-            if (closed.Code is { } code)
-            {
-                Report(code, closed.Reason);
-            }
-
-            isPortClosed = true;
-            port.Close();
-            Services.Connections.Remove(Number);
+            ClosePort();
         }
 
         if (isIdle)
         {
+            Services.Connections.Remove(Number);
             Session?.End(new(closed.PublishesWill, closed.ExpirySeconds ?? Session.Terms.ExpirySeconds));
+        }
+    }
+
+    private void ClosePort()
+    {
+        if (isPortClosed)
+        {
+            return;
+        }
+
+        isPortClosed = true;
+        try
+        {
+            if (closure is { Code: { } code })
+            {
+                Report(code, closure.Reason);
+            }
+        }
+        finally
+        {
+            port.Close();
         }
     }
 
@@ -322,7 +389,7 @@ internal sealed class ClientConnection
     private void RunBusy(Task work)
     {
         isBusy = true;
-        Context.Run(FinishAsync());
+        Run(FinishAsync());
 
         async Task FinishAsync()
         {
@@ -348,15 +415,16 @@ internal sealed class ClientConnection
         terms.Check();
         var access = new SessionAccess(Services, await port.AuthenticateAsync(packet.UserName, packet.Password), terms.ClientId);
         var sessionTerms = terms.ToSession(Services, access, port.Address);
-        while (IsOpen && !Services.Coordinator.HasTopics)
+        while (IsOpen && !Services.HasTopics)
         {
             await (Context.UptimeMs - arrivedMs < Context.Options.RequestTimeoutMs
                 ? Context.DelayAsync(EngineContext.TickMs)
                 : throw new MqttException(ReasonCode.ServerUnavailable, "the topics for MQTT are unavailable; run 'actorbroker doctor'"));
         }
 
+        expirySeconds = sessionTerms.ExpirySeconds;
         var claim = new ClaimSession(Number, terms.ClientId, packet.IsClean, sessionTerms, Context.UptimeMs - arrivedMs);
-        switch (IsOpen ? await Services.Coordinator.CallAsync(claim) : null)
+        switch (IsOpen ? await Services.Engine.CallAsync(claim) : null)
         {
             case ClaimRefused refused:
                 throw new MqttException((ReasonCode)refused.Code, refused.Reason);
@@ -391,8 +459,7 @@ internal sealed class ClientConnection
             {
                 // The stored session stays as it was.
                 session.Subscriptions.Detach();
-                Context.Run(Services.Coordinator.CallAsync(
-                    new UpdateSession(Number, session.ClientId, null, null, new(PublishesWill: false, session.Terms.ExpirySeconds))));
+                Services.Engine.Release(Number, clientId, new(PublishesWill: false, expirySeconds));
             }
         }
     }

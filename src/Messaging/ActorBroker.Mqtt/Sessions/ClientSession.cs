@@ -25,7 +25,7 @@ internal sealed class ClientSession
 
     public ClientConnection Connection { get; }
 
-    public SessionServices Services => Connection.Services;
+    public SessionShare Services => Connection.Services;
 
     public PacketWriter Writer => Connection.Writer;
 
@@ -89,7 +89,7 @@ internal sealed class ClientSession
             quota.Update(Services.Context.UptimeMs);
             if (quota.IsThrottled)
             {
-                Services.Context.Run(PauseAsync(quota));
+                Connection.Run(PauseAsync(quota));
             }
         }
     }

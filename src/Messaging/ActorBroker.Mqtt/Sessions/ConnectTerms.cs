@@ -49,7 +49,7 @@ internal sealed class ConnectTerms(ConnectPacket packet, bool isVersion5, MqttOp
     }
 
     /// <exception cref="MqttException">The client may not publish its will.</exception>
-    public SessionTerms ToSession(SessionServices services, SessionAccess access, string address)
+    public SessionTerms ToSession(SessionShare services, SessionAccess access, string address)
     {
         var window = (int)Math.Min(packet.Properties.Find(PropertyId.ReceiveMaximum) ?? ushort.MaxValue, options.MaxInFlight);
         var terms = new SessionTerms(access.Identity.Principal, address, isVersion5 ? 5 : 4, ExpirySeconds, window);

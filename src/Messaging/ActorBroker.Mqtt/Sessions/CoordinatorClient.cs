@@ -30,6 +30,8 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
     /// <summary>Gets whether the end of every connection is stored.</summary>
     public bool IsIdle => held.Count + requests.Count == 0;
 
+    public bool Holds(long connection) => held.Contains(connection);
+
     /// <summary>Returns the response. A claim is refused after mqtt.request-timeout, but an update is repeated until it has one.</summary>
     public Task<ConnectionMessage> CallAsync(ConnectionMessage message)
     {

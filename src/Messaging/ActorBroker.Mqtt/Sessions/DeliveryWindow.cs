@@ -145,7 +145,7 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
 
         var (services, at) = (session.Services, delivery.Entry.At);
         if ((delivery.Message ?? services.Retained.Find(at)) is var message && message is null
-            && !services.Store.TryFind(at, session.Wake, out message))
+            && !services.Reader.TryFind(at, session.Wake, out message))
         {
             return false;
         }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorBroker.Model.Options;
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.State;
@@ -8,19 +9,19 @@ using ActorBroker.Mqtt.Wire;
 namespace ActorBroker.Mqtt.Sessions;
 
 /// <summary>Decides what one client may do: by Kafka's ACLs on the Kafka topic, and by mqtt.permissions on the MQTT topic.</summary>
-internal sealed class SessionAccess(SessionServices services, IClientIdentity identity, string clientId)
+internal sealed class SessionAccess(SessionShare services, IClientIdentity identity, string clientId)
 {
     private const int CacheMs = 1000;
 
-    private readonly TopicPermissions permissions = PermissionsOf(services, identity.Principal, identity.Groups, clientId);
+    private readonly TopicPermissions permissions = PermissionsOf(services.Permissions, identity.Principal, identity.Groups, clientId);
     private readonly List<(bool IsWrite, string Topic, bool IsAllowed)> cached = [];
     private long cachedMs;
 
     public IClientIdentity Identity => identity;
 
-    public static TopicPermissions PermissionsOf(SessionServices services, string principal, IEnumerable<string> groups, string clientId) =>
+    public static TopicPermissions PermissionsOf(MqttPermission[] rules, string principal, IEnumerable<string> groups, string clientId) =>
         TopicPermissions.Of(
-            services.Permissions, groups.Append(principal), principal == SessionTerms.Anonymous
+            rules, groups.Append(principal), principal == SessionTerms.Anonymous
                 ? null
                 : principal.Split(':', 2)[^1], clientId);
 

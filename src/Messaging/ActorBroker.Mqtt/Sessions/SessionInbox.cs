@@ -16,7 +16,6 @@ namespace ActorBroker.Mqtt.Sessions;
 internal sealed class SessionInbox(ClientSession session)
 {
     private const int MaxPendingBytes = 4 << 20;
-    private const int MaxNodeBytes = 128 << 20;
 
     private readonly ConnectionQuota quota = new(session.Access.Identity, session.ClientId, isProduce: true);
     private readonly Queue<ClientWrite> pending = [];
@@ -31,7 +30,7 @@ internal sealed class SessionInbox(ClientSession session)
     private long pendingBytes;
     private long count;
 
-    /// <summary>The number of the first write that the client must repeat.</summary>
+    /// <summary>The number of the first write that the client must repeat. The engine's actor uses it too.</summary>
     private long firstFailed = long.MaxValue;
     private bool wasRefused;
     private bool hasLogged;
@@ -40,11 +39,11 @@ internal sealed class SessionInbox(ClientSession session)
 
     /// <summary>Gets whether the client must wait before its next packet.</summary>
     public bool IsBlocked => quota.IsThrottled || completions?.Count >= Context.Options.ReceiveMaximum || (pending.Count > 0
-        && (pending.Count >= Context.Options.ReceiveMaximum || pendingBytes >= MaxPendingBytes || Writers.PendingBytes >= MaxNodeBytes));
+        && (pending.Count >= Context.Options.ReceiveMaximum || pendingBytes >= MaxPendingBytes || Engine.IsFull));
 
     private EngineContext Context => session.Services.Context;
 
-    private MessageWriters Writers => session.Services.Writers;
+    private EngineClient Engine => session.Services.Engine;
 
     public void Restore(ReceivedId[]? ids) => received =
         ids?.ToDictionary(static one => one.Id, static one => new Unreleased { Intent = one.Intent });
@@ -77,9 +76,9 @@ internal sealed class SessionInbox(ClientSession session)
 
         var isRepeat = known is { IsPending: true } or { Intent: null };
         var refusal = isRepeat ? null : session.Access.CheckPublish(to.Topic, to.KafkaTopic) ?? CheckRetained(message);
-        var write = new ClientWrite(this, message, packet.PacketId, ++count);
+        var write = new ClientWrite(this, message, packet.PacketId, ++count, session.Wake);
         pending.Enqueue(write);
-        (pendingBytes, Writers.PendingBytes) = (pendingBytes + message.Size, Writers.PendingBytes + message.Size);
+        (pendingBytes, Engine.PendingBytes) = (pendingBytes + message.Size, Engine.PendingBytes + message.Size);
         session.Charge(quota, message.Size);
         if (packet.Qos == 2 && !isRepeat)
         {
@@ -98,12 +97,20 @@ internal sealed class SessionInbox(ClientSession session)
         else if (packet.Qos == 2 && session.IsJournaled)
         {
             waiting = [write];
-            Context.Run(PrepareAsync());
+            session.Connection.Run(PrepareAsync());
         }
         else
         {
-            Writers.For(to.KafkaTopic, to.Bytes).Add(write);
+            Engine.Write(write);
         }
+    }
+
+    /// <summary>Gives up the unacknowledged messages of an aborted connection.</summary>
+    public void Abandon()
+    {
+        FailFrom(0);
+        Context.Counters.Drop(MessageDrop.Unconfirmed, pending.Count);
+        Engine.PendingBytes -= pendingBytes;
     }
 
     /// <summary>Handles PUBREL.</summary>
@@ -122,10 +129,10 @@ internal sealed class SessionInbox(ClientSession session)
     /// <summary>Writes the acknowledgements that are due.</summary>
     public void Advance()
     {
-        while (pending.TryPeek(out var write) && write.State != WriteState.Pending)
+        while (pending.TryPeek(out var write) && write.IsReturned)
         {
             pending.Dequeue();
-            (pendingBytes, Writers.PendingBytes) = (pendingBytes - write.Message.Size, Writers.PendingBytes - write.Message.Size);
+            (pendingBytes, Engine.PendingBytes) = (pendingBytes - write.Message.Size, Engine.PendingBytes - write.Message.Size);
             Finish(write);
         }
 
@@ -177,17 +184,14 @@ internal sealed class SessionInbox(ClientSession session)
         while (waiting is [_, ..] writes)
         {
             waiting = [];
-            var writers = writes.ConvertAll(write => Writers.For(write.Message.KafkaTopic, write.Message.TopicBytes.Span));
             try
             {
-                foreach (var (write, writer) in writes.Zip(writers)
-                    .Where(static one => one.First is { Entry: not null, IsAbandoned: false }))
-                {
-                    await BindAsync(write, writer);
-                }
-
+                await BindAsync(writes.FindAll(static write => write is { Entry: not null, IsAbandoned: false }));
                 await session.Journal.FlushAsync();
-                firstFailed = session.Journal.IsLost ? Math.Min(firstFailed, writes[0].Number) : firstFailed;
+                if (session.Journal.IsLost)
+                {
+                    FailFrom(writes[0].Number);
+                }
             }
             catch (IOException error)
             {
@@ -195,36 +199,45 @@ internal sealed class SessionInbox(ClientSession session)
                     WriteState.Unknown, new(ReasonCode.ServerBusy, error.Message));
             }
 
-            foreach (var (write, writer) in writes.Zip(writers).Where(static one => one.First.State == WriteState.Pending))
-            {
-                writer.Add(write);
-            }
+            writes.FindAll(static write => write.State == WriteState.Pending).ForEach(Engine.Write);
         }
 
         waiting = null;
     }
 
-    private async Task BindAsync(ClientWrite write, PublishWriter writer)
+    private async Task BindAsync(List<ClientWrite> writes)
     {
-        if (write.Entry!.Intent is { } earlier && await session.Services.Store.WasWrittenAsync(earlier))
+        var intents = await Engine.PrepareAsync(writes.ConvertAll(static write => ((SessionWrite)write, write.Entry!.Intent)));
+        foreach (var (write, intent) in writes.Zip(intents))
         {
-            write.Complete(WriteState.Stored);
-            return;
-        }
+            if (intent is null)
+            {
+                write.Complete(WriteState.Stored);
+                continue;
+            }
 
-        write.Bind(write.Entry.Intent = await writer.PrepareAsync());
-        session.Journal.Touch(isUrgent: true);
+            write.Entry!.Intent = intent;
+            write.Bind(intent);
+            session.Journal.Touch(isUrgent: true);
+        }
     }
 
+    private void FailFrom(long number)
+    {
+        lock (pending)
+        {
+            Volatile.Write(ref firstFailed, Math.Min(firstFailed, number));
+        }
+    }
+
+    /// <summary>This can run in the engine's actor, which must know of a failure before it writes the client's next message.</summary>
     private void OnCompleted(ClientWrite write)
     {
         // Version 3.1.1 cannot refuse a message. Its client repeats it, and everything after it.
         if (write.State == WriteState.Unknown || (write is { State: WriteState.Refused, Message.Qos: > 0 } && !session.Writer.IsVersion5))
         {
-            firstFailed = Math.Min(firstFailed, write.Number);
+            FailFrom(write.Number);
         }
-
-        session.Wake();
     }
 
     private void Finish(ClientWrite write)
@@ -306,7 +319,8 @@ internal sealed class SessionInbox(ClientSession session)
         public bool IsReleased { get; set; }
     }
 
-    private sealed class ClientWrite(SessionInbox inbox, MqttMessage message, ushort packetId, long number) : MessageWrite(message)
+    private sealed class ClientWrite(SessionInbox inbox, MqttMessage message, ushort packetId, long number, Action wake)
+        : SessionWrite(message, wake)
     {
         public long Number => number;
 
@@ -315,8 +329,12 @@ internal sealed class SessionInbox(ClientSession session)
         /// <summary>Gets or sets the entry of a QoS 2 message, unless the packet only repeats another.</summary>
         public Unreleased? Entry { get; set; }
 
-        public override bool IsAbandoned => number >= inbox.firstFailed;
+        public override bool IsAbandoned => number >= Volatile.Read(ref inbox.firstFailed);
 
-        protected override void OnCompleted() => inbox.OnCompleted(this);
+        protected override void OnCompleted()
+        {
+            inbox.OnCompleted(this);
+            base.OnCompleted();
+        }
     }
 }

@@ -50,16 +50,16 @@ internal sealed class SessionJournal(ClientSession session, long connection)
     /// <summary>Starts an update if one is due. It must not be called while a record is being routed.</summary>
     public void Advance(bool includesLazy)
     {
-        if (!isUpdating && !IsLost && (includesLazy ? version : urgent) > Stored)
+        if (!isUpdating && !IsLost && !session.Connection.IsAborted && (includesLazy ? version : urgent) > Stored)
         {
-            session.Services.Context.Run(UpdateAsync());
+            session.Connection.Run(UpdateAsync());
         }
     }
 
     /// <summary>Stores the connection's end with the last changes.</summary>
     public void End(ConnectionEnd end)
     {
-        last = Snapshot(end);
+        last = session.Connection.IsAborted ? null : Snapshot(end);
         Touch(isUrgent: true);
         Advance(includesLazy: true);
     }
@@ -75,7 +75,7 @@ internal sealed class SessionJournal(ClientSession session, long connection)
     {
         var (sent, update) = (version, last ?? Snapshot(null));
         isUpdating = true;
-        var response = await session.Services.Coordinator.CallAsync(update);
+        var response = await session.Services.Engine.CallAsync(update);
         (isUpdating, IsLost) = (false, response is not SessionUpdated { IsStored: true } || update.End is not null);
         Stored = IsLost ? Stored : sent;
         if (IsLost)

@@ -28,18 +28,20 @@ internal sealed class SessionOutbox(ClientSession session)
 
     public long LastAssignment { get; private set; }
 
+    public ClientConnection Connection => session.Connection;
+
     public long Queued => backlog.Count;
 
     /// <summary>Gets or sets whether no new delivery may start, as before SUBACK.</summary>
     public bool IsHeld { get; set; }
 
-    private SessionServices Services => session.Services;
+    private SessionShare Services => session.Services;
 
     private MqttCounters Counters => Services.Context.Counters;
 
     public void Restore(SessionClaimed claimed)
     {
-        var (from, tail) = (claimed.From ?? [], Services.Store.Tail.Snapshot());
+        var (from, tail) = (claimed.From ?? [], Services.Tail.Positions);
         resumedAt = [.. Enumerable.Range(0, Math.Max(from.Length, tail.Length))
             .Select(one => Math.Max(from.ElementAtOrDefault(one), tail.ElementAtOrDefault(one)))];
         Array.ForEach(claimed.Backlog ?? [], backlog.Add);
@@ -47,7 +49,7 @@ internal sealed class SessionOutbox(ClientSession session)
         {
             // The coordinator has not matched these records yet.
             backlog.Add(
-                new BacklogRange(stream, Math.Max(from.ElementAtOrDefault(stream), Services.Store.Tail.Streams[stream].Start), offset, 0));
+                new BacklogRange(stream, Math.Max(from.ElementAtOrDefault(stream), Services.Tail.Streams[stream].Start), offset, 0));
         }
 
         replays = claimed.Progress.Replays?.Select(static stored => new Replay(stored)).ToList();
@@ -56,7 +58,7 @@ internal sealed class SessionOutbox(ClientSession session)
     /// <summary>Returns the offsets below which no message is waiting.</summary>
     public long[] Next()
     {
-        var tail = Services.Store.Tail.Snapshot();
+        var tail = Services.Tail.Positions;
         if (backlog.IsEmpty && resumedAt is null)
         {
             return tail;
@@ -89,7 +91,7 @@ internal sealed class SessionOutbox(ClientSession session)
 
     public void Assign(SharedAssignment[] assignments)
     {
-        Services.Store.Cache.KeepNewest();
+        Services.Reader.Cache.KeepNewest();
         foreach (var assignment in assignments.Where(one => one.Number > lastReceived))
         {
             (assigned ??= []).Enqueue(assignment);
@@ -130,7 +132,7 @@ internal sealed class SessionOutbox(ClientSession session)
         }
         else
         {
-            Services.Store.Enqueue(backlog, message);
+            Services.Reader.Enqueue(backlog, message);
         }
 
         session.Wake();
@@ -210,7 +212,7 @@ internal sealed class SessionOutbox(ClientSession session)
 
     private bool TakeOwn()
     {
-        if (backlog.IsEmpty || Services.Store.Peek(backlog, isWanted ??= one => Choose(one).IsMatch, session.Wake) is not { } message
+        if (backlog.IsEmpty || Services.Reader.Peek(backlog, isWanted ??= one => Choose(one).IsMatch, session.Wake) is not { } message
             || !TryDeliver(message, Choose(message)))
         {
             return false;
@@ -222,7 +224,7 @@ internal sealed class SessionOutbox(ClientSession session)
 
     private bool TakeAssigned()
     {
-        if (assigned is null || !assigned.TryPeek(out var next) || !Services.Store.TryFind(next.At, session.Wake, out var message))
+        if (assigned is null || !assigned.TryPeek(out var next) || !Services.Reader.TryFind(next.At, session.Wake, out var message))
         {
             return false;
         }
@@ -252,12 +254,12 @@ internal sealed class SessionOutbox(ClientSession session)
 
     private bool TakeRetained(Replay replay)
     {
-        var (stored, tail) = (replay.Stored, Services.Store.Tail);
+        var (stored, tail) = (replay.Stored, Services.Tail);
         work += replay.Messages is null && stored.Filter.AsSpan().ContainsAny('+', '#') ? Services.Retained.Count : 0;
         replay.Messages ??= new(
             from message in Services.Retained.Match(stored.Filter)
             let at = message.Position
-            where (at.IsBefore(stored.Until) || at.Offset >= tail.PositionOf(at.Stream))
+            where (at.IsBefore(stored.Until) || (message.IsFromSnapshot && at.Offset >= tail.PositionOf(at.Stream)))
                 && !(stored.After is { } after && (at.Stream, at.Offset).CompareTo((after.Stream, after.Offset)) <= 0)
             orderby at.Stream, at.Offset
             select message);

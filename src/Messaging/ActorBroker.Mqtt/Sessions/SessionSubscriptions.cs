@@ -21,7 +21,7 @@ internal sealed class SessionSubscriptions(ClientSession session)
     /// <summary>Gets whether the session has, or has had, a shared subscription.</summary>
     public bool HasShared { get; private set; }
 
-    private SessionServices Services => session.Services;
+    private SessionShare Services => session.Services;
 
     public MqttSubscription? Find(string filter) => active.GetValueOrDefault(filter)?.Value;
 
@@ -64,10 +64,10 @@ internal sealed class SessionSubscriptions(ClientSession session)
 
         // Until the ends are known, every match waits in the backlog, whose reader then skips the earlier ones.
         (session.HasSubscribed, session.Outbox.IsHeld) = (true, true);
-        var read = Services.Store.Tail.Snapshot();
+        var read = Services.Tail.Positions;
         var results =
             packet.Filters.ConvertAll(request => (IsNew: Find(request.Filter) is null, Refusal: Subscribe(request, packet, read)));
-        var ends = await Services.Store.Tail.SyncAsync();
+        var ends = await Services.Engine.SyncAsync();
         var since = ends.Zip(read).All(static pair => pair.First <= pair.Second)
             ? read
             : [.. read.Select((offset, stream) => Math.Max(offset, ends.ElementAtOrDefault(stream)))];
@@ -91,7 +91,7 @@ internal sealed class SessionSubscriptions(ClientSession session)
     public async Task UnsubscribeAsync(FilterPacket packet)
     {
         await session.Inbox.WhenIdleAsync();
-        await Services.Store.Tail.SyncAsync();
+        await Services.Engine.SyncAsync();
         await AcknowledgeAsync(PacketType.UnsubAck, packet, packet.Filters.ConvertAll(request => Unsubscribe(request.Filter)));
     }
 

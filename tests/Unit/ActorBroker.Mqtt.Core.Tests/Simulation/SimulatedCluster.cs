@@ -30,6 +30,9 @@ internal sealed class SimulatedCluster
     /// <summary>Gets or sets the share of requests to a partition that time out.</summary>
     public double RequestLoss { get; set; }
 
+    /// <summary>Gets or sets whether the next call of a coordinator's background task throws.</summary>
+    public bool HasCoordinatorFault { get; set; }
+
     public Action<string>? Trace { get; set; }
 
     public void InjectFault()
@@ -61,6 +64,30 @@ internal sealed class SimulatedCluster
                 break;
             default:
                 Time.Pick([.. StateTopics.Values]).Elect(node.Id);
+                break;
+        }
+    }
+
+    /// <summary>Makes a session, a share or the coordinator throw, or lets a share fall behind its engine.</summary>
+    public void InjectActorFault()
+    {
+        var node = Nodes[Time.Random.Next(1, 4)];
+        var share = (SimulatedMailbox)Time.Pick([.. node.Engine.Shares]).Mailbox;
+        var kind = Time.Random.Next(12);
+        Trace?.Invoke($"actor fault {kind} on node {node.Id}");
+        switch (kind)
+        {
+            case 0:
+                HasCoordinatorFault = true;
+                break;
+            case 1:
+                share.Crash();
+                break;
+            case < 8 when node.Sockets is not []:
+                Time.Pick(node.Sockets).InjectFault();
+                break;
+            default:
+                share.StalledUntilMs = Time.Ms + Time.Random.Next(600);
                 break;
         }
     }

@@ -152,7 +152,9 @@ internal sealed class SimulatedDevice(SimulatedCluster cluster, DeviceProfile pr
                 Resume(isPresent: body[0] == 1, will);
                 break;
             case 2 or 14:
-                Assert.DoesNotContain(body[first >> 4 == 2 ? 1 : 0], (byte[])[0x80, 0x81, 0x82, 0x93]);
+                var code = body[first >> 4 == 2 ? 1 : 0];
+                Assert.DoesNotContain(code, (byte[])[0x81, 0x82, 0x93]);
+                Assert.True(code != 0x80 || socket!.MayFail, $"{profile.Id} is closed because of another unit's failure");
                 Drop(isNoticed: true);
                 break;
             case 3:

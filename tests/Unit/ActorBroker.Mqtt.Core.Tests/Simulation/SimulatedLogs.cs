@@ -106,7 +106,16 @@ internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
     public Task<long> FindEndAsync(TopicPartition partition, bool isStable) =>
         Call(SimulatedNode.Promise<long>(), () => cluster.Partitions[partition.Partition].Records.Count);
 
-    public Task<long> FindStartAsync(TopicPartition partition) => Call(SimulatedNode.Promise<long>(), static () => 0L);
+    public Task<long> FindStartAsync(TopicPartition partition)
+    {
+        if (cluster.HasCoordinatorFault)
+        {
+            cluster.HasCoordinatorFault = false;
+            throw new InjectedFaultException();
+        }
+
+        return Call(SimulatedNode.Promise<long>(), static () => 0L);
+    }
 
     public TopicFacts? Describe(string topic) => new(Guid.Empty, "origin", cluster.Partitions.Length, new Dictionary<int, long>());
 

@@ -3,24 +3,23 @@ using System.Text.Json;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Engine;
 using ActorBroker.Mqtt.State;
+using ActorBroker.Services.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Mqtt.Simulation;
 
-/// <summary>One run of a node: the real engine, in a mailbox that can be paused or killed, with metadata that lags.</summary>
-internal sealed class SimulatedNode : SynchronizationContext, IMqttCluster, ILogger
+/// <summary>One run of a node: the real engine and shares, in actors that can be paused or killed, with metadata that lags.</summary>
+internal sealed class SimulatedNode : IActorHost, IMqttCluster, ILogger
 {
     private readonly SimulatedCluster cluster;
     private readonly Dictionary<string, (int Node, int Epoch)> leaders = [];
-    private List<Action> items = [];
-    private bool isScheduled;
     private bool isTickWaiting;
 
     public SimulatedNode(SimulatedCluster cluster, int id)
     {
         (this.cluster, Id) = (cluster, id);
         var context = new EngineContext(cluster.Options, id, Time.Random.NextInt64(1, 1L << 62), Time, this, Fail);
-        Engine = new(context, this, new SimulatedLogs(cluster));
+        Engine = new(context, this, new SimulatedLogs(cluster), this, Time.Random.Next(1, 4));
         Post(Engine.Start);
         Tick();
     }
@@ -36,7 +35,7 @@ internal sealed class SimulatedNode : SynchronizationContext, IMqttCluster, ILog
     /// <summary>Gets the actions that break this node's connections. The argument is whether the other side notices.</summary>
     public List<Action<bool>> Links { get; } = [];
 
-    public List<Action<bool>> Sockets { get; } = [];
+    public List<SimulatedSocket> Sockets { get; } = [];
 
     public IReadOnlyList<int> LiveNodes { get; private set; } = [1, 2, 3];
 
@@ -49,20 +48,13 @@ internal sealed class SimulatedNode : SynchronizationContext, IMqttCluster, ILog
     public void Kill(bool closesSockets)
     {
         IsDead = true;
-        Links.Concat(Sockets).ToList().ForEach(cut => cut(closesSockets));
+        Links.ToList().ForEach(cut => cut(closesSockets));
+        Sockets.ForEach(socket => socket.Break(closesSockets));
     }
 
-    public void Post(Action item)
-    {
-        items.Add(item);
-        if (!isScheduled && !IsDead)
-        {
-            isScheduled = true;
-            Time.After(Math.Max(Time.Chance(0.2) ? 1 : 0, PausedUntilMs - Time.Ms), RunTurn);
-        }
-    }
+    public void Post(Action item) => Engine.Mailbox.Post(item);
 
-    public override void Post(SendOrPostCallback d, object? state) => Post(() => d(state));
+    public SerialMailbox Spawn(string name, Action endTurn, Action<Exception> fail) => new SimulatedMailbox(Time, this, endTurn, fail);
 
     public (int Node, int Epoch)? FindCoordinator() =>
         leaders.TryGetValue(cluster.Options.SessionTopic, out var leader) && leader.Node > 0 ? leader : null;
@@ -112,7 +104,7 @@ internal sealed class SimulatedNode : SynchronizationContext, IMqttCluster, ILog
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         cluster.Trace?.Invoke($"node {Id}: {formatter(state, exception)}");
-        if (exception is not null)
+        if (exception is not (null or InjectedFaultException))
         {
             Fail(exception);
         }
@@ -142,27 +134,6 @@ internal sealed class SimulatedNode : SynchronizationContext, IMqttCluster, ILog
 
                 Engine.Tick();
             });
-        }
-    }
-
-    private void RunTurn()
-    {
-        var (taken, outer) = (items, Current);
-        (items, isScheduled) = ([], false);
-        if (IsDead)
-        {
-            return;
-        }
-
-        SetSynchronizationContext(this);
-        try
-        {
-            taken.ForEach(static item => item());
-            Engine.EndTurn();
-        }
-        finally
-        {
-            SetSynchronizationContext(outer);
         }
     }
 

@@ -12,9 +12,13 @@ internal sealed class SimulatedSocket : IClientPort, IClientIdentity
     private readonly SimulatedWire toClient;
     private readonly ArrayBufferWriter<byte> output = new();
     private readonly Action<byte[]?> receive;
+    private readonly SimulatedMailbox mailbox;
+    private readonly int earlierCrashes;
     private ClientConnection connection = null!;
     private byte[] input = [];
     private int sending;
+    private int callsUntilFault;
+    private bool hasFault;
     private bool hasEnded;
     private bool isClosed;
     private bool awaitsRoom;
@@ -23,8 +27,11 @@ internal sealed class SimulatedSocket : IClientPort, IClientIdentity
     public SimulatedSocket(SimulatedTime time, SimulatedNode node, Action<byte[]?> receive)
     {
         (this.time, this.node, this.receive, toNode, toClient) = (time, node, receive, new(time), new(time));
-        node.Post(() => connection = node.Engine.Accept(this));
-        node.Sockets.Add(Break);
+        var share = node.Engine.NextShare();
+        mailbox = (SimulatedMailbox)share.Mailbox;
+        earlierCrashes = mailbox.Crashes;
+        mailbox.Post(() => connection = share.Accept(this));
+        node.Sockets.Add(this);
     }
 
     public string Address => "device";
@@ -32,7 +39,10 @@ internal sealed class SimulatedSocket : IClientPort, IClientIdentity
     public string Transport => "mqtt";
 
     /// <summary>Each byte counts a thousandfold, so that short runs reach the limits on output.</summary>
-    public int UnsentBytes => 1000 * (output.WrittenCount + sending);
+    public int UnsentBytes => FailIfDue(1000 * (output.WrittenCount + sending));
+
+    /// <summary>Gets whether a fault was injected into this session or its share. No other fault may end it with an error.</summary>
+    public bool MayFail => hasFault || mailbox.Crashes > earlierCrashes;
 
     public string Principal => "User:ANONYMOUS";
 
@@ -43,7 +53,7 @@ internal sealed class SimulatedSocket : IClientPort, IClientIdentity
         var split = time.Chance(0.1) ? time.Random.Next(bytes.Length) : 0;
         foreach (var piece in new[] { bytes[..split], bytes[split..] }.Where(static piece => piece is not []))
         {
-            toNode.Send(() => node.Post(() =>
+            toNode.Send(() => mailbox.Post(() =>
             {
                 input = [.. input, .. piece];
                 Offer(isResumed: false);
@@ -65,11 +75,25 @@ internal sealed class SimulatedSocket : IClientPort, IClientIdentity
         }
     }
 
+    /// <summary>Makes a background task of the session throw, or one of its next calls, wherever it makes that.</summary>
+    public void InjectFault()
+    {
+        hasFault = true;
+        if (time.Chance(0.2))
+        {
+            mailbox.Post(() => connection.Run(Task.FromException(new InjectedFaultException())));
+        }
+        else
+        {
+            callsUntilFault = time.Random.Next(1, 20);
+        }
+    }
+
     public Task<IClientIdentity> AuthenticateAsync(string? user, byte[]? password) => Task.FromResult<IClientIdentity>(this);
 
-    public bool? Allows(bool isWrite, string kafkaTopic) => true;
+    public bool? Allows(bool isWrite, string kafkaTopic) => FailIfDue(true);
 
-    public int RecordQuota(string clientId, bool isProduce, long bytes) => time.Chance(0.2) ? 200 : 0;
+    public int RecordQuota(string clientId, bool isProduce, long bytes) => FailIfDue(time.Chance(0.2) ? 200 : 0);
 
     public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
@@ -89,20 +113,22 @@ internal sealed class SimulatedSocket : IClientPort, IClientIdentity
             toClient.Send(() =>
             {
                 receive(bytes);
-                node.Post(() => OnSent(bytes.Length));
+                mailbox.Post(() => OnSent(bytes.Length));
             });
         }
     }
 
-    public void Resume() => node.Post(() => Offer(isResumed: true));
+    public void Resume() => mailbox.Post(() => Offer(isResumed: true));
 
     public void Close()
     {
         Flush(awaitsRoom: false);
         isClosed = true;
-        node.Sockets.Remove(Break);
+        node.Sockets.Remove(this);
         toClient.Send(() => receive(null));
     }
+
+    private T FailIfDue<T>(T result) => --callsUntilFault == 0 ? throw new InjectedFaultException() : result;
 
     private void OnSent(int count)
     {
@@ -114,7 +140,7 @@ internal sealed class SimulatedSocket : IClientPort, IClientIdentity
         }
     }
 
-    private void EndInput() => node.Post(() =>
+    private void EndInput() => mailbox.Post(() =>
     {
         hasEnded = true;
         Offer(isResumed: false);

@@ -117,6 +117,11 @@ internal sealed class SimulationRun
             time.After(time.Random.Next(StepMs), cluster.InjectFault);
         }
 
+        if (time.Chance(2 * faultRate))
+        {
+            time.After(time.Random.Next(StepMs), cluster.InjectActorFault);
+        }
+
         for (var count = time.Pick([0, 1, 2, 8]); count > 0; count--)
         {
             time.After(time.Random.Next(StepMs), time.Pick(devices[..6]).PublishNext);

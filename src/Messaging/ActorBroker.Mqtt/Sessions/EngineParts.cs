@@ -1,0 +1,19 @@
+using ActorBroker.Model.Options;
+using ActorBroker.Mqtt.Core;
+using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Retained;
+using ActorBroker.Mqtt.Topics;
+using ActorBroker.Services.Runtime;
+
+namespace ActorBroker.Mqtt.Sessions;
+
+/// <summary>What exists once for all sessions of a node. It belongs to the engine's actor, unless it is immutable or thread-safe.</summary>
+internal sealed record EngineParts(
+    EngineContext Context, SerialMailbox Mailbox, MessageStore Store, RetainedMessages Retained, CoordinatorClient Coordinator)
+{
+    public MessageWriters Writers { get; } = new(Context, Store);
+
+    public TopicRules Rules { get; } = new(Context.Options);
+
+    public MqttPermission[] Permissions { get; } = [.. Context.Options.Permissions.Select(MqttPermission.Parse).OfType<MqttPermission>()];
+}
