@@ -19,7 +19,7 @@ internal sealed class ClusterCommand(CommandContext context)
     private readonly Option<bool> json = CommonOptions.Json();
 
     private readonly Option<bool> tree = CommonOptions.Flag(
-        "--tree", "Show the actors on each node: the controller, its journal and the replicas.");
+        "--tree", "Show the actors on each node: the controller, its journal, the replicas and the durable queues.");
 
     private readonly Option<int?> inSync = CommonOptions.Number(
         "--in-sync", "Check that this node is up and all of its replicas are in sync, and fail otherwise.");
@@ -255,7 +255,8 @@ internal sealed class ClusterCommand(CommandContext context)
         var modes = await ModesAsync(admin, cancellation);
         if (arguments.GetValue(tree) && !arguments.GetValue(json))
         {
-            PrintTree(quorum, nodes, partitions);
+            var owners = await TopicOwnership.ReadAsync(admin, partitions.Select(TopicOf), cancellation);
+            PrintTree(quorum, nodes, partitions, owners);
         }
         else if (arguments.GetValue(json))
         {
@@ -334,7 +335,7 @@ internal sealed class ClusterCommand(CommandContext context)
         return [.. quorum.Voters.Where(voter => voter.LastFetchTimestamp < last - SilentAfterMs).Select(voter => new NodeId(voter.NodeId)).Order()];
     }
 
-    private void PrintTree(QuorumDescription quorum, Node[] nodes, List<Assigned> partitions)
+    private void PrintTree(QuorumDescription quorum, Node[] nodes, List<Assigned> partitions, Dictionary<string, TopicOwnership> owners)
     {
         foreach (var node in nodes)
         {
@@ -351,12 +352,18 @@ internal sealed class ClusterCommand(CommandContext context)
             }
 
             parts.AddRange(partitions.Where(one => one.Replicas.Contains(node.Id)).Select(one => $"{one.Name}@{node.Id}  {Standing(one, node.Id)}"));
+            parts.AddRange((from partition in partitions
+                            let owner = owners.GetValueOrDefault(TopicOf(partition))?.Owner
+                            where partition.Leader == node.Id && owner is { IsQueue: true }
+                            select string.Concat(owner.Description.Select(static one => char.IsControl(one) ? ' ' : one))).Distinct());
             for (var i = 0; i < parts.Count; i++)
             {
                 context.Line($"{(i == parts.Count - 1 ? "└──" : "├──")} {parts[i]}");
             }
         }
     }
+
+    private static string TopicOf(Assigned partition) => partition.Name[..partition.Name.LastIndexOf('-')];
 
     private static string Standing(Assigned partition, int node) =>
         partition.Leader == node ? "leader" : partition.Isr.Contains(node) ? "follower" : "follower, not in sync";

@@ -125,6 +125,17 @@ public sealed class QueuesCommandTests(QueuesCommandTests.QueueNode node) : ICla
         Assert.Matches("(?s)Queue 'leaky' in vhost .*: it drops dead letters.*actorbroker queues --describe", report);
     }
 
+    [Fact]
+    public async Task The_tree_of_the_cluster_shows_a_queue_on_its_leader()
+    {
+        await OkAsync("--create-vhost");
+        await OkAsync("--create", "--queue", "shown");
+
+        var tree = await CommandRun.Of("cluster", "--tree", "--bootstrap-server", node.Kafka.BootstrapServers);
+
+        Assert.Contains($"── queue 'shown' in vhost '{host}'\n", tree.Out);
+    }
+
     private string[] ArgumentsFor(params string[] arguments) =>
         ["queues", .. arguments, "--vhost", host, "--management-url", Url, "--bootstrap-server", node.Kafka.BootstrapServers];
 
