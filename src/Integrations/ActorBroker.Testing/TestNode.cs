@@ -124,6 +124,8 @@ public sealed class TestNode
 
     internal Akka.Actor.ActorSystem? Actors => Parts?.Start.System;
 
+    internal string ActorTree => node?.DescribeActors() ?? "";
+
     /// <summary>What the node knows of its cluster; null before it does.</summary>
     internal ClusterImage? Image => State?.Image;
 

@@ -28,10 +28,7 @@ public sealed class SessionSimulationTests
             {
                 failures.Enqueue(
                     $"seed {seed}: {error.Message.ReplaceLineEndings(" ")} {error.StackTrace?.Split('\n').FirstOrDefault(IsOurs)}");
-                if (failures.Count >= 10)
-                {
-                    loop.Stop();
-                }
+                loop.Stop();
             }
         });
         Assert.True(failures.IsEmpty, string.Join('\n', failures));
