@@ -24,6 +24,7 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
         "absent queues", static () => { }, error => QueueTrace.QueueFailed(services.Logger, "queue of another node", error));
 
     private object? policies;
+    private object? definitions;
 
     public IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Active =>
         from entry in hosts
@@ -79,11 +80,12 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
     public void Maintain()
     {
         var state = services.Topology.State;
+        var haveQueuesChanged = NoteDefinitions(state.Queues);
         var havePoliciesChanged = !ReferenceEquals(policies, state.AllPolicies);
         policies = state.AllPolicies;
         foreach (var (id, host) in hosts)
         {
-            var exists = services.Topology.State.Contains(host.Queue);
+            var exists = !haveQueuesChanged || services.Topology.State.Contains(host.Queue);
             if (!exists || host.IsReplaceable)
             {
                 lock (gate)
@@ -99,7 +101,8 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
             else
             {
                 // The host may have been loaded before this node had read that the queue has had a consumer.
-                var isAbandoned = host.Stats?.Consumers == 0 && state.Queues.GetValueOrDefault(host.Queue.Name)?.WasConsumed == true;
+                var isAbandoned = host is { Queue.IsAutoDelete: true, Stats.Consumers: 0 }
+                    && state.Queues.GetValueOrDefault(host.Queue.Name)?.WasConsumed == true;
                 host.Maintain(havePoliciesChanged || isAbandoned);
             }
         }
@@ -129,6 +132,17 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
     private static bool MayExpire(TopologyState state, QueueDefinition queue) =>
         queue.WasConsumed || queue.Bus?.IdleTimeoutMs is not null || queue.Arguments[QueueArguments.Expires] is not null
         || Policies.Find(state.AllPolicies, queue)?.Settings["expires"] is not null;
+
+    /// <summary>Returns whether they are new. The lock waits for a host that is being opened by the earlier definitions.</summary>
+    private bool NoteDefinitions(object latest)
+    {
+        lock (gate)
+        {
+            var isNew = definitions != latest;
+            definitions = latest;
+            return isNew;
+        }
+    }
 
     private QueueHost? Open(QueueDefinition queue)
     {

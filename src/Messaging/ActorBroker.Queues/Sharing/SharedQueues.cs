@@ -8,7 +8,13 @@ namespace ActorBroker.Queues.Sharing;
 /// <summary>The durable queues that Kafka's share consumers use through this node. This class is thread-safe.</summary>
 internal sealed class SharedQueues(HostServices services)
 {
+    /// <summary>How soon a queue's first lock is noticed. Every durable queue is here, but few have share consumers.</summary>
+    private const int ScanMs = 1000;
+
     private readonly ConcurrentDictionary<Guid, SharedQueue> queues = [];
+    private readonly List<SharedQueue> locking = [];
+    private (object? Definitions, int Count) scanned;
+    private long nextScanMs = long.MinValue;
 
     public IEnumerable<string> Problems => queues.Select(static entry => entry.Value.Problem).OfType<string>();
 
@@ -40,10 +46,29 @@ internal sealed class SharedQueues(HostServices services)
     /// <summary>Requeues the messages whose locks have expired, and forgets deleted queues.</summary>
     public void Maintain()
     {
+        var nowMs = services.Context.Time.NowMs();
+        if (nowMs >= nextScanMs)
+        {
+            nextScanMs = nowMs + ScanMs;
+            Scan();
+        }
+
+        locking.ForEach(static queue => queue.Expire());
+    }
+
+    private void Scan()
+    {
+        var before = scanned;
+        scanned = (services.Topology.State.Queues, queues.Count);
+        locking.Clear();
         foreach (var (id, queue) in queues)
         {
-            queue.Expire();
-            if (!services.Topology.State.Contains(queue.Definition))
+            if (queue.LockCount > 0)
+            {
+                locking.Add(queue);
+            }
+
+            if (scanned != before && !services.Topology.State.Contains(queue.Definition))
             {
                 queues.TryRemove(id, out _);
             }
