@@ -22,6 +22,9 @@ internal sealed class ClientPort : IClientPort, ISharingOutput, IConnectionProto
     private byte[] output = [];
     private int outputLength;
 
+    /// <summary>A turn usually sends as much as the last one, so its buffer need not grow step by step.</summary>
+    private int firstOutputBytes = MinOutputBytes;
+
     /// <summary>A payload that belongs at an index of the output. Further deliveries wait until it is sent.</summary>
     private (int Index, ReadOnlyMemory<byte> Bytes) shared;
     private int sendingLength;
@@ -77,7 +80,7 @@ internal sealed class ClientPort : IClientPort, ISharingOutput, IConnectionProto
     {
         if (output.Length - outputLength < Math.Max(1, sizeHint))
         {
-            var larger = ArrayPool<byte>.Shared.Rent(Math.Max(MinOutputBytes, Math.Max(2 * output.Length, outputLength + sizeHint)));
+            var larger = ArrayPool<byte>.Shared.Rent(Math.Max(firstOutputBytes, Math.Max(2 * output.Length, outputLength + sizeHint)));
             output.AsSpan(0, outputLength).CopyTo(larger);
             if (output.Length > 0)
             {
@@ -151,6 +154,7 @@ internal sealed class ClientPort : IClientPort, ISharingOutput, IConnectionProto
         }
 
         sendingLength = segment.Length;
+        firstOutputBytes = Math.Clamp(outputLength, MinOutputBytes, BusyBytes);
         output = [];
         outputLength = 0;
         shared = default;

@@ -20,7 +20,7 @@ internal sealed record SessionProgress(
     public static readonly SessionProgress None = new(null, null, null, null, 0);
 }
 
-internal sealed record InFlightDelivery(ushort Id, StreamOffset At, byte Qos)
+internal readonly record struct InFlightDelivery(ushort Id, StreamOffset At, byte Qos)
 {
     public bool Retain { get; init; }
 
