@@ -129,7 +129,7 @@ internal sealed class SessionInbox(ClientSession session)
     /// <summary>Writes the acknowledgements that are due.</summary>
     public void Advance()
     {
-        while (pending.TryPeek(out var write) && write.IsReturned)
+        while (pending.TryPeek(out var write) && write.IsReturned && TryFreeId(write))
         {
             pending.Dequeue();
             (pendingBytes, Engine.PendingBytes) = (pendingBytes - write.Message.Size, Engine.PendingBytes - write.Message.Size);
@@ -240,6 +240,18 @@ internal sealed class SessionInbox(ClientSession session)
         }
     }
 
+    /// <summary>Returns false until the stored packet id of a refused message is removed. No PUBREL would remove it later.</summary>
+    private bool TryFreeId(ClientWrite write)
+    {
+        if (write is { State: WriteState.Refused, Entry.Intent: not null } && session.Writer.IsVersion5)
+        {
+            write.Entry.Intent = null;
+            write.FreedVersion = session.Journal.Touch(isUrgent: true);
+        }
+
+        return write.FreedVersion <= session.Journal.Stored || !session.Connection.MayAcknowledge;
+    }
+
     private void Finish(ClientWrite write)
     {
         var (id, failure, entry) = (write.PacketId, write.Failure, write.Entry);
@@ -328,6 +340,9 @@ internal sealed class SessionInbox(ClientSession session)
 
         /// <summary>Gets or sets the entry of a QoS 2 message, unless the packet only repeats another.</summary>
         public Unreleased? Entry { get; set; }
+
+        /// <summary>Gets or sets the version of the journal that must be stored before a refusal.</summary>
+        public long FreedVersion { get; set; }
 
         public override bool IsAbandoned => number >= Volatile.Read(ref inbox.firstFailed);
 

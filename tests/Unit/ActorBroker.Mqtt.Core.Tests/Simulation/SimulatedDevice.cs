@@ -1,3 +1,5 @@
+using System.Text.Json;
+using ActorBroker.Mqtt.State;
 using static ActorBroker.Mqtt.Simulation.DevicePackets;
 
 namespace ActorBroker.Mqtt.Simulation;
@@ -215,6 +217,13 @@ internal sealed class SimulatedDevice(SimulatedCluster cluster, DeviceProfile pr
             Assert.True(
                 Array.Exists(cluster.Partitions, one => one.Payloads.Contains(message.Payload)), "acknowledged before it is stored");
             Acknowledged.Add(message);
+        }
+
+        if (type == 5 && isFailure)
+        {
+            var stored = cluster.StateTopics[cluster.Options.SessionTopic].Values.GetValueOrDefault(StateKeys.Progress + profile.Id);
+            var received = stored is null ? null : JsonSerializer.Deserialize(stored, MqttJson.Default.StoredProgress)!.Progress.Received;
+            Assert.False(received?.Any(one => one.Id == id) == true, "a refused id still counts against the Receive Maximum");
         }
 
         if (type == 4 || isFailure)
