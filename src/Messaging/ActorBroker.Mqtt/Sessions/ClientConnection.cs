@@ -11,6 +11,7 @@ internal sealed class ClientConnection
     public const int TickMs = 500;
 
     private const int ConnectTimeoutMs = 10_000;
+    private const int LargeOutputBytes = 2048;
 
     /// <summary>How long an eviction waits for the packets that have arrived, which may include DISCONNECT.</summary>
     private const int EvictionMs = 1000;
@@ -141,6 +142,15 @@ internal sealed class ClientConnection
         if (eviction is not null || isPaused)
         {
             Wake();
+        }
+    }
+
+    /// <summary>Sends output that would gain little from waiting for the end of the turn.</summary>
+    public void FlushIfLarge()
+    {
+        if (IsOpen && port.UnsentBytes >= LargeOutputBytes)
+        {
+            port.Flush(awaitsRoom: false);
         }
     }
 

@@ -30,6 +30,9 @@ internal sealed class SessionOutbox(ClientSession session)
 
     public ClientConnection Connection => session.Connection;
 
+    /// <summary>Gets or sets the index of the session's last match in the <see cref="BlockRouter"/>; -1 for none.</summary>
+    public int LastMatch { get; set; } = -1;
+
     public long Queued => backlog.Count;
 
     /// <summary>Gets or sets whether no new delivery may start, as before SUBACK.</summary>
@@ -101,19 +104,17 @@ internal sealed class SessionOutbox(ClientSession session)
         session.Wake();
     }
 
-    /// <summary>Adds a matching subscription to the choice for a message, and returns whether it is the first.</summary>
-    public bool Select(MqttSubscription subscription, MqttMessage message)
+    /// <summary>Adds a matching subscription to the choice for a message.</summary>
+    public void Select(MqttSubscription subscription, MqttMessage message)
     {
         if (message.Position.IsBefore(subscription.Since) || IsLocal(subscription, message))
         {
-            return false;
+            return;
         }
 
-        var isFirst = !selection.IsMatch;
         var retain = selection.Retain || (subscription.RetainAsPublished && message.Retain);
         var ids = subscription.Id == 0 ? selection.Ids : [.. selection.Ids ?? [], subscription.Id];
         selection = new(true, Math.Max(selection.Qos, Math.Min(subscription.Qos, message.Qos)), retain, ids);
-        return isFirst;
     }
 
     /// <summary>Delivers or queues a new record, after <see cref="Select"/> has seen all matching subscriptions.</summary>
@@ -121,7 +122,7 @@ internal sealed class SessionOutbox(ClientSession session)
     {
         var chosen = selection;
         selection = default;
-        if (message.Position.IsBefore(resumedAt) || IsOutdated(message, chosen))
+        if (!chosen.IsMatch || message.Position.IsBefore(resumedAt) || IsOutdated(message, chosen))
         {
             return;
         }

@@ -1,7 +1,6 @@
 using ActorBroker.Model.Options;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
-using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.Retained;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Topics;
@@ -18,8 +17,8 @@ namespace ActorBroker.Mqtt.Sessions;
 internal sealed class SessionShare
 {
     private readonly EngineParts parts;
-    private readonly List<SessionOutbox> matched = [];
     private readonly Queue<ClientConnection> awake = [];
+    private BlockRouter router = new();
     private long tickedMs;
     private bool isStopping;
 
@@ -60,8 +59,8 @@ internal sealed class SessionShare
     public IEnumerable<ClientSession> Connected =>
         Connections.Values.Where(static one => one.IsOpen).Select(static one => one.Session).OfType<ClientSession>();
 
-    /// <summary>Gets the subscriptions of the connected clients, apart from the shared ones.</summary>
-    public FilterIndex<ActiveSubscription> Subscriptions { get; private set; } = new();
+    /// <inheritdoc cref="BlockRouter.Subscriptions"/>
+    public FilterIndex<ActiveSubscription> Subscriptions => router.Subscriptions;
 
     public ClientConnection Accept(IClientPort port)
     {
@@ -86,11 +85,7 @@ internal sealed class SessionShare
     {
         try
         {
-            foreach (var message in Subscriptions.Count > 0 ? block.Messages : [])
-            {
-                Route(message);
-            }
-
+            router.Route(block.Messages);
             Reader.Cache.Offer(stream, block);
         }
         finally
@@ -143,40 +138,10 @@ internal sealed class SessionShare
         Engine.EndTurn();
     }
 
-    /// <summary>Offers a new record to each session with a matching subscription, once.</summary>
-    private void Route(MqttMessage message)
-    {
-        foreach (var matching in Subscriptions.Match(message.Topic))
-        {
-            foreach (var subscription in matching)
-            {
-                if (subscription.Outbox.Select(subscription.Value, message))
-                {
-                    matched.Add(subscription.Outbox);
-                }
-            }
-        }
-
-        foreach (var outbox in matched)
-        {
-            try
-            {
-                outbox.OfferSelected(message);
-            }
-            catch (Exception error)
-            {
-                outbox.Connection.Abort(error);
-            }
-        }
-
-        matched.Clear();
-    }
-
     private void Restart(Exception error)
     {
         MqttTrace.ShareFailed(Context.Logger, Connections.Count, error);
-        matched.Clear();
-        Subscriptions = new();
+        router = new();
         Reader = parts.Store.CreateReader(Context, () => Tail);
         foreach (var connection in Connections.Values)
         {
