@@ -22,7 +22,7 @@ internal sealed class Site(TestKafka kafka) : IAsyncDisposable
         ["group.streams.initial.rebalance.delay.ms"] = "0",
         ["log.retention.check.interval.ms"] = "500",
         ["mirroring.sync-interval"] = "200ms",
-        ["mqtt.rules"] = "mqtt_session/#=mqtt_session,mqtt_publisher/#=mqtt_publisher",
+        ["mqtt.rules"] = "mqtt_session/#=mqtt_session,mqtt_publisher/#=mqtt_publisher,mqtt_retained/#=mqtt_retained",
         ["replica.high.watermark.checkpoint.interval.ms"] = "3600000",
     };
 

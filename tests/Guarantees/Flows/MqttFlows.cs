@@ -54,3 +54,26 @@ internal sealed class MqttPublisherFlow() : MqttFlow("mqtt_publisher", "MQTT pub
         }
     }
 }
+
+/// <summary>Each message has its own MQTT topic, so that a new subscription gets all of them.</summary>
+internal sealed class MqttRetainedFlow() : MqttFlow("mqtt_retained", "Retained MQTT messages", FlowRoles.Reader)
+{
+    protected override async Task WriteAsync(string body, CancellationToken cancellation)
+    {
+        var client = await ConnectAsync(cancellation);
+        var topic = $"{Name}/{Ledger.IdsIn(body).Single()}";
+        if (await client.PublishStringAsync(topic, body, Qos, retain: true, cancellation) is { IsSuccess: false } result)
+        {
+            throw new IOException($"Failed to publish: {result.ReasonCode}");
+        }
+    }
+
+    protected override async Task ReadAsync(CancellationToken cancellation)
+    {
+        var client = await ConnectAsync(cancellation);
+        foreach (var id in Ledger.Missing)
+        {
+            await client.SubscribeAsync($"{Name}/{id}", Qos, cancellation);
+        }
+    }
+}
