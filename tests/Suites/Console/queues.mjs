@@ -34,6 +34,9 @@ export async function queues({ browser, work, check, eventually }) {
     try {
         await fill(api);
         await ready("orders.dead", 2);
+        await page.goto("/topics/queue.orders.dead");
+        await page.getByText(/This topic stores .*orders\.dead/).waitFor();
+        await inspect("topic");
         await page.goto("/queues");
         await page.getByRole("link", { name: hostile }).waitFor();
         await inspect("list");

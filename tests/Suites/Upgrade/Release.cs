@@ -26,6 +26,7 @@ internal sealed record Release(string Name, short Level, bool HasCommitLog, bool
             {
                 HasEntities = words.Contains("entities"),
                 HasRestores = words.Contains("restores"),
+                HasCheckpoints = words.Contains("checkpoints"),
                 HasOwnerGroups = words.Contains("owner-groups"),
             }),
     ];
@@ -38,6 +39,9 @@ internal sealed record Release(string Name, short Level, bool HasCommitLog, bool
 
     /// <summary>Gets whether links, connectors, queries and feeds store the groups of the user that they run as.</summary>
     public bool HasOwnerGroups { get; private init; }
+
+    /// <summary>Gets whether its new clusters have <c>services.version</c> 1.</summary>
+    public bool HasCheckpoints { get; private init; }
 
     public string Fixture => $"tests/Suites/Upgrade/kept/{Name}.tar.gz";
 

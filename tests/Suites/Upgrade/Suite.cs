@@ -19,6 +19,7 @@ internal sealed class Suite(string program, string work, CheckReport report)
     private const short NewestShareLevel = 2;
     private const string MirrorFeature = "mirror.version";
     private const string TieringFeature = "tiering.version";
+    private const string ServicesFeature = "services.version";
 
     /// <summary>Whatever is another after so long stays so.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(30);
@@ -62,6 +63,12 @@ internal sealed class Suite(string program, string work, CheckReport report)
                 var (isDone, output) = Raise(nodes, feature, 1);
                 report.Add($"{feature} is not raised while an earlier version runs", !isDone, output);
             }
+        }
+
+        if (!release.HasCheckpoints)
+        {
+            var (isDone, output) = Raise(nodes, ServicesFeature, 1);
+            report.Add($"{ServicesFeature} is not raised while an earlier version runs", !isDone, output);
         }
 
         Roll(nodes, load, "later", program, 3);
@@ -130,6 +137,8 @@ internal sealed class Suite(string program, string work, CheckReport report)
             EnableLinksAndTiering(nodes);
         }
 
+        var (isRaised, response) = Raise(nodes, ServicesFeature, 1);
+        report.Add($"{ServicesFeature} is raised", isRaised, response);
         if (release.Level == Newest)
         {
             return;

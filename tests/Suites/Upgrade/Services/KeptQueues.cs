@@ -77,6 +77,25 @@ internal sealed class KeptQueues(ServiceClient client) : IKeptService
         "2 delayed messages, on time",
     ];
 
+    /// <summary>Stores what only a checkpoint and a TTL history retain: one seen message among others that predate a TTL.</summary>
+    public async Task CreateBacklogAsync()
+    {
+        var arguments = new JsonObject { ["x-queue-type"] = "quorum" };
+        await client.SendAsync(HttpMethod.Put, $"{Api}/queues/shop/aged", new { durable = true, arguments });
+        await PublishAsync("amq.default", "aged", "seen", []);
+        await PublishAsync("amq.default", "aged", "unseen", []);
+        await GetBacklogAsync(1, "reject_requeue_true");
+        var definition = new JsonObject { ["message-ttl"] = 1 };
+        await client.SendAsync(HttpMethod.Put, $"{Api}/policies/shop/brief", new { pattern = "^aged$", definition });
+    }
+
+    /// <summary>Returns the messages of <see cref="CreateBacklogAsync"/> with their redelivered flags.</summary>
+    public async Task<string> GetBacklogAsync(int count, string ackmode)
+    {
+        var messages = await client.SendAsync(HttpMethod.Post, $"{Api}/queues/shop/aged/get", new { count, ackmode, encoding = "auto" });
+        return string.Join(", ", messages.AsArray().Select(static one => $"{one!["payload"]} {one["redelivered"]}"));
+    }
+
     private Task<JsonNode> PublishAsync(string exchange, string key, string payload, JsonObject properties) => client.SendAsync(
         HttpMethod.Post, $"{Api}/exchanges/shop/{exchange}/publish",
         new JsonObject { ["routing_key"] = key, ["payload"] = payload, ["payload_encoding"] = "string", ["properties"] = properties });

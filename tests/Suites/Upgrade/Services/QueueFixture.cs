@@ -16,6 +16,7 @@ internal static class QueueFixture
         using var client = new ServiceClient(nodes);
         var queues = new KeptQueues(client);
         await queues.CreateAsync();
+        await (release.HasCheckpoints ? queues.CreateBacklogAsync() : Task.CompletedTask);
         await queues.WriteAsync(1);
         if (await queues.FindDifferenceAsync(queues.Expect(1)) is { } difference)
         {
@@ -38,6 +39,19 @@ internal static class QueueFixture
         report.Add($"{release.Name} queues: their definitions are protected", !isDeleted && output.Contains("POLICY_VIOLATION"), output);
         await queues.WriteAsync(2);
         await AddAsync("continues", queues.Expect(2));
+        if (release.HasCheckpoints)
+        {
+            var backlog = await queues.GetBacklogAsync(9, "ack_requeue_false");
+            report.Add($"{release.Name} queues: a backlog keeps its deadlines and flags", backlog == "seen true, unseen false", backlog);
+        }
+        else
+        {
+            (var isRaised, output) = CommandLine.Run(program, nodes.Bootstrap, "features", "--upgrade", "--feature", "services.version=1");
+            report.Add($"{release.Name} queues: the upgrade is finalised", isRaised, output);
+            await queues.WriteAsync(3);
+            await AddAsync("continues with checkpoints", queues.Expect(3));
+        }
+
         nodes.Stop();
 
         async Task AddAsync(string check, IEnumerable<string> expected)
