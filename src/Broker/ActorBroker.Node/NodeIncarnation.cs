@@ -378,6 +378,7 @@ internal sealed class NodeIncarnation : IDisposable
         var target = GatewayTarget = new GatewayTarget(node.Broker, host, peers, environment.AcceptServiceChannel)
         {
             Shares = node.Shares,
+            QueueCleaner = new(node.Broker, node.Shares.States, start.Metrics, logger),
             DiskIgnoresCase = node.Start.Logs.IgnoresCase,
             Clock = start.Clocks.Policy,
             AcceptPeer = environment.AcceptPeerChannel,

@@ -18,6 +18,8 @@ internal sealed class SimulatedLog(Timeline timeline, SimulatedPartition partiti
 
     public long EndOffset => term.EndOffset;
 
+    public long SizeBytes => partition.Batches.Sum(batch => batch.Bytes.Length);
+
     public string? UnsafeSettings => null;
 
     private int Latency => node.Process.Latency(8 + partition.Number);
@@ -44,7 +46,7 @@ internal sealed class SimulatedLog(Timeline timeline, SimulatedPartition partiti
 
         var batches = partition.Batches.Where(batch => batch.End > from && batch.End <= StableOffset).Take(Latency).ToList();
         next = batches is [] ? from : batches[^1].End;
-        return batches.SelectMany(batch => batch.Bytes).ToArray();
+        return batches.Where(batch => !partition.Cleaned.Contains((node.Id, batch.End))).SelectMany(batch => batch.Bytes).ToArray();
     }
 
     public void Watch(Action changed) => term.Watchers.Add(changed);

@@ -9,7 +9,7 @@ namespace ActorBroker.QueueSimulation;
 
 /// <summary>One run of a broker, as far as the real <see cref="QueueService"/> sees it. It does not speak Kafka's protocol.</summary>
 internal sealed class SimulatedNode(SimulatedCluster cluster, Timeline timeline, int id)
-    : IServiceNode, INodeGateway, IQueueGateway, IRecordValidation, IDisposable
+    : IServiceNode, INodeGateway, IQueueGateway, IQueueCleaner, IRecordValidation, IDisposable
 {
     private static readonly BrokerOptions Defaults = new();
     private readonly CancellationTokenSource stopping = new();
@@ -37,7 +37,16 @@ internal sealed class SimulatedNode(SimulatedCluster cluster, Timeline timeline,
 
     public IReadOnlyList<int> LiveBrokers { get; set; } = [];
 
-    public BrokerOptions Options { get; } = Defaults with { Node = Defaults.Node with { Id = new(id) } };
+    public BrokerOptions Options { get; } = Defaults with
+    {
+        Node = Defaults.Node with { Id = new(id) },
+
+        // With so few ranges, short backlogs need the checkpoint's cursors too.
+        Queues = cluster.ServicesVersion >= 1 ? Defaults.Queues with { PriorityWindow = id } : Defaults.Queues,
+
+        // A starting service empties its spill directory, which must not be that of a real node.
+        Storage = Defaults.Storage with { DataDirs = [Path.Combine(AppContext.BaseDirectory, "data")] },
+    };
 
     public int ServicesVersion => cluster.ServicesVersion;
 
@@ -112,6 +121,19 @@ internal sealed class SimulatedNode(SimulatedCluster cluster, Timeline timeline,
         peer.Tunnels.Add(far);
         peer.Process.After(0, () => peer.Service.AcceptPeer(far));
         return far.Other;
+    }
+
+    public Task CleanAsync(Func<string, FinishedRecordsReader?> readerOf, CancellationToken cancellation)
+    {
+        foreach (var (partition, term) in Terms)
+        {
+            if (readerOf(partition.Topic) is { } read)
+            {
+                partition.Clean(id, term.Epoch, read);
+            }
+        }
+
+        return Task.CompletedTask;
     }
 
     public bool Validates(string topic) => false;

@@ -1,3 +1,6 @@
+using System.Text;
+using ActorBroker.Queues.Messages;
+
 namespace ActorBroker.QueueSimulation;
 
 /// <summary>One leader epoch of a partition.</summary>
@@ -45,6 +48,9 @@ internal sealed class SimulatedPartition(Timeline timeline, string topic, int nu
 
     public List<(long End, byte[] Bytes)> Batches { get; } = [];
 
+    /// <summary>Gets the batches that each replica has removed.</summary>
+    public HashSet<(int Node, long End)> Cleaned { get; } = [];
+
     public long StartOffset { get; set; }
 
     public long CommittedEnd { get; private set; }
@@ -89,6 +95,26 @@ internal sealed class SimulatedPartition(Timeline timeline, string topic, int nu
         }
 
         return epoch == fencedBelow;
+    }
+
+    /// <summary>Removes the finished batches from a replica, if that knows the epoch of the stored progress.</summary>
+    public void Clean(int node, int epoch, FinishedRecordsReader read)
+    {
+        if (epoch != fencedBelow)
+        {
+            return;
+        }
+
+        var finished = read(ReadProgress(), epoch);
+        var candidates = Batches.Where(batch => batch.End > progressStart && batch.End <= Math.Min(finished.End, CommittedEnd));
+        foreach (var (end, bytes) in candidates.Where(batch => !Cleaned.Contains((node, batch.End))))
+        {
+            var messages = MessageDecoder.Decode(bytes, 0, "");
+            if (messages.TrueForAll(one => finished.Contains(one.Facts.Offset, Encoding.ASCII.GetBytes($"{one.Facts.Priority}"))))
+            {
+                Cleaned.Add((node, end));
+            }
+        }
     }
 
     public ShareProgressState ReadProgress()

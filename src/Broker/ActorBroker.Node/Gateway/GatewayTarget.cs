@@ -15,6 +15,8 @@ internal sealed record GatewayTarget(Broker Broker, ListenerHost Host, PeerTunne
 {
     public NodeShares? Shares { get; init; }
 
+    public QueueLogCleaner? QueueCleaner { get; init; }
+
     public required TimeProvider Clock { get; init; }
 
     public bool DiskIgnoresCase { get; init; }

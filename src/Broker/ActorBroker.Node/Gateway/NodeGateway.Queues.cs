@@ -4,7 +4,7 @@ using ActorBroker.Replicas.Partitions;
 
 namespace ActorBroker.Node.Gateway;
 
-internal sealed partial class NodeGateway : IQueueGateway, IPeerProbe
+internal sealed partial class NodeGateway : IQueueGateway, IQueueCleaner, IPeerProbe
 {
     public bool MayBeFenced => options.Cluster.IsClustered && current()?.Broker.Cluster.MayBeReplaced != false;
 
@@ -17,6 +17,9 @@ internal sealed partial class NodeGateway : IQueueGateway, IPeerProbe
         FindFirstPartition(topic) is { IsServing: true } partition ? (true, partition.LogEndOffset > partition.LogStartOffset)
         : Image?.FindTopic(topic) is null ? null
         : (false, false);
+
+    public Task CleanAsync(Func<string, FinishedRecordsReader?> readerOf, CancellationToken cancellation) =>
+        current()?.QueueCleaner?.CleanAsync(readerOf, cancellation) ?? Task.CompletedTask;
 
     public bool IsTopicNameTaken(string name) => Image?.Topics.Keys.Any(topic => TopicNamesCollide(topic, name)) ?? true;
 

@@ -28,6 +28,8 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
 
     public long EndOffset => partition.LogEndOffset.Value;
 
+    public long SizeBytes => partition.Log?.View.SizeInBytes ?? 0;
+
     public string? UnsafeSettings => partition.Config switch
     {
         { CleanupPolicy: not CleanupPolicy.Delete } => "cleanup.policy is not delete",

@@ -42,6 +42,9 @@ internal interface ILeaderLog : IDisposable
 
     long EndOffset { get; }
 
+    /// <summary>Gets the size of the log on disk.</summary>
+    long SizeBytes { get; }
+
     /// <summary>Returns an offset of this leader's log as a position that a later leader can validate.</summary>
     LogPosition PositionAt(long offset);
 

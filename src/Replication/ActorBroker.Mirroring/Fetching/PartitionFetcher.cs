@@ -321,7 +321,8 @@ internal sealed partial class PartitionFetcher(MirroringContext context, TopicId
             return false;
         }
 
-        if (missed is null || (missed.OpenFrom is null && assignment.State.MissedFrom is not null))
+        // A queue's cleaner removes only finished messages, and no marker.
+        if (missed is null || assignment.IsQueue || (missed.OpenFrom is null && assignment.State.MissedFrom is not null))
         {
             return true;
         }

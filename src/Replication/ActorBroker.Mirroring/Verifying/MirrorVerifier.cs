@@ -1,9 +1,11 @@
 using ActorBroker.Client;
 using ActorBroker.Mirroring.Source;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
 using ClusterLink = ActorBroker.Metadata.ClusterLink;
+using ConfigResource = ActorBroker.Metadata.ConfigResource;
 using MirrorState = ActorBroker.Metadata.MirrorState;
 using MirrorTopic = ActorBroker.Metadata.MirrorTopic;
 
@@ -93,14 +95,18 @@ internal sealed class MirrorVerifier(MirroringContext context)
         }
 
         var started = context.Time.GetTimestamp();
+        var (image, topic) = (context.Cluster.Image, partition.Id.Topic);
+        var owner = Metadata.TopicOwners.OwnerOf(image, topic);
+        var hasGaps = partition.Config.IsCompacted
+            || QueueTopicRules.IsPurged(owner, mirror.SourceName, image.ConfigOf(ConfigResource.Topic(topic)));
         var comparison = new LogComparison(
-            ReadSourceAsync, at => ReadMirrorAsync(partition, at, cancellation), partition.Config.IsCompacted);
+            ReadSourceAsync, at => ReadMirrorAsync(partition, at, cancellation), hasGaps);
         return await comparison.RunAsync(range.From, range.End, sourceEnd, () => context.Time.GetElapsedTime(started) > CallDuration)
             .ConfigureAwait(false);
 
         async Task<VerifiedChunk> ReadSourceAsync(long offset)
         {
-            var chunk = await AtSourceAsync(link, source.ReadAsync(offset, partition.Config.IsCompacted)).ConfigureAwait(false);
+            var chunk = await AtSourceAsync(link, source.ReadAsync(offset, hasGaps)).ConfigureAwait(false);
             var seconds = rate > 0 ? Math.Min(CallDuration.TotalSeconds, (double)chunk.Batches.Length / rate) : 0;
             await Task.Delay(TimeSpan.FromSeconds(seconds), context.Time, cancellation).ConfigureAwait(false);
             return chunk;

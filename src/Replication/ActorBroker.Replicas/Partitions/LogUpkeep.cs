@@ -117,7 +117,9 @@ internal sealed class LogUpkeep(ReplicaContext replica, ReplicaTiering tiering)
 
             leader?.OnTombstonesRemoved(job.TombstonesRemovedBelow);
             var result = replica.Log.CompleteCompaction(job);
-            if (result is { } done)
+
+            // A queue's jobs have no estimate, and are as frequent as its segments.
+            if (result is { } done && job.Estimate.DirtyBytes > 0)
             {
                 ReplicaTrace.Compacted(replica.Logger, replica.Partition.Id, done.EndOffset, done.BytesBefore, done.BytesAfter, done.RecordsDropped);
             }

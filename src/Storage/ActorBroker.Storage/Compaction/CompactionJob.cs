@@ -44,7 +44,7 @@ public sealed class CompactionJob
     internal int MaxRecordBytes { get; }
 
     /// <summary>Gets an offset in the segment whose damage made the job fail; null if it met none.</summary>
-    internal Offset? DamagedOffset { get; private set; }
+    internal Offset? DamagedOffset { get; set; }
 
     internal CompactionResult Result { get; private set; }
 
@@ -62,6 +62,12 @@ public sealed class CompactionJob
             // lost: it has to be on disk before the first gap is.
             log.Flush();
             log.Directory.CheckpointRecoveryPoints?.Invoke();
+            if (limits.Finished is { } finished)
+            {
+                Result = new QueueCompaction(this, view, finished, producers, limits, nowMs).Run(cancellation);
+                return;
+            }
+
             CheckHeaders();
             using var map = new OffsetMap(limits.OffsetMapBytes, Estimate.EndOffset - Estimate.FirstDirtyOffset);
             var end = BuildMap(map, cancellation);
@@ -255,7 +261,7 @@ public sealed class CompactionJob
         return trail;
     }
 
-    private bool TryView(SequentialBatchReader reader, out RecordBatchView batch)
+    internal bool TryView(SequentialBatchReader reader, out RecordBatchView batch)
     {
         batch = default;
         if (reader.Header.Magic != RecordBatch.CurrentMagic)
@@ -273,7 +279,7 @@ public sealed class CompactionJob
         return true;
     }
 
-    private void ThrowIf(RecordsProblem problem, SequentialBatchReader reader)
+    internal void ThrowIf(RecordsProblem problem, SequentialBatchReader reader)
     {
         if (problem != RecordsProblem.None)
         {
@@ -293,7 +299,7 @@ public sealed class CompactionJob
         }
     }
 
-    private void ThrowIfBroken(SequentialBatchReader reader, Segment segment)
+    internal void ThrowIfBroken(SequentialBatchReader reader, Segment segment)
     {
         if (reader.Problem is not null)
         {

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Services;
 using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Storage.Compaction;
@@ -30,6 +31,9 @@ public sealed record CompactionLimits
 
     /// <summary>Gets the offset from which records must stay as they are.</summary>
     internal long Below { get; init; } = long.MaxValue;
+
+    /// <summary>Gets the messages to remove from a queue's log; null to compact by key.</summary>
+    internal IFinishedRecords? Finished { get; init; }
 }
 
 /// <summary>What a compaction did.</summary>

@@ -87,8 +87,8 @@ internal sealed class LogCompaction(
             return null;
         }
 
-        var estimate = Estimate(log.Config, nowMs, limits.Below);
-        if (estimate.DirtyBytes == 0)
+        var estimate = limits.Finished is null ? Estimate(log.Config, nowMs, limits.Below) : default;
+        if (limits.Finished is { } finished ? !QueueCompaction.IsWanted(published.View, finished, nowMs) : estimate.DirtyBytes == 0)
         {
             return null;
         }

@@ -62,6 +62,9 @@ internal sealed class Segment
     /// <summary>When the segment was last written, milliseconds since 1970; ages segments whose records have no timestamp.</summary>
     public long LastWriteMs { get; set; }
 
+    /// <summary>Gets or sets a queue's progress in this segment when its cleaner last read it, and the time of that.</summary>
+    public (long Progress, long AtMs) LastCleaning { get; set; }
+
     /// <summary>When the segment was made (of one found at start: last written), milliseconds since 1970.</summary>
     public long CreatedMs { get; set; }
 
