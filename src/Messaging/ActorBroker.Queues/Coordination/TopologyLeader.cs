@@ -131,6 +131,7 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
                 .Any(other => other != name && gateway.TopicNamesCollide(other, name)))
         {
             HasRestoredTopic = HasRestoredTopic,
+            PolicyTimeMs = context.ServicesVersion >= 1 ? context.Time.GetUtcNow().ToUnixTimeMilliseconds() : null,
         };
         foreach (var request in batch)
         {

@@ -66,6 +66,9 @@ internal sealed record QueueDefinition(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasConsumed { get; init; }
 
+    /// <summary>Gets the message TTLs that policies have replaced, oldest first; null if there are none.</summary>
+    public EarlierTtl[]? EarlierTtls { get; init; }
+
     [JsonIgnore]
     public bool IsQuorum => Arguments[QueueArguments.Type] is "quorum";
 

@@ -24,6 +24,9 @@ internal sealed record QueueSettings
 
     public long? MessageTtlMs { get; init; }
 
+    /// <summary>Gets the message TTLs that policies have replaced, oldest first.</summary>
+    public EarlierTtl[] EarlierTtls { get; init; } = [];
+
     /// <summary>Gets the time after which an unused queue is deleted.</summary>
     public long? ExpiresMs { get; init; }
 
@@ -56,6 +59,7 @@ internal sealed record QueueSettings
             MaxPriority = (byte)(FieldTable.AsInteger(arguments[QueueArguments.MaxPriority]) ?? 0),
             HasSingleActiveConsumer = arguments[SingleActiveConsumer] is true,
             MessageTtlMs = Integers(MessageTtl).Min(),
+            EarlierTtls = queue.EarlierTtls ?? [],
             ExpiresMs = Integers(Expires).Min(),
             MaxLength = Integers(QueueArguments.MaxLength).Min(),
             MaxLengthBytes = Integers(QueueArguments.MaxLengthBytes).Min(),
@@ -76,5 +80,19 @@ internal sealed record QueueSettings
 
         IEnumerable<long?> Integers(string name) =>
             Policies.ValuesOf(name, queue, policy).Select(FieldTable.AsInteger).Where(static number => number is not null);
+    }
+
+    /// <summary>Returns the queue's TTL for a message that arrived at a time.</summary>
+    public long? MessageTtlAt(long enqueuedMs)
+    {
+        foreach (var (untilMs, ttlMs) in EarlierTtls)
+        {
+            if (enqueuedMs <= untilMs)
+            {
+                return ttlMs;
+            }
+        }
+
+        return MessageTtlMs;
     }
 }

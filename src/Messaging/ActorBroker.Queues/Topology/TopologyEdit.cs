@@ -19,11 +19,24 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
     /// <summary>Gets a check for whether the existing topic with a new queue's name was restored for that queue.</summary>
     public Func<QueueDefinition, bool> HasRestoredTopic { get; init; } = static _ => false;
 
+    /// <summary>Gets the time from which a changed policy's TTL applies; null below services.version 1, where it applies to all.</summary>
+    public long? PolicyTimeMs { get; init; }
+
     /// <summary>Gets the records, with null for a tombstone.</summary>
     public List<(string Key, Definition? Value)> Records { get; } = [];
 
     /// <exception cref="QueueException">The change is rejected, and the edit is unchanged.</exception>
     public void Apply(TopologyChange change)
+    {
+        var before = State;
+        Decide(change);
+        if (change.Definition is PolicyDefinition policy && PolicyTimeMs is { } nowMs)
+        {
+            TtlHistory.Record(before, State, policy.Name.VirtualHost, nowMs).ToList().ForEach(Put);
+        }
+    }
+
+    private void Decide(TopologyChange change)
     {
         if (change.IsDeletion)
         {
