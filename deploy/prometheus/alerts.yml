@@ -186,7 +186,7 @@ groups:
         expr: actorbroker_queues_transient_bytes / actorbroker_queues_transient_limit_bytes > 0.8
         for: 2m
         labels: { severity: warning }
-        annotations: { summary: "Transient queues will soon block their publishers: consume them, or raise queues.max-transient-memory" }
+        annotations: { summary: "Transient queues will soon spill to disk: consume them, or raise queues.max-transient-memory" }
 
       - alert: MqttDropsMessages
         expr: >-

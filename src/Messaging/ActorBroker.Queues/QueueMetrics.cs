@@ -46,7 +46,8 @@ internal sealed class QueueMetrics(QueueService service)
         Gauge("delayed", () => service.Hosts.Active.Where(static one => IsDelay(one.Queue))
             .Sum(static one => one.Stats.Ready + one.Stats.PendingDeadLetters),
             "Messages that wait for their delay to end");
-        Gauge("transient.bytes", () => service.Shared.TransientBytes, "Memory used by the messages of transient queues");
+        Gauge("transient.bytes", () => service.Shared.Transients.MemoryBytes, "Memory used by the messages of transient queues");
+        Gauge("transient.disk.bytes", () => service.Shared.Transients.DiskBytes, "Disk space used by the messages of transient queues");
         Gauge("transient.limit.bytes", () => service.Shared.Options.MaxTransientBytes, "The value of queues.max-transient-memory");
 
         QueueGauge("ready", static stats => stats.Ready, "Messages that wait for a consumer, by queue");

@@ -76,6 +76,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         (Leader, HubLeaders) = (new(context, Topology, Peers), new(context));
         Shared = new(context, Topology, new(new(context, Topology, Peers), new(context), new(context, Peers)), logger);
         (Feeds, ShareGroups, Hosts) = (new(Shared), new(Shared), new(Shared, Home));
+        Shared.Transients.DeleteLeftovers();
         new QueueMetrics(this).Register();
         context.ReportProblems("orphans", () => QueueJanitor.FindOrphans(this));
         context.ReportProblems("feeds", () => Feeds.Problems);
@@ -137,6 +138,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
             Outlets.Queues.RemoveDeleted();
             await Task.WhenAll(Hosts.StopAsync(), Feeds.Stopped).WaitAsync(TimeSpan.FromSeconds(2), Context.Time)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Shared.Transients.DeleteLeftovers();
             Topology.Dispose();
         }
     }
@@ -191,6 +193,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
     {
         var janitor = new QueueJanitor(this);
         var refreshing = Task.CompletedTask;
+        var cleaning = Task.CompletedTask;
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(TickMs), Context.Time);
         for (var tick = 0L; await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false); tick++)
         {
@@ -203,6 +206,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
             ShareGroups.Maintain();
             if (tick % TicksInSweep == 1)
             {
+                cleaning = cleaning.IsCompleted ? FinishedMessages.CleanAsync(Shared) : cleaning;
                 Outlets.Queues.RemoveDeleted();
                 Hosts.Maintain();
                 Clients.DisconnectFromDeletedHosts(() => Topology.State);

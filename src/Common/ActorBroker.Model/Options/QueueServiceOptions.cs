@@ -31,13 +31,19 @@ internal sealed record QueueServiceOptions
     [NodeSetting("max-unacknowledged", Min = 1, Max = 1_000_000)]
     public int MaxUnacknowledged { get; init; } = 100_000;
 
-    /// <summary>The number of a durable queue's oldest ready messages that are ordered by priority. Each uses about 100 bytes.</summary>
+    /// <summary>
+    /// The number of gaps that higher priorities can leave in a durable queue's backlog, and that backups and cluster links still copy.
+    /// </summary>
     [NodeSetting("priority-window", Min = 1, Max = 1_000_000)]
     public int PriorityWindow { get; init; } = 50_000;
 
-    /// <summary>The memory for the messages of a node's transient queues. At the limit, their publishers are blocked.</summary>
+    /// <summary>The memory for the messages of a node's transient queues. Further messages are written to disk.</summary>
     [NodeSetting("max-transient-memory", Min = 1024)]
     public long MaxTransientBytes { get; init; } = 512L << 20;
+
+    /// <summary>The disk space for the messages of a node's transient queues. At the limit, their publishers are blocked.</summary>
+    [NodeSetting("max-transient-disk")]
+    public long MaxTransientDiskBytes { get; init; } = 64L << 30;
 
     /// <summary>How long a publish or another operation is retried while its queue has no reachable leader.</summary>
     [NodeSetting("request-timeout", Min = 1000, Max = 3_600_000)]

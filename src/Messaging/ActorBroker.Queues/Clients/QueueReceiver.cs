@@ -201,11 +201,9 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
     private async Task EndAsync(bool releases)
     {
         Task<PeerReply> call;
-        bool awaitsLeader;
         lock (client.Gate)
         {
             traits = null;
-            awaitsLeader = releases && client.Ledger.HasPending;
             if (releases)
             {
                 client.Release(id);
@@ -220,7 +218,8 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
             client.SetConsumer(id, null);
         }
 
-        if (reply.Error is not null && awaitsLeader)
+        // The next leader learns of the end from the claim.
+        if (reply.Error is not null && releases && Queue is { Topic: not null, Kind.KeepsConsumedMessages: false })
         {
             await client.ConfirmAsync().ConfigureAwait(false);
         }

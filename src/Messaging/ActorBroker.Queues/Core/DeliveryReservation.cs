@@ -9,6 +9,9 @@ internal sealed class DeliveryReservation(QueueProgress progress, QueueWindow wi
 {
     private const int MaxCount = 8192;
 
+    /// <summary>The number of seen messages that are stored one by one. Further ones flag their predecessors too.</summary>
+    private const int MaxSeen = 1024;
+
     private long requested;
     private long reserved;
     private long used;
@@ -17,6 +20,9 @@ internal sealed class DeliveryReservation(QueueProgress progress, QueueWindow wi
 
     /// <summary>Gets the recent settlements and requests, each of which makes room for a delivery.</summary>
     public RecentCount Turnover { get; } = new();
+
+    /// <inheritdoc cref="QueueCheckpoint.Seen"/>
+    public HashSet<long> Seen { get; } = [.. progress.Inherited?.Seen ?? []];
 
     public long NextChangeMs => progress.StoresCheckpoints ? Math.Min(Turnover.NextChangeMs, Deaths.NextChangeMs) : long.MaxValue;
 
@@ -33,7 +39,8 @@ internal sealed class DeliveryReservation(QueueProgress progress, QueueWindow wi
     /// <summary>Returns whether a message may expire or overflow now. If not, a write is requested that will allow it.</summary>
     public bool MayDeadLetter(QueueEntry entry) => MayLeave(entry, window.LevelOf(entry.Priority).DeadLetters);
 
-    public bool IsFlagged(QueueEntry entry) => entry.Offset < Math.Max(progress.UncertainEnd, window.LevelOf(entry.Priority).FlaggedEnd);
+    public bool IsFlagged(QueueEntry entry) => entry.Returns > 0 || Seen.Contains(entry.Offset)
+        || entry.Offset < Math.Max(progress.UncertainEnd, window.LevelOf(entry.Priority).FlaggedEnd);
 
     public void OnDelivered(QueueEntry entry)
     {
@@ -44,9 +51,20 @@ internal sealed class DeliveryReservation(QueueProgress progress, QueueWindow wi
     /// <summary>Stores that a consumer has seen a message, which its client will no longer claim.</summary>
     public void OnReturned(QueueEntry entry)
     {
-        var level = window.LevelOf(entry.Priority);
-        level.FlaggedEnd = Math.Max(level.FlaggedEnd, entry.Offset + 1);
         progress.MarkChanged();
+        if (IsFlagged(entry))
+        {
+            return;
+        }
+
+        if (Seen.Count < MaxSeen)
+        {
+            Seen.Add(entry.Offset);
+        }
+        else
+        {
+            window.LevelOf(entry.Priority).FlaggedEnd = entry.Offset + 1;
+        }
     }
 
     public void OnDeadLettered(QueueEntry entry, DeathReason reason)
@@ -105,6 +123,8 @@ internal sealed class DeliveryReservation(QueueProgress progress, QueueWindow wi
     /// <param name="due">The ready messages that must be dead-lettered.</param>
     public void BeginWrite(IEnumerable<QueueEntry> due, bool isQuorum)
     {
+        var start = window.StartOffset;
+        Seen.RemoveWhere(offset => offset < start);
         reserved = Demand;
         reservedDeadLetters = isClosed ? 0 : Math.Min(MaxCount, Deaths.Expected);
         (used, requested) = (0, 0);

@@ -35,6 +35,18 @@ internal sealed record QueueCheckpoint
     /// <summary>Gets the messages that consumers have given up, and that have not reached the dead-letter exchange.</summary>
     public KeyValuePair<long, DeathReason>[] Rejected { get; init; } = [];
 
+    /// <inheritdoc cref="ReadyEntries.Returns"/>
+    public KeyValuePair<long, long>[] Returns { get; init; } = [];
+
+    /// <inheritdoc cref="ReadyEntries.Rotation"/>
+    public int Rotation { get; init; }
+
+    /// <summary>Gets the messages that were returned without raising their delivery counts, and must be flagged.</summary>
+    public long[] Seen { get; init; } = [];
+
+    /// <summary>Gets the rejected and the returned messages.</summary>
+    public IEnumerable<long> Offsets => Rejected.Select(static one => one.Key).Concat(Returns.Select(static one => one.Key));
+
     /// <exception cref="IOException">The checkpoint is incomplete, or has an unknown version.</exception>
     public static QueueCheckpoint Decode(byte[] bytes)
     {
@@ -51,8 +63,11 @@ internal sealed record QueueCheckpoint
             UncertainEnd = Number(),
             RangesEnd = Number(),
             Clients = List(() => KeyValuePair.Create(new Guid(reader.ReadBytes(16), bigEndian: true), (int)Number())),
-            Levels = List(() => new LevelCheckpoint((int)Number(), Number(), Number(), Number(), Number(), Offsets())),
+            Levels = List(() => new LevelCheckpoint((int)Number(), Number(), Number(), Number(), Number(), Deltas())),
             Rejected = List(() => KeyValuePair.Create(Number(), (DeathReason)Number())),
+            Rotation = (int)Number(),
+            Returns = List(() => KeyValuePair.Create(Number(), Number())),
+            Seen = List(Number),
         };
 
         long Number() => reader.Read7BitEncodedInt64();
@@ -61,7 +76,7 @@ internal sealed record QueueCheckpoint
             ? [.. Enumerable.Range(0, (int)count).Select(_ => read())]
             : throw new IOException("its checkpoint has a list with an invalid length");
 
-        long[] Offsets()
+        long[] Deltas()
         {
             var offset = 0L;
             return List(() => offset += Number());
@@ -97,6 +112,13 @@ internal sealed record QueueCheckpoint
             Write(offset, (long)reason);
         }
 
+        Write(Rotation, Returns.Length);
+        foreach (var (offset, behind) in Returns)
+        {
+            Write(offset, behind);
+        }
+
+        Write([Seen.Length, .. Seen]);
         return bytes.ToArray();
 
         void Write(params ReadOnlySpan<long> numbers)
@@ -123,5 +145,7 @@ internal sealed record QueueCheckpoint
             level.Level, Math.Min(level.ReservedEnd, end), Math.Min(level.FlaggedEnd, end), Math.Min(level.DeadLetteredEnd, end),
             Math.Min(level.FinishedEnd, end), Array.FindAll(level.Open, offset => offset < end))),
         Rejected = Array.FindAll(Rejected, one => one.Key < end),
+        Returns = Array.FindAll(Returns, one => one.Key < end),
+        Seen = Array.FindAll(Seen, offset => offset < end),
     };
 }

@@ -28,6 +28,9 @@ internal sealed class QueueCore : IProgressSource
     /// <summary>The number of unsent dead letters at which expiry and length limits wait.</summary>
     private const int MaxDying = 4096;
 
+    /// <summary>The number of returned messages whose order a checkpoint has. The others get their original places.</summary>
+    private const int MaxStoredReturns = 1024;
+
     private readonly QueueProgress? progress;
     private readonly int maxHeld;
     private readonly ReadyEntries ready;
@@ -48,7 +51,7 @@ internal sealed class QueueCore : IProgressSource
         this.progress = progress;
         this.maxHeld = maxHeld;
         Settings = settings;
-        ready = new(settings.IsQuorum, settings.MaxPriority);
+        ready = new(settings.IsQuorum, settings.MaxPriority) { Rotation = progress?.Inherited?.Rotation ?? 0 };
         consumers = new(settings.HasSingleActiveConsumer, settings.IsQuorum);
         Window = new(ready, startOffset, progress, priorityWindow);
         Reservation = progress is null ? null : new(progress, Window, ready, consumers);
@@ -152,7 +155,27 @@ internal sealed class QueueCore : IProgressSource
         holders.Remove(id);
     }
 
-    /// <summary>Takes ready entries that clients claim. The caller must hold, settle or reject each of them.</summary>
+    /// <summary>Restores the previous leader's returns and rejections, once their entries are loaded.</summary>
+    public void Inherit(QueueCheckpoint checkpoint)
+    {
+        var offsets = checkpoint.Offsets.ToHashSet();
+        var entries = ready.Remove(entry => offsets.Contains(entry.Offset));
+        foreach (var (offset, reason) in checkpoint.Rejected.Where(one => entries.ContainsKey(one.Key)))
+        {
+            entries[offset].MayBeDeadLettered = true;
+            Reservation!.OnDelivered(entries[offset]);
+            Reject(entries[offset], reason);
+        }
+
+        foreach (var (offset, behind) in checkpoint.Returns.Where(one => entries.ContainsKey(one.Key)))
+        {
+            entries[offset].IsRedelivered = true;
+            Reservation!.OnDelivered(entries[offset]);
+            ready.Return(entries[offset], behind);
+        }
+    }
+
+    /// <summary>Takes ready entries that clients claim. The caller must hold or settle each of them.</summary>
     public Dictionary<long, QueueEntry> TakeClaimed(Func<QueueEntry, bool> isClaimed)
     {
         var taken = ready.Remove(isClaimed);
@@ -193,7 +216,6 @@ internal sealed class QueueCore : IProgressSource
     /// <summary>Settles an entry that is neither ready nor held.</summary>
     public void Settle(QueueEntry entry, Settlement settlement)
     {
-        entry.Returns += settlement == Settlement.Requeue ? 1 : 0;
         switch (settlement)
         {
             case Settlement.Acknowledge:
@@ -206,25 +228,28 @@ internal sealed class QueueCore : IProgressSource
             case Settlement.Reject:
                 Reject(entry, DeathReason.Rejected);
                 break;
-            case Settlement.Requeue when entry.Returns > Settings.DeliveryLimit:
+            case Settlement.Requeue when entry.Returns >= Settings.DeliveryLimit:
                 Reject(entry, DeathReason.DeliveryLimit);
+                entry.Returns++;
                 break;
             default:
-                entry.IsRedelivered = true;
-                entry.MayBeDeadLettered = false;
-                Reservation?.OnReturned(entry);
                 if (settlement == Settlement.Requeue)
                 {
+                    entry.Returns++;
                     progress?.Return(entry);
                 }
 
-                ready.Return(entry);
+                entry.IsRedelivered = true;
+                entry.MayBeDeadLettered = false;
+                Reservation?.OnReturned(entry);
+                var goesBack = settlement == Settlement.Requeue && Settings is { IsQuorum: true, DeliveryLimit: null };
+                ready.Return(entry, goesBack ? CountedEnd : 0);
                 break;
         }
     }
 
     /// <summary>Dead-letters or drops an entry that a consumer has given up.</summary>
-    public void Reject(QueueEntry entry, DeathReason reason)
+    private void Reject(QueueEntry entry, DeathReason reason)
     {
         if (Reservation is not null && Settings.DeadLetterExchange is not null)
         {
@@ -314,6 +339,7 @@ internal sealed class QueueCore : IProgressSource
     {
         Window.Finish(entry);
         rejected.Remove(entry.Offset);
+        Reservation?.Seen.Remove(entry.Offset);
     }
 
     /// <summary>Drops an entry's message from memory if the log has it.</summary>
@@ -336,8 +362,14 @@ internal sealed class QueueCore : IProgressSource
 
         var finishedCount = CountedEnd - StartOffset - Window.EntryCount - Window.TailCount;
         Invariant.Check(finishedCount >= 0);
-        return progress.BeginWrite(
-            StartOffset, int.CreateSaturating(finishedCount), Window.BeginWrite() with { Rejected = [.. rejected.Take(MaxDying)] });
+        var checkpoint = Window.BeginWrite() with
+        {
+            Rejected = [.. rejected.Take(MaxDying)],
+            Returns = [.. ready.Returns.Take(MaxStoredReturns)],
+            Rotation = ready.Rotation,
+            Seen = [.. Reservation!.Seen],
+        };
+        return progress.BeginWrite(StartOffset, int.CreateSaturating(finishedCount), checkpoint);
     }
 
     /// <summary>Releases the memory that an idle queue does not need.</summary>
@@ -357,8 +389,9 @@ internal sealed class QueueCore : IProgressSource
         }
     }
 
-    private long ExpiryOf(QueueEntry entry) =>
-        IsExpirySuspended ? long.MaxValue : Math.Min(entry.ExpiresMs, entry.EnqueuedMs + Settings.MessageTtlMs ?? long.MaxValue);
+    private long ExpiryOf(QueueEntry entry) => IsExpirySuspended
+        ? long.MaxValue
+        : Math.Min(entry.ExpiresMs, entry.EnqueuedMs + Settings.MessageTtlAt(entry.EnqueuedMs) ?? long.MaxValue);
 
     private bool IsDue(QueueEntry head, long nowMs) =>
         ExpiryOf(head) <= nowMs || (Settings.Overflow == OverflowMode.DropHead && WouldOverflow(0, 0));

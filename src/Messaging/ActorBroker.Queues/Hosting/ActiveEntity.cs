@@ -47,8 +47,8 @@ internal sealed class ActiveEntity : IActiveQueue
         store = new(queue.Bus!, Math.Max(stored.StartOffset, log.StartOffset), progress, limits, usedMs);
         core = new(store, consumers, limits.MaxLocks, Random.Shared);
         var reader = new EntityLog(queue, log, store);
-        parts = new(store, core, reader, new(mailbox, log, reader, store), new(services, mailbox, log, store, progress),
-            new(services, mailbox, queue.Id, store, core, reader));
+        parts = new(store, core, reader, new(services.Appends, mailbox, log, reader, store),
+            new(services, mailbox, log, store, progress), new(services, mailbox, queue.Id, store, core, reader));
         (changes, queries) = (new(services, mailbox, parts), new(parts));
         (consumers.Core, consumers.Queries, consumers.Changes) = (core, queries, changes);
         claims = new(services, mailbox, queue.Id, log, progress, new EntityClaims(services, store, consumers, Receive));

@@ -32,7 +32,7 @@ internal sealed partial class ActiveQueue : IClaimTarget
 
     bool IClaimTarget.Prepare(long end)
     {
-        core.Window.ClaimedEnd = Math.Min(Math.Max(end, consumers.RejectedEnd), durable?.Log.StableOffset ?? 0);
+        core.Window.ClaimedEnd = Math.Min(Math.Max(end, consumers.InheritedEnd), durable?.Log.StableOffset ?? 0);
         if (core.Window.HasLoadedClaims)
         {
             return true;
@@ -147,6 +147,11 @@ internal sealed partial class ActiveQueue : IClaimTarget
             {
                 consumers.Release(request.Holder);
             }
+        }
+
+        if (!consumers.HasHolders(channel) && !waiting.Exists(one => one.Channel == channel && one.Request is GetMessages))
+        {
+            claims.Dismiss(channel.Client.Id);
         }
 
         if (before > 0 && core.ConsumerCount == 0)

@@ -29,6 +29,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
     private readonly ExpiryGate expiry;
     private readonly DurableParts? durable;
     private readonly DeliveryHandler deliver;
+    private readonly SpillLog? spill;
     private readonly QueueBacklog backlog;
     private readonly QueueConsumers consumers;
     private readonly ClaimGate claims;
@@ -41,7 +42,6 @@ internal sealed partial class ActiveQueue : IActiveQueue
     private long usedMs;
     private long abandonedMs = long.MaxValue;
     private long overdueMs = long.MaxValue;
-    private long reportedBytes;
 
     /// <param name="log">Null for a transient queue.</param>
     public ActiveQueue(HostServices services, QueueMailbox mailbox, QueueDefinition queue, ILeaderLog? log, ShareProgressState? stored)
@@ -52,13 +52,15 @@ internal sealed partial class ActiveQueue : IActiveQueue
         var start = log is null ? 0 : Math.Max(stored!.StartOffset, log.StartOffset);
         core = new(FindSettings(), start, progress, options.MaxUnacknowledged, options.PriorityWindow);
         durable = log is null ? null : new(log, progress!, new(services, mailbox, log, core, progress!));
-        backlog = new(queue, log is null ? null! : log.Read, core);
+        spill = log is null ? new(services.Transients, queue.Id, core.Window) : null;
+        core.Window.Evicted = log is null ? services.Transients.Remove : null;
+        backlog = new(queue, log is null ? (from, _, out next) => spill!.Read(from, out next) : log.Read, core);
         consumers = new(queue, core, progress);
         claims = new(services, mailbox, queue.Id, log, progress, this);
         unorderedEnd = log is not null && (core.Settings.MaxPriority > 0 || core.Window.Levels.Length > 1) ? log.StableOffset : 0;
         intake = durable is null
-            ? new MemoryIntake(services, mailbox, core, OnOverflowed)
-            : new LogIntake(mailbox, core, OnOverflowed, durable.Log, backlog);
+            ? new MemoryIntake(services, mailbox, core, OnOverflowed, spill!)
+            : new LogIntake(services.Appends, mailbox, core, OnOverflowed, durable.Log, backlog);
     }
 
     /// <summary>Gets whether the queue must be deleted, and accepts no more requests.</summary>
@@ -106,7 +108,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
         }
 
         Pump(nowMs, ref reads);
-        for (ReportMemory(); intake.Advance(nowMs); ReportMemory())
+        while (intake.Advance(nowMs))
         {
             Pump(nowMs, ref reads);
         }
@@ -136,7 +138,6 @@ internal sealed partial class ActiveQueue : IActiveQueue
         core.Reservation?.Review(nowMs);
         mailbox.WakeAt(core.Reservation?.NextChangeMs ?? long.MaxValue, nowMs);
         durable?.Writer.EndTurn(nowMs);
-        ReportMemory();
 
         // A head that has already expired waits for a write or a load, which brings its own turn.
         mailbox.WakeAt(Math.Min(endMs, core.NextExpiryMs > nowMs ? core.NextExpiryMs : long.MaxValue), nowMs);
@@ -147,6 +148,11 @@ internal sealed partial class ActiveQueue : IActiveQueue
     public void Maintain(bool isIdle)
     {
         durable?.Writer.Trim(services.NowMs);
+        if (spill is { IsEmpty: false })
+        {
+            spill.Free();
+        }
+
         if (isIdle)
         {
             core.TrimExcess();
@@ -161,7 +167,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
 
     public Task CloseAsync()
     {
-        ReportMemory(0);
+        intake.Close();
         if (IsRetired || durable is null || claims.IsRecovering)
         {
             return Task.CompletedTask;
@@ -248,18 +254,8 @@ internal sealed partial class ActiveQueue : IActiveQueue
     {
         var state = services.Topology.State;
         policies = state.AllPolicies;
-        return DelayLevels.LevelOf(queue) is null ? state.SettingsOf(queue) : DelayLevels.Settings;
-    }
-
-    private void ReportMemory() => ReportMemory(durable is null ? core.Window.MemoryBytes : 0);
-
-    private void ReportMemory(long bytes)
-    {
-        if (bytes != reportedBytes)
-        {
-            services.AddTransientBytes(bytes - reportedBytes);
-            reportedBytes = bytes;
-        }
+        var latest = state.Contains(queue) ? state.Queues[queue.Name] : queue;
+        return DelayLevels.LevelOf(queue) is null ? state.SettingsOf(latest) : DelayLevels.Settings;
     }
 
     private sealed record DurableParts(ILeaderLog Log, QueueProgress Progress, ProgressWriter Writer)

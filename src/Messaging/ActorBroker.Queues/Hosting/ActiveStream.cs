@@ -29,7 +29,7 @@ internal sealed class ActiveStream : IActiveQueue
         // The intake needs only the counters and the absent limits of a core. No append reaches this one's start.
         var core = new QueueCore(new(), long.MaxValue, null, 0, 0);
         (counters, retention) = (core.Counters, new(services, mailbox, stream));
-        intake = new(mailbox, core, static _ => { }, log, new(stream, log.Read, core));
+        intake = new(services.Appends, mailbox, core, static _ => { }, log, new(stream, log.Read, core));
     }
 
     public bool IsRetired { get; private set; }
@@ -122,7 +122,11 @@ internal sealed class ActiveStream : IActiveQueue
         }
     }
 
-    public Task CloseAsync() => Task.CompletedTask;
+    public Task CloseAsync()
+    {
+        intake.Close();
+        return Task.CompletedTask;
+    }
 
     private StreamCursor? Find(HostChannel channel, Guid holder) =>
         cursors.GetValueOrDefault(holder) is { } cursor && cursor.Channel == channel ? cursor : null;

@@ -164,7 +164,8 @@ internal sealed class ClaimGate(
         progress?.AddClient(channel.Client.Id, channel.Client.Node);
     }
 
-    private void Dismiss(Guid client)
+    /// <summary>Ends the wait of later leaders for a client that has no consumers or messages.</summary>
+    public void Dismiss(Guid client)
     {
         enrolled.Remove(client);
         progress?.RemoveClient(client);
@@ -172,6 +173,12 @@ internal sealed class ClaimGate(
 
     private ClientClaim Validate(HostChannel channel, ClaimDeliveries claim)
     {
+        if (claim.Position is { } known && log?.PositionAt(0) is { } own
+            && known.TopicId == own.TopicId && known.LeaderEpoch > own.LeaderEpoch)
+        {
+            throw new IOException($"node {claim.Node} has already used the leader of epoch {known.LeaderEpoch}");
+        }
+
         var end = log is null ? long.MaxValue : claim.Position is { } position ? log.Validate(position with { Offset = log.EndOffset }) : 0;
         return new(channel, claim, IsOnTime(claim), new(log?.PositionAt(0), [.. claim.Offsets.Where(offset => offset >= end)], []));
     }
@@ -180,6 +187,12 @@ internal sealed class ClaimGate(
     {
         var end = claims.SelectMany(static claim => claim.Request.Offsets.Except(claim.Result.Lost)).DefaultIfEmpty(-1).Max() + 1;
         if (!target.Prepare(end))
+        {
+            return false;
+        }
+
+        // A late client may lose its messages only once every later leader will know that it was late.
+        if (end > 0 && claims is [{ IsOnTime: false }] && progress?.TryConfirm() == false)
         {
             return false;
         }

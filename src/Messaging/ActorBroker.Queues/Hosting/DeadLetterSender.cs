@@ -282,8 +282,9 @@ internal sealed class DeadLetterSender(
         Park(lane, letter);
     }
 
-    private static void Park(LetterLane lane, Letter letter)
+    private void Park(LetterLane lane, Letter letter)
     {
+        core.Evict(letter.Entry);
         lane.Waiting.Enqueue(letter, letter.Sequence);
     }
 

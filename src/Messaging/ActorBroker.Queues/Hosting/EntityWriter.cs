@@ -11,7 +11,8 @@ namespace ActorBroker.Queues.Hosting;
 internal sealed record EntityWrite(long Bytes, Action<BusAdmission> Plan, Action<long, string?> Complete);
 
 /// <summary>Appends to a Service Bus entity's log, one batch at a time. The writes that wait meanwhile share the next batch.</summary>
-internal sealed class EntityWriter(QueueMailbox mailbox, ILeaderLog log, EntityLog reader, BusStore store) : ILogAppendObserver
+internal sealed class EntityWriter(AppendBudget budget, QueueMailbox mailbox, ILeaderLog log, EntityLog reader, BusStore store)
+    : ILogAppendObserver
 {
     private const int MaxBatchBytes = 1 << 20;
     private const int RetryMs = 100;
@@ -19,9 +20,10 @@ internal sealed class EntityWriter(QueueMailbox mailbox, ILeaderLog log, EntityL
     private readonly Queue<EntityWrite> pending = [];
     private readonly List<EntityWrite> writing = [];
     private BusAdmission? admission;
-    private byte[] batch = [];
+    private AppendBudget.Lease? lease;
     private (ConditionalAppendStatus Status, long BaseOffset, string? Reason)? result;
     private long retryMs;
+    private bool isUnsent;
 
     /// <summary>Gets why the log accepts no records at the moment; null if it does.</summary>
     public string? Blocker { get; private set; }
@@ -49,6 +51,7 @@ internal sealed class EntityWriter(QueueMailbox mailbox, ILeaderLog log, EntityL
     /// <exception cref="IOException">The outcome of a write is unknown.</exception>
     public void Collect(long nowMs)
     {
+        TrySend();
         switch (result)
         {
             case (ConditionalAppendStatus.Unknown, _, var reason):
@@ -58,7 +61,7 @@ internal sealed class EntityWriter(QueueMailbox mailbox, ILeaderLog log, EntityL
                 if (nowMs >= retryMs)
                 {
                     (result, retryMs) = (null, 0);
-                    log.Append(batch, this);
+                    Append();
                 }
                 else
                 {
@@ -107,7 +110,7 @@ internal sealed class EntityWriter(QueueMailbox mailbox, ILeaderLog log, EntityL
                 records[index] = BusRecords.Sign(records[index], store.Settings.Secret);
             }
 
-            log.Append(batch = MessageEncoder.ToBatch(records, nowMs), this);
+            Append();
         }
     }
 
@@ -116,14 +119,33 @@ internal sealed class EntityWriter(QueueMailbox mailbox, ILeaderLog log, EntityL
         // The next batch depends on this one's result.
     }
 
-    void ILogAppendObserver.OnCompleted(ConditionalAppendStatus status, long baseOffset, string? reason) =>
+    void ILogAppendObserver.OnCompleted(ConditionalAppendStatus status, long baseOffset, string? reason)
+    {
+        budget.Release(lease);
         mailbox.Post(() => result = (status, baseOffset, reason));
+    }
+
+    private void Append()
+    {
+        isUnsent = true;
+        lease = budget.Request(writing.Sum(static write => write.Bytes), () => mailbox.Post());
+        TrySend();
+    }
+
+    private void TrySend()
+    {
+        if (isUnsent && lease?.IsGranted != false)
+        {
+            isUnsent = false;
+            log.Append(MessageEncoder.ToBatch(admission!.Records, admission.NowMs), this);
+        }
+    }
 
     private void Complete(long baseOffset, string? failure)
     {
         EntityWrite[] done = [.. writing];
         writing.Clear();
-        (admission, batch, result, Blocker) = (null, [], null, null);
+        (admission, result, Blocker) = (null, null, null);
         foreach (var write in done)
         {
             PendingBytes -= write.Bytes;

@@ -15,7 +15,6 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
 
     private readonly Lock gate = new();
     private Task trims = Task.CompletedTask;
-    private long transientBytes;
 
     public ServiceContext Context => context;
 
@@ -29,15 +28,14 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
 
     public long NowMs => context.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Gets the footprint of the messages in this node's transient queues.</summary>
-    public long TransientBytes => Volatile.Read(ref transientBytes);
+    public TransientStore Transients { get; } = new(context.Options);
+
+    public AppendBudget Appends { get; } = new(context.Time);
 
     /// <summary>Gets this node's exclusive queues, until they retire. One that disappears otherwise has been lost.</summary>
     public ConcurrentDictionary<Guid, QueueDefinition> ExclusiveQueues { get; } = [];
 
     public QueueTotals Totals { get; } = new();
-
-    public void AddTransientBytes(long bytes) => Interlocked.Add(ref transientBytes, bytes);
 
     /// <summary>Runs a trim after the earlier ones. The task does not fail.</summary>
     public Task TrimAsync(Func<Task> trim)

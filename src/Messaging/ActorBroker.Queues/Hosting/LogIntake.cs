@@ -6,7 +6,8 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues.Hosting;
 
 /// <summary>Appends messages to the queue's topic. Publishes that arrive while a batch is being written share the next one.</summary>
-internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<QueueMessage> overflowed, ILeaderLog log, QueueBacklog backlog)
+internal sealed class LogIntake(
+    AppendBudget budget, QueueMailbox mailbox, QueueCore core, Action<QueueMessage> overflowed, ILeaderLog log, QueueBacklog backlog)
     : QueueIntake(core, overflowed)
 {
     private const int MaxBatchBytes = 512 * 1024;
@@ -34,7 +35,7 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
             if (nowMs >= retryMs)
             {
                 (rejected.Status, retryMs) = (null, 0);
-                log.Append(rejected.Batch, rejected);
+                rejected.RequestMemory();
             }
             else
             {
@@ -42,6 +43,7 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
             }
         }
 
+        last?.TryAppend(log, nowMs);
         while (PeekPublish() is not null && last?.MayBeFollowed() != false && Gather(nowMs) is { } write)
         {
             writes.Enqueue(last = write);
@@ -51,12 +53,15 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
             }
             else
             {
-                log.Append(write.Batch = MessageEncoder.ToBatch(write.Messages, nowMs), write);
+                write.RequestMemory();
+                write.TryAppend(log, nowMs);
             }
         }
 
         return false;
     }
+
+    public override void Close() => last?.ReleaseMemory();
 
     private bool Collect(long nowMs)
     {
@@ -99,7 +104,7 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
             return null;
         }
 
-        var write = new LogWrite(mailbox);
+        var write = new LogWrite(budget, mailbox);
         for (var bytes = 0; PeekPublish() is { } publish;)
         {
             var message = publish.Next;
@@ -132,10 +137,12 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
         return write.Publishes is [] ? null : write;
     }
 
-    private sealed class LogWrite(QueueMailbox mailbox) : ILogAppendObserver
+    private sealed class LogWrite(AppendBudget budget, QueueMailbox mailbox) : ILogAppendObserver
     {
         private volatile bool isWritten;
         private volatile bool isAwaited;
+        private AppendBudget.Lease? lease;
+        private bool isUnsent;
 
         public List<QueueMessage> Messages { get; } = [];
 
@@ -146,13 +153,30 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
 
         public long BodyBytes { get; set; }
 
-        public byte[] Batch { get; set; } = [];
-
         public ConditionalAppendStatus? Status { get; set; }
 
         public long BaseOffset { get; private set; }
 
         public string? Reason { get; private set; }
+
+        public void RequestMemory()
+        {
+            isUnsent = true;
+            var bytes = BodyBytes + ((long)Messages.Count * Messages[0].Properties.Footprint);
+            lease = budget.Request(bytes, () => mailbox.Post());
+        }
+
+        /// <summary>Encodes and appends the batch if its memory has been granted.</summary>
+        public void TryAppend(ILeaderLog log, long nowMs)
+        {
+            if (isUnsent && lease?.IsGranted != false)
+            {
+                isUnsent = false;
+                log.Append(MessageEncoder.ToBatch(Messages, nowMs), this);
+            }
+        }
+
+        public void ReleaseMemory() => budget.Release(lease);
 
         /// <summary>Returns whether the next batch may follow. If not, the queue gets a turn when it may.</summary>
         public bool MayBeFollowed()
@@ -172,7 +196,10 @@ internal sealed class LogIntake(QueueMailbox mailbox, QueueCore core, Action<Que
             }
         }
 
-        public void OnCompleted(ConditionalAppendStatus status, long baseOffset, string? reason) =>
+        public void OnCompleted(ConditionalAppendStatus status, long baseOffset, string? reason)
+        {
+            ReleaseMemory();
             mailbox.Post(() => (Status, BaseOffset, Reason) = (status, baseOffset, reason));
+        }
     }
 }

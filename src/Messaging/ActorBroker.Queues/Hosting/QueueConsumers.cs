@@ -9,14 +9,16 @@ internal sealed class QueueConsumers(QueueDefinition queue, QueueCore core, Queu
 {
     private readonly Dictionary<Guid, HostChannel> channels = [];
 
-    /// <summary>The previous leader's unfinished rejections, until the first claims are applied.</summary>
-    private readonly Dictionary<long, DeathReason> rejected = new(progress?.Inherited?.Rejected ?? []);
+    /// <summary>The previous leader's checkpoint, until the first claims are applied.</summary>
+    private QueueCheckpoint? inherited = progress?.Inherited;
     private long lastRank;
 
     /// <summary>Gets the offset below which messages must be loaded for <see cref="Restore"/>, whatever is claimed.</summary>
-    public long RejectedEnd => rejected.Keys.DefaultIfEmpty(-1).Max() + 1;
+    public long InheritedEnd => inherited?.Offsets.DefaultIfEmpty(-1).Max() + 1 ?? 0;
 
     public HostChannel ChannelOf(Guid holder) => channels[holder];
+
+    public bool HasHolders(HostChannel channel) => channels.ContainsValue(channel);
 
     public bool Owns(HostChannel channel, Guid holder) => channels.GetValueOrDefault(holder) == channel;
 
@@ -61,6 +63,12 @@ internal sealed class QueueConsumers(QueueDefinition queue, QueueCore core, Queu
     /// <summary>Replaces the clients' holders with the claimed ones. A delivery that is not claimed has never arrived.</summary>
     public void Restore(List<ClientClaim> claims)
     {
+        if (inherited is not null)
+        {
+            core.Inherit(inherited);
+            inherited = null;
+        }
+
         foreach (var holder in claims.SelectMany(claim => HoldersOf(claim.Channel)))
         {
             Release(holder, Settlement.Unseen);
@@ -73,7 +81,7 @@ internal sealed class QueueConsumers(QueueDefinition queue, QueueCore core, Queu
         }
 
         var messages = MessageClaim.Merge(claims);
-        if (messages.Count + rejected.Count > 0)
+        if (messages.Count > 0)
         {
             RestoreMessages(messages, [.. claims.SelectMany(MessageClaim.ReturnsOf)]);
         }
@@ -107,25 +115,15 @@ internal sealed class QueueConsumers(QueueDefinition queue, QueueCore core, Queu
     private void RestoreMessages(Dictionary<long, MessageClaim> claims, HashSet<long> returned)
     {
         // A higher count shows that a return is already stored.
-        var taken = core.TakeClaimed(entry => rejected.ContainsKey(entry.Offset)
-            || (claims.TryGetValue(entry.Offset, out var claim) && !(claim.IsReturn && entry.Returns > claim.Message.Returns)));
-        foreach (var (offset, reason) in rejected)
-        {
-            if (taken.Remove(offset, out var entry))
-            {
-                entry.MayBeDeadLettered = true;
-                core.Reject(entry, reason);
-            }
-        }
-
-        rejected.Clear();
+        var taken = core.TakeClaimed(entry =>
+            claims.TryGetValue(entry.Offset, out var claim) && !(claim.IsReturn && entry.Returns > claim.Message.Returns));
         foreach (var (offset, claim) in claims)
         {
             if (taken.Remove(offset, out var entry))
             {
                 Apply(claim, entry, returned.Contains(offset));
             }
-            else if (claim.Holder is not null || (!claim.Client.IsOnTime && (offset >= core.Window.LoadedEnd || core.IsHeld(offset))))
+            else if (claim.Holder is not null || (!claim.Client.IsOnTime && MayBeUnsettled(offset)))
             {
                 claim.Deny();
             }
@@ -133,6 +131,9 @@ internal sealed class QueueConsumers(QueueDefinition queue, QueueCore core, Queu
 
         Invariant.Check(taken.Count == 0);
     }
+
+    private bool MayBeUnsettled(long offset) =>
+        (offset >= core.Window.LoadedEnd && progress?.IsFinished(offset) != true) || core.IsHeld(offset);
 
     private void Apply(MessageClaim claim, QueueEntry entry, bool wasReturned)
     {

@@ -41,6 +41,9 @@ internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflo
     /// <summary>Stores what can be stored now, and returns whether the core has new messages.</summary>
     public abstract bool Advance(long nowMs);
 
+    /// <summary>Gives back what the queue has taken from the node.</summary>
+    public abstract void Close();
+
     /// <summary>Returns the first publish that has messages left. A node sends those of an ended channel again.</summary>
     protected PendingPublish? PeekPublish()
     {
@@ -74,6 +77,8 @@ internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflo
         public bool IsConsumed => Index == request.Messages.Count;
 
         public QueueMessage Next => request.Messages[Index];
+
+        public IEnumerable<QueueMessage> Remaining => request.Messages.Skip(Index);
 
         public List<int>? Overflowed { get; set; }
 

@@ -61,7 +61,7 @@ internal static class MessageDecoder
                 previous = ToMessage(previousKey, default, previousHeaders, defaultKey);
             }
 
-            var message = record.Value.HasValue ? previous with { Body = record.Value.Bytes.ToArray() } : previous;
+            var message = record.Value.HasValue ? previous with { Body = SharedBodies.Copy(record.Value.Bytes) } : previous;
             messages.Add((MessageFacts.Of(message, record.Offset, record.Timestamp), message));
         });
         return messages;

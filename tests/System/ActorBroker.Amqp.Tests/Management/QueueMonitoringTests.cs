@@ -45,7 +45,8 @@ public sealed partial class QueueMonitoringTests
     [Trait("Category", "Slow")]
     public async Task A_queue_that_blocks_its_publishers_raises_the_alarm()
     {
-        await using var cluster = await AmqpCluster.StartAsync(1, static options => options.Config("queues.max-transient-memory", "1024"));
+        await using var cluster = await AmqpCluster.StartAsync(1, static options => options
+            .Config("queues.max-transient-memory", "1024").Config("queues.max-transient-disk", "0"));
         using var api = new ManagementUser(cluster) { VirtualHost = "/" };
         await api.ExpectAsync(201, "PUT queues/@/memory", "{'durable':false}");
         await api.PublishAsync("memory", new string('x', 2000));

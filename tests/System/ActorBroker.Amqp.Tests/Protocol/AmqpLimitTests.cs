@@ -14,7 +14,7 @@ public sealed class LimitedNode : IAsyncLifetime
     public async Task InitializeAsync() => Cluster = await AmqpCluster.StartAsync(1, static options => options
         .Config("amqp.max-connections", "5").Config("amqp.max-consumers", "2").Config("amqp.max-unconfirmed-size", "8192")
         .Config("amqp.max-channels", "100").Config("amqp.heartbeat", "7s")
-        .Config("queues.max-message-size", "8192").Config("queues.max-transient-memory", "8192"));
+        .Config("queues.max-message-size", "8192").Config("queues.max-transient-memory", "8192").Config("queues.max-transient-disk", "0"));
 
     public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();
 }
