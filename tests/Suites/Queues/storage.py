@@ -118,9 +118,28 @@ def delays_and_ttls_end_after_a_kill_without_a_client(node):
     expect({body for body, _ in node.take("due", node.count("due"))} == {b"expired", *numbers(0, 500)}, "other messages have arrived")
 
 
+def a_fanout_needs_memory_for_few_copies(node):
+    def peak_mib():
+        return int(Path(f"/proc/{node.launcher.pid()}/status").read_text().split("VmHWM:")[1].split()[0]) // 1024
+
+    queues = [f"copy-{index}" for index in range(80)]
+    for queue in queues:
+        node.fill(queue, [])
+        node.channel.queue_bind(queue, "amq.fanout")
+    before, body = peak_mib(), os.urandom(8 * MIB)
+    node.channel.basic_publish("amq.fanout", "", body)
+    retry(lambda: require(all(node.count(queue) == 1 for queue in queues), "the message has not reached all queues"))
+    expect(peak_mib() - before < 250, f"writing it took {peak_mib() - before} MiB")
+    node.restart()
+    expect(all(node.count(queue) == 1 for queue in queues), "a queue has lost the message")
+    expect(peak_mib() - before < 250, f"loading it took {peak_mib() - before} MiB")
+    expect(node.take(queues[-1], 1) == [(body, False)], "the message has changed")
+
+
 CHECKS = [
     acknowledged_messages_free_their_space, one_slow_message_blocks_nothing_and_survives_a_kill, priorities_order_a_backlog_across_a_kill,
     new_messages_arrive_after_the_log_has_lost_acknowledged_ones, delays_and_ttls_end_after_a_kill_without_a_client,
+    a_fanout_needs_memory_for_few_copies,
 ]
 
 
