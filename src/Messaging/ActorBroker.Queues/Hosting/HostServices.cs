@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Coordination;
@@ -14,6 +15,7 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
     private static readonly TimeSpan TrimPause = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock gate = new();
+    private readonly TrimBudget trimBudget = new();
     private Task trims = Task.CompletedTask;
 
     public ServiceContext Context => context;
@@ -36,6 +38,9 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
     public ConcurrentDictionary<Guid, QueueDefinition> ExclusiveQueues { get; } = [];
 
     public QueueTotals Totals { get; } = new();
+
+    /// <summary>Returns whether a log of this size may be trimmed now, and counts that trim.</summary>
+    public bool TryReserveTrim(long logBytes) => trimBudget.TrySpend(logBytes, topology.State.QueuesByTopic.Count, context.Time.NowMs());
 
     /// <summary>Runs a trim after the earlier ones. The task does not fail.</summary>
     public Task TrimAsync(Func<Task> trim)

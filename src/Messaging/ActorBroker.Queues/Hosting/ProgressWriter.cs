@@ -111,7 +111,7 @@ internal sealed class ProgressWriter(
     public void Trim(long nowMs)
     {
         if (nowMs >= nextTrimMs && trimming.IsCompleted && Math.Min(storedStart, core.RetainedOffset) is var start
-            && start > log.StartOffset)
+            && start > log.StartOffset && services.TryReserveTrim(log.SizeBytes))
         {
             (trimming, nextTrimMs) = (services.TrimAsync(() => log.TrimAsync(start)), nowMs + TrimIntervalMs);
         }

@@ -11,6 +11,10 @@ namespace ActorBroker.Queues.Hosting;
 [SuppressMessage("Design", "CA1001", Justification = "The mailbox is disposed when the host stops.")]
 internal sealed class QueueHost
 {
+    /// <summary>An idle queue with records to free asks for a trim in each sweep if that frees space, and otherwise seldom.</summary>
+    private const int SweepsToFirstTrim = 5;
+    private const int SweepsBetweenTrims = 60;
+
     private readonly HostServices services;
     private readonly ILeaderLog? log;
     private readonly SerialMailbox actor;
@@ -22,6 +26,9 @@ internal sealed class QueueHost
     private volatile string? stopReason;
     private volatile bool isRetired;
     private volatile bool needsMaintenance;
+    private volatile bool hasRecordsToFree;
+    private volatile bool hasSpaceToFree;
+    private int idleSweeps;
     private bool isReleased;
     private bool hasWorked;
     private bool isMaintenance;
@@ -76,12 +83,18 @@ internal sealed class QueueHost
     /// <summary>Does the periodic work. An idle queue gets a turn only if its policies or its role have changed.</summary>
     public void Maintain(bool havePoliciesChanged)
     {
-        if (needsMaintenance || havePoliciesChanged || log?.IsServing == false)
+        idleSweeps = needsMaintenance ? 0 : idleSweeps + 1;
+        var isTrimDue = hasSpaceToFree || (hasRecordsToFree && idleSweeps % SweepsBetweenTrims == SweepsToFirstTrim);
+        if (needsMaintenance || isTrimDue || havePoliciesChanged || log?.IsServing == false)
         {
             mailbox.Post(() =>
             {
                 active?.Maintain(isIdle: !hasWorked);
-                (needsMaintenance, hasWorked, isMaintenance) = (hasWorked || active?.HasRecordsToFree == true, false, true);
+                hasRecordsToFree = active?.HasRecordsToFree == true;
+                hasSpaceToFree = hasRecordsToFree && log?.SizeBytes >= TrimBudget.MinFreedBytes;
+                needsMaintenance = hasWorked;
+                hasWorked = false;
+                isMaintenance = true;
             });
         }
     }
