@@ -14,11 +14,15 @@ internal sealed class QueueJanitor(QueueService service)
     /// <summary>The number of consecutive sweeps that must find a problem, because a change in progress looks the same.</summary>
     private const int MinSightings = 3;
 
+    /// <summary>Looking up every queue's topic is most of a sweep's cost.</summary>
+    private const int SweepsBetweenTopicChecks = 3;
+
     private readonly ConcurrentDictionary<object, bool> repairing = [];
     private readonly TopicAdoption adoption = new(service.Context);
     private readonly AbsentNodes absent = new(service.Context);
     private Dictionary<object, int> sightings = [];
     private object? adopted;
+    private long sweeps;
 
     /// <summary>Describes the topics whose queues have no definition, as after a lost volume or a partial restore.</summary>
     public static IEnumerable<string> FindOrphans(QueueService service)
@@ -45,6 +49,7 @@ internal sealed class QueueJanitor(QueueService service)
         }
 
         sightings = seen;
+        sweeps++;
         AdoptTopics();
     }
 
@@ -62,6 +67,7 @@ internal sealed class QueueJanitor(QueueService service)
     private IEnumerable<(object Subject, Func<Task> Repair)> FindProblems()
     {
         var (state, isLeader, gateway) = (service.Topology.State, service.Leader.IsLeader, (IQueueGateway)service.Context.Node.Gateway!);
+        var checksTopics = isLeader && (sightings.Count > 0 || sweeps % SweepsBetweenTopicChecks == 0);
         var live = service.Context.LiveBrokers;
         HashSet<int> fenced = [];
         foreach (var queue in live.Contains(service.Home.Node) ? state.Queues.Values : [])
@@ -81,7 +87,7 @@ internal sealed class QueueJanitor(QueueService service)
                     yield return (queue.Id, DeleteLost(queue));
                 }
             }
-            else if (isLeader && queue.Topic is { } topic && gateway.Inspect(topic) is null)
+            else if (checksTopics && queue.Topic is { } topic && gateway.Inspect(topic) is null)
             {
                 yield return (topic, Recreate(queue));
             }
