@@ -1,3 +1,5 @@
+using ActorBroker.Queues.Messages;
+
 namespace ActorBroker.Queues.Hosting;
 
 /// <summary>Limits the batches that a node's queues have encoded and not yet stored. This class is thread-safe.</summary>
@@ -14,6 +16,9 @@ internal sealed class AppendBudget(TimeProvider time)
 
     private readonly Lock gate = new();
     private readonly Queue<Lease> waiting = [];
+
+    /// <summary>Stored batches for the waiting queues. Those of a fan-out have one length, and would pile up as garbage.</summary>
+    private readonly Stack<WeakReference<byte[]>> spares = [];
     private long usedBytes;
 
     /// <summary>Requests memory, which is granted in the order of the requests. The lease must be released.</summary>
@@ -42,8 +47,17 @@ internal sealed class AppendBudget(TimeProvider time)
         return lease;
     }
 
+    /// <summary>Encodes the batch of a granted lease.</summary>
+    public byte[] Encode(Lease? lease, List<QueueMessage> messages, long nowMs)
+    {
+        var batch = MessageEncoder.ToBatch(messages, nowMs, lease is null ? null : Allocate);
+        lease?.Batch = batch;
+        return batch;
+    }
+
     /// <summary>Ends a lease or a request. Further calls have no effect.</summary>
-    public void Release(Lease? lease)
+    /// <param name="isStored">Whether the batch is committed, so that its memory can be reused.</param>
+    public void Release(Lease? lease, bool isStored = false)
     {
         if (lease is null)
         {
@@ -55,6 +69,12 @@ internal sealed class AppendBudget(TimeProvider time)
         {
             usedBytes -= lease is { IsGranted: true, IsReleased: false } ? lease.Bytes : 0;
             lease.IsReleased = true;
+            if (isStored && waiting.Count > 0 && lease.Batch is { } batch)
+            {
+                spares.Push(new(batch));
+            }
+
+            lease.Batch = null;
             while (usedBytes < MaxBytes && waiting.TryDequeue(out var next))
             {
                 if (!next.IsReleased)
@@ -67,6 +87,22 @@ internal sealed class AppendBudget(TimeProvider time)
 
         lease.Expiry?.Dispose();
         granted.ForEach(static next => next.Granted());
+    }
+
+    private byte[] Allocate(int length)
+    {
+        lock (gate)
+        {
+            while (spares.TryPop(out var spare))
+            {
+                if (spare.TryGetTarget(out var batch) && batch.Length == length)
+                {
+                    return batch;
+                }
+            }
+        }
+
+        return GC.AllocateUninitializedArray<byte>(length);
     }
 
     private void Grant(Lease lease)
@@ -82,6 +118,8 @@ internal sealed class AppendBudget(TimeProvider time)
         public Action Granted => granted;
 
         public ITimer? Expiry { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+        public byte[]? Batch { get; set; }
 
         public bool IsGranted => Expiry is not null;
 

@@ -1,6 +1,5 @@
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Bus;
-using ActorBroker.Queues.Messages;
 
 namespace ActorBroker.Queues.Hosting;
 
@@ -121,7 +120,7 @@ internal sealed class EntityWriter(AppendBudget budget, QueueMailbox mailbox, IL
 
     void ILogAppendObserver.OnCompleted(ConditionalAppendStatus status, long baseOffset, string? reason)
     {
-        budget.Release(lease);
+        budget.Release(lease, isStored: status == ConditionalAppendStatus.Committed);
         mailbox.Post(() => result = (status, baseOffset, reason));
     }
 
@@ -137,7 +136,7 @@ internal sealed class EntityWriter(AppendBudget budget, QueueMailbox mailbox, IL
         if (isUnsent && lease?.IsGranted != false)
         {
             isUnsent = false;
-            log.Append(MessageEncoder.ToBatch(admission!.Records, admission.NowMs), this);
+            log.Append(budget.Encode(lease, admission!.Records, admission.NowMs), this);
         }
     }
 

@@ -172,7 +172,7 @@ internal sealed class LogIntake(
             if (isUnsent && lease?.IsGranted != false)
             {
                 isUnsent = false;
-                log.Append(MessageEncoder.ToBatch(Messages, nowMs), this);
+                log.Append(budget.Encode(lease, Messages, nowMs), this);
             }
         }
 
@@ -198,7 +198,7 @@ internal sealed class LogIntake(
 
         public void OnCompleted(ConditionalAppendStatus status, long baseOffset, string? reason)
         {
-            ReleaseMemory();
+            budget.Release(lease, isStored: status == ConditionalAppendStatus.Committed);
             mailbox.Post(() => (Status, BaseOffset, Reason) = (status, baseOffset, reason));
         }
     }

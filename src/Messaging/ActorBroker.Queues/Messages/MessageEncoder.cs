@@ -11,7 +11,8 @@ internal static class MessageEncoder
 {
     private static readonly byte[][] SmallNumbers = [.. Enumerable.Range(0, 256).Select(static number => Number(number))];
 
-    public static byte[] ToBatch(IReadOnlyList<QueueMessage> messages, long timestampMs)
+    /// <param name="allocate">Returns an array of a given length; null for a new one.</param>
+    public static byte[] ToBatch(IReadOnlyList<QueueMessage> messages, long timestampMs, Func<int, byte[]>? allocate = null)
     {
         var properties = new BatchProperties { TimestampType = TimestampType.LogAppendTime, LogAppendTime = timestampMs };
         using var builder = new RecordBatchBuilder(properties, messages.Sum(static message => message.Body.Length + 128));
@@ -24,7 +25,11 @@ internal static class MessageEncoder
             previous = message;
         }
 
-        return builder.BuildArray();
+        // Only compression can fail.
+        _ = builder.Build(out var built);
+        var batch = allocate?.Invoke(built.Length) ?? GC.AllocateUninitializedArray<byte>(built.Length);
+        built.CopyTo(batch);
+        return batch;
     }
 
     public static RecordHeader[] HeadersOf(QueueMessage message)
