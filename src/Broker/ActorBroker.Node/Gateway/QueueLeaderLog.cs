@@ -13,6 +13,10 @@ namespace ActorBroker.Node.Gateway;
 /// <summary>Gives a durable queue direct access to its partition and its share state.</summary>
 internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, ShareStates states) : ILeaderLog
 {
+    /// <summary>The thread's read buffer. Many queues that load large messages together would otherwise fill the heap.</summary>
+    [ThreadStatic]
+    private static WeakReference<byte[]>? scratch;
+
     private readonly LeaderEpoch epoch = partition.LeaderEpoch;
     private readonly SharePartitionKey key = new(partition.Id.Topic, new TopicIdPartition(partition.TopicId, 0));
     private ChangeWait? wait;
@@ -49,7 +53,7 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
         try
         {
             return read.Error == ReplicaError.None
-                ? KeepCommitted(read.Records.ToArray(), read.Aborted ?? [], from, out next)
+                ? KeepCommitted(Copy(read.Records), read.Aborted ?? [], from, out next)
                 : throw new IOException($"failed to read {partition.Id} at offset {from}: {read.Error}");
         }
         finally
@@ -133,17 +137,30 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
         }
     }
 
+    private static Memory<byte> Copy(FetchedBatches records)
+    {
+        scratch ??= new([]);
+        if (!scratch.TryGetTarget(out var buffer) || buffer.Length < records.Size)
+        {
+            buffer = GC.AllocateUninitializedArray<byte>(records.Size);
+            scratch.SetTarget(buffer);
+        }
+
+        records.CopyTo(buffer);
+        return buffer.AsMemory(0, records.Size);
+    }
+
     private ShareStateReply Check(ShareStateReply reply) =>
         reply.Error == CoordinatorError.None ? reply : throw new IOException($"the state of share group {key.GroupId}: {reply.Error}");
 
     /// <summary>Moves the batches that a read_committed consumer gets to the start of the array.</summary>
-    private ReadOnlyMemory<byte> KeepCommitted(byte[] bytes, IReadOnlyList<AbortedRange> aborted, long from, out long next)
+    private ReadOnlyMemory<byte> KeepCommitted(Memory<byte> bytes, IReadOnlyList<AbortedRange> aborted, long from, out long next)
     {
         var (kept, position) = (0, 0);
         var upcoming = new Queue<AbortedRange>(aborted.OrderBy(static transaction => transaction.FirstOffset));
         HashSet<long> open = [];
         next = from;
-        while (RecordBatchView.TryRead(bytes.AsSpan(position), out var batch, out _))
+        while (RecordBatchView.TryRead(bytes.Span[position..], out var batch, out _))
         {
             if (!batch.IsCrcValid)
             {
@@ -164,12 +181,12 @@ internal sealed class QueueLeaderLog(Partition partition, ClusterState cluster, 
             else if (!(batch.IsTransactional && open.Contains(batch.ProducerId)))
             {
                 var size = batch.SizeInBytes;
-                batch.Bytes.CopyTo(bytes.AsSpan(kept));
+                batch.Bytes.CopyTo(bytes.Span[kept..]);
                 kept += size;
             }
         }
 
-        return bytes.AsMemory(0, kept);
+        return bytes[..kept];
     }
 
     private sealed class ChangeWait(ReadableBytes bytes) : FetchWait(bytes)

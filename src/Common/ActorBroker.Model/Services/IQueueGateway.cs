@@ -58,6 +58,7 @@ internal interface ILeaderLog : IDisposable
     void Append(byte[] batch, ILogAppendObserver observer);
 
     /// <summary>Returns whole batches from the one that contains an offset, without control batches and aborted transactions.</summary>
+    /// <remarks>The bytes are valid until the calling thread reads from any log again.</remarks>
     /// <param name="next">The offset after the last batch that was read or skipped.</param>
     /// <exception cref="IOException">The log cannot be read there.</exception>
     ReadOnlyMemory<byte> Read(long from, int maxBytes, out long next);
