@@ -10,7 +10,7 @@ namespace ActorBroker.Queues;
 internal static class QueueInventory
 {
     public static IEnumerable<InventoryObject> Of(TopologyState state, QueueServiceOptions options) =>
-        state.Queues.Values.Where(static queue => queue is { Topic: not null, Name.VirtualHost: not VirtualHostDefinition.Hidden })
+        state.Queues.Values.Where(static queue => queue is { Topic: not null, Kind.IsInternal: false })
             .Select(queue => new InventoryObject(
                 InventoryObject.Queue,
                 queue.Topic!,

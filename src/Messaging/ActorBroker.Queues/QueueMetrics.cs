@@ -16,7 +16,7 @@ internal sealed class QueueMetrics(QueueService service)
 
     /// <summary>Gets the clients' queues. The messages that a stream retains are not a backlog.</summary>
     private IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Queues => service.Hosts.Active.Where(static one => !IsDelay(one.Queue))
-        .Select(static one => one.Queue.IsStream ? (one.Queue, one.Stats with { Ready = 0 }) : one);
+        .Select(static one => one.Queue.Kind.KeepsConsumedMessages ? (one.Queue, one.Stats with { Ready = 0 }) : one);
 
     /// <summary>Gets the durable queues that most need attention.</summary>
     private IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Labeled => Queues.Where(static one => one.Queue.Topic is not null)
@@ -82,7 +82,7 @@ internal sealed class QueueMetrics(QueueService service)
             meter.CreateObservableCounter($"actorbroker.queue.{name}", () => Measure(read), description: description);
     }
 
-    private static bool IsDelay(QueueDefinition queue) => queue.Name.VirtualHost == VirtualHostDefinition.Hidden;
+    private static bool IsDelay(QueueDefinition queue) => queue.Kind.IsInternal;
 
     private IEnumerable<Measurement<long>> Measure(Func<QueueStats, long> read, bool onlyEntities = false) =>
         Labeled.Where(one => !onlyEntities || one.Stats.Bus is not null).Select(

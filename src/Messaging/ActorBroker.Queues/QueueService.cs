@@ -10,6 +10,7 @@ using ActorBroker.Queues.Hubs;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Sharing;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Queues.WorkQueues;
 using ActorBroker.Services.Runtime.Standby;
 
 namespace ActorBroker.Queues;
@@ -75,7 +76,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         Topology = new(context, Peers);
         (Leader, HubLeaders) = (new(context, Topology, Peers), new(context));
         Shared = new(context, Topology, new(new(context, Topology, Peers), new(context), new(context, Peers)), logger);
-        (Feeds, ShareGroups, Hosts) = (new(Shared), new(Shared), new(Shared, Home));
+        (Feeds, ShareGroups, Hosts) = (new(Shared), new(Shared), new(Shared, Home, ActiveQueues.LoadAsync));
         Shared.Transients.DeleteLeftovers();
         new QueueMetrics(this).Register();
         context.ReportProblems("orphans", () => QueueJanitor.FindOrphans(this));

@@ -41,7 +41,8 @@ internal static class QueueTakeover
     private static IEnumerable<string> DescribeLosses(TopologyState state, Takeover takeover)
     {
         var queues = state.QueuesByTopic.Values.OrderBy(static queue => queue.Topic, StringComparer.Ordinal).ToList();
-        var senders = queues.Where(queue => !takeover.IsEmpty(queue.Topic!) && !queue.IsStream && MayReachTopic(state, queue)).ToList();
+        var senders = queues.Where(queue => !takeover.IsEmpty(queue.Topic!) && !queue.Kind.KeepsConsumedMessages)
+            .Where(queue => MayReachTopic(state, queue)).ToList();
         if (senders is not [])
         {
             // A link holds a queue's progress back for other queues only.
@@ -61,7 +62,7 @@ internal static class QueueTakeover
 
     private static bool MayReachTopic(TopologyState state, QueueDefinition queue)
     {
-        var exchange = DelayLevels.LevelOf(queue) is null ? state.SettingsOf(queue).DeadLetterExchange : "";
+        var exchange = queue.Kind.IsInternal ? "" : state.SettingsOf(queue).DeadLetterExchange;
         return exchange is not null && (Exchanges.TopicOf(exchange) is not null
             || state.All.Values.OfType<BindingDefinition>().Any(static binding => Exchanges.TopicOf(binding.Destination) is not null));
     }

@@ -17,9 +17,10 @@ RETRY_SECONDS = [0.01, 0.05, 0.25]
 """RabbitMQ dead-letters and requeues asynchronously. A sequence that differs is repeated with a longer pause after each step."""
 
 
-def queue_arguments(rng, is_quorum):
-    """Only q0 receives dead letters, and has none itself: the order of letters from a chain of queues is a race."""
-    choices = [{"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "q0"}, {"x-max-length": rng.randrange(4)}]
+def queue_arguments(rng, name, is_quorum):
+    """Only q0 receives dead letters, and only from q1: the order of letters from several queues is a race."""
+    choices = [{"x-max-length": rng.randrange(4)}]
+    choices += 3 * [{"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "q0"}] if name == "q1" else []
     if is_quorum:
         choices += [{"x-delivery-limit": rng.randrange(3)}]
     else:
@@ -41,7 +42,8 @@ def policy(rng):
                {"alternate-exchange": rng.choice(EXCHANGES)}, {"message-ttl": 3_600_000}]
     choices += [{"overflow": rng.choice(["reject-publish", "reject-publish-dlx"])}] if target == "classic_queues" else []
     definition = {key: value for choice in rng.sample(choices, rng.randrange(1, 4)) for key, value in choice.items()}
-    return "set_policy", rng.randrange(3), rng.choice(["1", "2", "3", "^[[:alpha:]][1-3]$"]), target, definition
+    pattern = "1" if "dead-letter-exchange" in definition else rng.choice(["1", "2", "3", "^[[:alpha:]][1-3]$"])
+    return "set_policy", rng.randrange(3), pattern, target, definition
 
 
 def generate(seed):
@@ -49,7 +51,7 @@ def generate(seed):
     shapes = {"q0": (True, False, {})}
     for name in QUEUES[1:]:
         is_quorum = rng.random() < 0.3
-        shapes[name] = (is_quorum or rng.random() < 0.5, not is_quorum and rng.random() < 0.15, queue_arguments(rng, is_quorum))
+        shapes[name] = (is_quorum or rng.random() < 0.5, not is_quorum and rng.random() < 0.15, queue_arguments(rng, name, is_quorum))
     classic = [name for name in QUEUES if "x-queue-type" not in shapes[name][2]]
     types = {name: rng.choice(["direct", "fanout", "topic", "headers"]) for name in EXCHANGES}
     alternates = {name: {"alternate-exchange": rng.choice(EXCHANGES)} if rng.random() < 0.3 else {} for name in EXCHANGES}
@@ -88,7 +90,8 @@ def generate(seed):
         (1, lambda: ("delete_policy", rng.randrange(3))),
     ]
     steps += [rng.choices([make for _, make in makers], [weight for weight, _ in makers])[0]() for _ in range(STEPS)]
-    steps.insert(len(steps) - rng.randrange(STEPS), ("restart",))
+    restart = len(steps) - rng.randrange(STEPS)
+    steps[restart:restart] = [("prepare_restart",), ("restart",)]
     return [*steps, ("reopen",), *[("drain", name) for name in QUEUES]]
 
 
@@ -97,6 +100,7 @@ class Client:
 
     def __init__(self, server, host, pause):
         self.server, self.host, self.pause, self.published, self.quorum = server, host, pause, 0, set()
+        self.arguments, self.policies, self.purged, self.seen = {}, {}, set(), set()
         server.call("PUT", f"vhosts/{host}")
         self.restart()
 
@@ -135,7 +139,14 @@ class Client:
             # RabbitMQ carries a quorum queue's delivery count and flag over to the dead-letter queue.
             headers.pop("x-delivery-count", None)
         is_redelivered = method.redelivered and "x-death" not in headers
+        if queue in self.purged and (queue, body, False) not in self.seen and not self.server.launcher.is_ours:
+            is_redelivered = False  # After a purge and a restart, RabbitMQ flags messages that nobody has seen.
+        self.seen.add((queue, body, "x-death" in headers))
         return queue, body, method.exchange, method.routing_key, is_redelivered, properties.priority, headers
+
+    def may_have(self, queue, key):
+        """Returns whether a classic queue's arguments, or any policy, have a setting whose name contains the key."""
+        return queue not in self.quorum and any(key in name for one in [self.arguments[queue], *self.policies.values()] for name in one)
 
     def exists(self, queue):
         try:
@@ -146,6 +157,7 @@ class Client:
     def declare_queue(self, name, durable, auto_delete, arguments):
         count = self.control.queue_declare(name, durable=durable, auto_delete=auto_delete, arguments=arguments).method.message_count
         (self.quorum.add if "x-queue-type" in arguments else self.quorum.discard)(name)
+        self.arguments[name] = arguments
         return count
 
     def declare_exchange(self, name, kind, auto_delete, arguments):
@@ -191,7 +203,12 @@ class Client:
 
     def settle(self, position, how):
         if self.held:
-            tag = self.held.pop(int(position * len(self.held)))[2]
+            queue, _, tag = self.held.pop(int(position * len(self.held)))
+            if how == "requeue" and self.may_have(queue, "max-length"):
+                # A documented difference: at the limit, RabbitMQ drops a requeued message although a consumer is waiting.
+                for consumer in [one for one in reversed(self.consumers) if one[0] == queue]:
+                    self.consumers.remove(consumer)
+                    self.receiver.basic_cancel(consumer[2])
             self.receiver.basic_ack(tag) if how == "ack" else self.receiver.basic_reject(tag, requeue=how == "requeue")
 
     def count(self, queue):
@@ -200,6 +217,7 @@ class Client:
         return method.message_count, None if queue in self.quorum else method.consumer_count
 
     def purge(self, queue):
+        self.purged.add(queue)
         return self.control.queue_purge(queue).method.message_count
 
     def delete_queue(self, queue, if_unused, if_empty):
@@ -209,10 +227,12 @@ class Client:
         self.control.exchange_delete(exchange, if_unused)
 
     def set_policy(self, priority, pattern, target, definition):
+        self.policies[priority] = definition
         body = {"pattern": pattern, "apply-to": target, "priority": priority, "definition": definition}
         return self.server.call("PUT", f"policies/{self.host}/p{priority}", body)[0]
 
     def delete_policy(self, priority):
+        self.policies.pop(priority, None)
         return self.server.call("DELETE", f"policies/{self.host}/p{priority}")[0]
 
     def wind_down(self):
@@ -223,6 +243,15 @@ class Client:
             if queue in self.quorum:
                 self.receiver.basic_reject(tag)
                 self.connections[1].sleep(self.pause)
+
+    def prepare_restart(self):
+        """Empties the queues that reject publishes. A documented difference: RabbitMQ's restart drops what exceeds their limits."""
+        self.wind_down()
+        rejecting = [queue for queue in QUEUES[1:] if self.may_have(queue, "overflow")]
+        for queue, _, tag in self.held:
+            if queue in rejecting:
+                self.receiver.basic_ack(tag)
+        return [self.drain(queue) for queue in rejecting]
 
     def reopen(self):
         self.wind_down()
@@ -242,8 +271,6 @@ def compare(seed, servers, pause):
         clients = [stack.enter_context(contextlib.closing(Client(server, f"s{seed}-{pause}", pause))) for server in servers]
         for index, step in enumerate(steps):
             if step == ("restart",):
-                for client in clients:
-                    client.wind_down()
                 yield None
             expected, found = (client.step(*step) for client in clients)
             if expected != found:

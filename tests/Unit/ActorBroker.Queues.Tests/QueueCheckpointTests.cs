@@ -1,8 +1,8 @@
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
-using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Queues.WorkQueues;
 
 namespace ActorBroker.Queues.Tests;
 

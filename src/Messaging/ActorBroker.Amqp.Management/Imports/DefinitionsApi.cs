@@ -41,7 +41,7 @@ internal static class DefinitionsApi
         };
 
         // As plain queues, they would lose their settings and rules.
-        if (QueueApi.Visible(call).Count(static queue => queue.Bus is not null) is > 0 and var entities)
+        if (QueueApi.Visible(call).Count(static queue => queue.Kind.HasBusOperations) is > 0 and var entities)
         {
             file["omitted_entities"] = entities;
         }
@@ -59,7 +59,7 @@ internal static class DefinitionsApi
         })];
     }
 
-    private static bool IsExported(QueueDefinition queue) => queue is { Connection: null, Bus: null };
+    private static bool IsExported(QueueDefinition queue) => queue is { Connection: null, Kind.HasBusOperations: false };
 
     private static async Task ImportAsync(ManagementCall call)
     {

@@ -133,7 +133,7 @@ internal static class MessageApi
             throw QueueException.Invalid($"unknown field '{unknown}'; a replay accepts 'count' and 'destination'");
         }
 
-        if (source.Bus is not null)
+        if (source.Kind.HasBusOperations)
         {
             await call.WriteAsync(destination is null
                 ? await new EntityMessages(call, source, Subqueue.DeadLetters).ReplayAsync(count, progress)

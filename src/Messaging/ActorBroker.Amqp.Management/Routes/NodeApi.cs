@@ -80,7 +80,7 @@ internal static class NodeApi
         if (call.AllowsCluster(AclOperation.Describe))
         {
             totals["messages_delayed"] =
-                StatsOf(call.State.Queues.Values.Where(static queue => queue.Name.VirtualHost == VirtualHostDefinition.Hidden))
+                StatsOf(call.State.Queues.Values.Where(static queue => queue.Kind.IsInternal))
                 .Sum(static one => one.Ready + one.PendingDeadLetters);
             view["listeners"] = new JsonArray(
             [

@@ -122,12 +122,12 @@ internal static class QueueApi
         view["policy"] = policy?.Name.Name;
         view["effective_policy_definition"] = EntityJson.Of(policy?.Settings ?? FieldTable.Empty);
         view["topic"] = queue.Topic;
-        if (queue.Bus is not null)
+        if (queue.Kind.HasBusOperations)
         {
             view["service_bus"] = ServiceBusJson.Of(call, queue, stats);
         }
 
-        if (queue.IsQuorum)
+        if (queue.Kind.CountsDeliveries)
         {
             view["delivery_limit"] = QueueSettings.Of(queue, policy).DeliveryLimit is { } limit ? limit : "unlimited";
         }

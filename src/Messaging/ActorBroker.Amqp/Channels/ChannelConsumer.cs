@@ -34,6 +34,9 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
 
     public bool IsAutoAck { get; } = subscription?.Traits.IsAutoAck ?? false;
 
+    /// <summary>Gets or sets whether its deliveries count against the channel's <see cref="SharedPrefetch"/>.</summary>
+    public bool SharesPrefetch { get; set; }
+
     public QueueKind Kind { get; } = receiver.Queue.Kind;
 
     /// <summary>Gets or sets whether more messages can arrive. The receiver is closed when this is false and all are settled.</summary>

@@ -48,7 +48,7 @@ internal sealed partial class ChannelConsumers
         var (start, credit) = (output.Position, 0L);
         foreach (ref readonly var delivery in deliveries.AsSpan())
         {
-            if (consumer.IsAutoAck || (consumer.IsActive && shared.MayDeliver))
+            if (consumer.IsAutoAck || (consumer.IsActive && (shared.MayDeliver || !consumer.SharesPrefetch)))
             {
                 Deliver(consumer, delivery, nowMs);
                 credit += delivery.Note.Bytes;
@@ -78,7 +78,7 @@ internal sealed partial class ChannelConsumers
         WriteContent(consumer, delivery);
         if (!consumer.IsAutoAck)
         {
-            shared.Unsettled++;
+            shared.Unsettled += consumer.SharesPrefetch ? 1 : 0;
             Track(tag, consumer, delivery, nowMs);
         }
     }
@@ -125,7 +125,7 @@ internal sealed partial class ChannelConsumers
     private void Settle(ulong tag, bool isMultiple, Settlement outcome) =>
         ledger.Remove(tag, isMultiple, (Owner: this, Outcome: outcome), static (state, open) =>
         {
-            state.Owner.shared.Unsettled -= open.Consumer.Subscription is null ? 0 : 1;
+            state.Owner.shared.Unsettled -= open.Consumer.SharesPrefetch ? 1 : 0;
             open.Consumer.Settle(open.Delivery, state.Outcome);
         });
 
@@ -135,7 +135,7 @@ internal sealed partial class ChannelConsumers
     /// <summary>Returns the credit of a delivery that a transaction has settled.</summary>
     public void OnCommitted(ChannelConsumer consumer)
     {
-        shared.Unsettled -= consumer.Subscription is null ? 0 : 1;
+        shared.Unsettled -= consumer.SharesPrefetch ? 1 : 0;
         consumer.Unsettled--;
         Schedule(consumer);
     }
@@ -208,7 +208,7 @@ internal sealed partial class ChannelConsumers
             consumer.IsScheduled = false;
             if (consumer is { IsGranting: true, IsDraining: false } && channel.IsOpen && !channel.IsLeaving)
             {
-                consumer.Grant(shared.Offer, services.FetchQuota.IsThrottled);
+                consumer.Grant(consumer.SharesPrefetch ? shared.Offer : ChannelConsumer.Unlimited, services.FetchQuota.IsThrottled);
                 continue;
             }
 

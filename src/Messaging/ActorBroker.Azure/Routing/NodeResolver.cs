@@ -91,7 +91,7 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
         link.Closing.ThrowIfCancellationRequested();
         return new(
             await (entity is null ? HubNodes.OpenSourceAsync(user, WithoutPrefix(user, path), link)
-                : entity.Queue.Bus is null ? new QueueSource(user, entity, link, errors).OpenAsync()
+                : !entity.Queue.Kind.HasBusOperations ? new QueueSource(user, entity, link, errors).OpenAsync()
                 : new EntitySource(user, entity, link, bus).OpenAsync(part)),
             check);
     }
@@ -127,7 +127,9 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
         }
 
         var entity = await user.Entities.OpenAsync(name, operation);
-        return entity is null || (entity.Queue.Bus is null && part != Subqueue.Main) ? throw QueueException.NoEntity(path) : (entity, part);
+        return entity is null || (!entity.Queue.Kind.HasBusOperations && part != Subqueue.Main)
+            ? throw QueueException.NoEntity(path)
+            : (entity, part);
     }
 
     private async Task<Attachment<LinkTarget>> OpenSinkAsync(string path, Attach request)

@@ -109,7 +109,7 @@ internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnecti
         Array.ForEach(transfers, transfer => messages.AddRange(transfer.Messages));
         try
         {
-            if (Current().Queue.Bus is null)
+            if (!Current().Queue.Kind.HasBusOperations)
             {
                 entity.CheckSend(messages);
                 Publish(transfers);

@@ -42,7 +42,7 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
     protected QueueReceiver Receiver { get; } = entity.OpenReceiver();
 
     /// <summary>Gets whether a message that was not sent can go back without being lost or changing the order.</summary>
-    protected virtual bool CanReturn => !IsPreSettled && !Receiver.Queue.IsStream;
+    protected virtual bool CanReturn => !IsPreSettled && !Receiver.Queue.Kind.KeepsConsumedMessages;
 
     public override ConsumerSummary Summarize() =>
         new(link.Request.LinkName, Receiver.Queue.Name.Name, int.CreateSaturating(link.Credit), traits, FieldTable.Empty);

@@ -57,7 +57,7 @@ internal sealed class QueueClients(ServiceContext context, TopologyStore topolog
     /// <summary>Returns false if a queue has been deleted. A delay queue is declared at its first use.</summary>
     public async ValueTask<bool> ExistsAsync(QueueDefinition queue)
     {
-        if (!topology.State.Contains(queue) && DelayLevels.LevelOf(queue) is not null)
+        if (!topology.State.Contains(queue) && queue.Kind.IsInternal)
         {
             await ((Task)topology.ChangeAsync(new(queue))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -129,5 +129,5 @@ internal sealed class QueueClients(ServiceContext context, TopologyStore topolog
         }
     }
 
-    private bool IsDeleted(QueueDefinition queue) => !topology.State.Contains(queue) && DelayLevels.LevelOf(queue) is null;
+    private bool IsDeleted(QueueDefinition queue) => !topology.State.Contains(queue) && !queue.Kind.IsInternal;
 }

@@ -63,7 +63,7 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
             {
                 if (channel == client.OpenChannel)
                 {
-                    traits = Queue.IsStream ? wanted with { Start = new(reply.Count) { Resumes = reply.Next } }
+                    traits = Queue.Kind.KeepsConsumedMessages ? wanted with { Start = new(reply.Count) { Resumes = reply.Next } }
                         : reply.SessionIds is [var session] ? wanted with { Bus = wanted.Bus! with { SessionId = session } }
                         : wanted;
                     client.Ledger.Open(id, traits, reply);

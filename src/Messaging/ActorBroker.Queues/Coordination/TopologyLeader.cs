@@ -166,7 +166,7 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
                 QueueError.ResourceLocked, $"{queue.Name.AsQueue} is being restored or mirrored; retry when {queue.Topic} is writable");
         }
 
-        return queue.Bus is null && topic is { PartitionCount: 1, MirrorLink: null }
+        return !queue.Kind.HasBusOperations && topic is { PartitionCount: 1, MirrorLink: null }
             && (owner == queue.ToOwner() || owner == TopicOwner.UnnamedQueue);
     }
 

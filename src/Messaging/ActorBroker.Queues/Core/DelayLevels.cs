@@ -30,7 +30,7 @@ internal static class DelayLevels
 
     /// <summary>Returns the level of a delay queue; null for a user's queue.</summary>
     public static int? LevelOf(QueueDefinition queue) =>
-        queue.Name.VirtualHost == VirtualHostDefinition.Hidden ? int.Parse(queue.Name.Name, CultureInfo.InvariantCulture) : null;
+        queue.Kind.IsInternal ? int.Parse(queue.Name.Name, CultureInfo.InvariantCulture) : null;
 
     public static QueueDefinition QueueOf(int level, QueueServiceOptions options) => new(
         new(VirtualHostDefinition.Hidden, level.ToString(CultureInfo.InvariantCulture)), new Guid(level + 1, 0, 0, new byte[8]),

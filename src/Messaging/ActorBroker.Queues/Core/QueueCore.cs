@@ -253,7 +253,15 @@ internal sealed class QueueCore : IProgressSource
     {
         if (Reservation is not null && Settings.DeadLetterExchange is not null)
         {
-            rejected.Add(entry.Offset, reason);
+            if (rejected.Count < MaxDying)
+            {
+                rejected.Add(entry.Offset, reason);
+            }
+            else
+            {
+                progress!.Reject(entry.Offset, reason);
+            }
+
             Reservation.OnReturned(entry);
         }
 
@@ -269,6 +277,13 @@ internal sealed class QueueCore : IProgressSource
         stalledMs = long.MaxValue;
         while (!IsPaused && !NeedsMessages && Head is { } head)
         {
+            if (head.StoredRejection is { } rejection)
+            {
+                head.MayBeDeadLettered = true;
+                Discard(ready.Dequeue(), rejection);
+                continue;
+            }
+
             // A message with a TTL of 0 is delivered if a consumer is waiting for it.
             var expiryMs = ExpiryOf(head);
             if (expiryMs >= offeredMs && HeldCount < maxHeld && consumers.Peek() is { } consumer)
@@ -307,7 +322,7 @@ internal sealed class QueueCore : IProgressSource
             return true;
         }
 
-        return IsPaused || NeedsMessages || NextExpiryMs <= nowMs;
+        return IsPaused || NeedsMessages || NextExpiryMs <= nowMs || Head?.StoredRejection is not null;
     }
 
     /// <summary>Hands the head to a client that is not a consumer.</summary>
@@ -364,7 +379,7 @@ internal sealed class QueueCore : IProgressSource
         Invariant.Check(finishedCount >= 0);
         var checkpoint = Window.BeginWrite() with
         {
-            Rejected = [.. rejected.Take(MaxDying)],
+            Rejected = [.. rejected],
             Returns = [.. ready.Returns.Take(MaxStoredReturns)],
             Rotation = ready.Rotation,
             Seen = [.. Reservation!.Seen],

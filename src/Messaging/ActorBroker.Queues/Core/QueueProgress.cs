@@ -25,6 +25,9 @@ internal sealed class QueueProgress
     /// <summary>The delivery count of finished ranges. It wins every merge, and lets adjacent ranges join.</summary>
     private const short FinishedCount = short.MaxValue;
 
+    private const short RejectedCount = FinishedCount - 3;
+    private const short OverLimitCount = FinishedCount - 2;
+
     private const int ReservedAhead = 8192;
 
     /// <summary>Exceeds the writes that an earlier host in the same leader epoch can still have in flight.</summary>
@@ -175,7 +178,24 @@ internal sealed class QueueProgress
     public void Return(QueueEntry entry) => Return(entry.Offset, entry.Returns);
 
     public void Return(long offset, int returns) =>
-        changes.Add(new(offset, offset, IsFinished: false, (short)Math.Min(returns, FinishedCount - 1)));
+        changes.Add(new(offset, offset, IsFinished: false, (short)(returns < RejectedCount ? returns : FinishedCount - 1)));
+
+    /// <summary>Stores a rejection for which the checkpoint has no room.</summary>
+    public void Reject(long offset, DeathReason reason)
+    {
+        if (StoresCheckpoints)
+        {
+            changes.Add(new(offset, offset, IsFinished: false, reason == DeathReason.Rejected ? RejectedCount : OverLimitCount));
+        }
+    }
+
+    /// <summary>Returns the rejection that a stored delivery count stands for, or null.</summary>
+    public static DeathReason? RejectionOf(int count) => count switch
+    {
+        RejectedCount => DeathReason.Rejected,
+        OverLimitCount => DeathReason.DeliveryLimit,
+        _ => null,
+    };
 
     /// <summary>Returns the changes to write. Only one write may be in flight, and a failed write ends the queue's term.</summary>
     public ShareProgressState BeginWrite(long startOffset, int finishedCount, QueueCheckpoint? content = null)

@@ -143,7 +143,8 @@ internal sealed class QueueWindow
     {
         var level = LevelOf(facts.Priority);
         Invariant.Check(level.TailCount > 0 && facts.Offset >= level.Cursor);
-        var entry = new QueueEntry(facts) { Message = message, Returns = progress?.ReturnsOf(facts.Offset) ?? 0 };
+        var returns = progress?.ReturnsOf(facts.Offset) ?? 0;
+        var entry = new QueueEntry(facts) { Message = message, Returns = returns, StoredRejection = QueueProgress.RejectionOf(returns) };
         AddToTail(level, facts.Size, -1);
         level.Cursor = facts.Offset + 1;
         level.Add(entry);

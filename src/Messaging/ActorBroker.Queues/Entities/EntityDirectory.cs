@@ -25,7 +25,7 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
     public async ValueTask<QueueDefinition?> FindAsync(string path, AclOperation operation = AclOperation.Describe)
     {
         permissions.DemandQueue(operation, BusEntity.NameOf(path));
-        return (await service.Topology.GetCurrentAsync().ConfigureAwait(false)).FindEntity(path) is { Bus: not null } entity
+        return (await service.Topology.GetCurrentAsync().ConfigureAwait(false)).FindEntity(path) is { Kind.HasBusOperations: true } entity
             ? entity
             : null;
     }

@@ -62,7 +62,7 @@ internal sealed class EntityHandle(QueueService service, QueuePermissions permis
             return;
         }
 
-        PeerMessage request = queue.Bus is null
+        PeerMessage request = !queue.Kind.HasBusOperations
             ? new PublishMessages { Messages = messages }
             : new SendToEntity(IsTransfer: false) { Messages = [.. messages.Select(static (one, index) => WithOrigin(one, index == 0))] };
         Client.Call(request, (reply, _) => complete(reply switch

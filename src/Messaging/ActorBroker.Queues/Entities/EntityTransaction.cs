@@ -93,7 +93,8 @@ internal sealed class EntityTransaction(long maxBytes)
         lock (gate)
         {
             sends.ForEach(static send => send.Entity.CheckSend([send.Message]));
-            var anchor = source ?? sends.Select(static send => send.Entity).FirstOrDefault(static entity => entity.Queue.Bus is not null);
+            var anchor = source
+                ?? sends.Select(static send => send.Entity).FirstOrDefault(static entity => entity.Queue.Kind.HasBusOperations);
             if (anchor is null)
             {
                 return sends is [] ? Task.CompletedTask
@@ -127,7 +128,7 @@ internal sealed class EntityTransaction(long maxBytes)
 
     private void Enlist(EntityHandle entity, QueueReceiver? receiver, int operations, long size)
     {
-        if (entity.Queue.Bus is null || (source is not null && source.Queue.Id != entity.Queue.Id)
+        if (!entity.Queue.Kind.HasBusOperations || (source is not null && source.Queue.Id != entity.Queue.Id)
             || (session ?? receiver) != (receiver ?? session))
         {
             throw new QueueException(

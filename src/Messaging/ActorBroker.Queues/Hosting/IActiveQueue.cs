@@ -1,6 +1,12 @@
+using ActorBroker.Model.Services;
 using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.Hosting;
+
+/// <summary>Reads what a queue has stored, and returns the function that activates it in its mailbox.</summary>
+/// <param name="log">Null for a transient queue.</param>
+internal delegate Task<Func<IActiveQueue>> QueueLoader(HostServices services, QueueMailbox mailbox, QueueDefinition queue, ILeaderLog? log);
 
 /// <summary>A loaded queue, as its host sees it. All members run in the queue's mailbox.</summary>
 internal interface IActiveQueue

@@ -34,13 +34,13 @@ internal sealed class QueueHost
     private bool isMaintenance;
 
     /// <param name="log">Null for a transient queue.</param>
-    public QueueHost(HostServices services, QueueDefinition queue, ILeaderLog? log)
+    public QueueHost(HostServices services, QueueDefinition queue, ILeaderLog? log, QueueLoader load)
     {
         (this.services, Queue, this.log) = (services, queue, log);
         actor = services.Context.Actors.Spawn(queue.Name.AsQueue, EndTurn, Fail);
         mailbox = new(actor, services.Context.Time);
         schemas = new(services, mailbox, queue, Receive);
-        mailbox.Post(() => _ = LoadAsync());
+        mailbox.Post(() => _ = LoadAsync(load));
     }
 
     public QueueDefinition Queue { get; }
@@ -106,33 +106,18 @@ internal sealed class QueueHost
         StopNow(reason);
     });
 
-    private async Task LoadAsync()
+    private async Task LoadAsync(QueueLoader load)
     {
-        var loading = ReadProgressAsync();
+        var loading = load(services, mailbox, Queue, log);
         await ((Task)loading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         mailbox.Post(() =>
         {
             if (stopReason is null && log?.IsServing != false)
             {
-                var stored = loading.GetAwaiter().GetResult();
-                active = Queue.IsStream ? new ActiveStream(services, mailbox, Queue, log!)
-                    : Queue.Bus is null ? new ActiveQueue(services, mailbox, Queue, log, stored)
-                    : new ActiveEntity(services, mailbox, Queue, log!, stored!);
+                active = loading.GetAwaiter().GetResult()();
                 channels.ForEach(static channel => channel.Notify(new QueueOpened(AcceptsClaims: true)));
             }
         });
-    }
-
-    /// <summary>No channel opens before the end of the log is known, so no request can miss a confirmed message.</summary>
-    private async Task<ShareProgressState?> ReadProgressAsync()
-    {
-        if (log is null)
-        {
-            return null;
-        }
-
-        await log.CatchUpAsync(includesPending: Queue.Bus is not null, services.Context.Stopping).ConfigureAwait(false);
-        return Queue.IsStream ? null : await ProgressWriter.LoadAsync(services, Queue, log).ConfigureAwait(false);
     }
 
     private void Receive(HostChannel channel, PeerMessage message)
@@ -178,7 +163,7 @@ internal sealed class QueueHost
 
     private void Report(QueueStats latest)
     {
-        if (Queue.Name.VirtualHost != VirtualHostDefinition.Hidden)
+        if (!Queue.Kind.IsInternal)
         {
             services.Totals.Add(Stats?.Counters ?? new(), latest.Counters);
         }

@@ -10,7 +10,7 @@ namespace ActorBroker.Queues.Hosting;
 /// The queues that are active on this node. An empty durable queue has no host until it is used. This class is thread-
 /// safe.
 /// </summary>
-internal sealed class QueueHosts(HostServices services, QueueHome home)
+internal sealed class QueueHosts(HostServices services, QueueHome home, QueueLoader load)
 {
     private const int MaxLoadWaitMs = 2000;
 
@@ -166,7 +166,7 @@ internal sealed class QueueHosts(HostServices services, QueueHome home)
             }
 
             host?.Stop("it was replaced");
-            return hosts[queue.Id] = new(services, queue, log);
+            return hosts[queue.Id] = new(services, queue, log, load);
         }
     }
 }

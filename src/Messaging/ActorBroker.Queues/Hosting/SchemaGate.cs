@@ -1,6 +1,5 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Services;
-using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
@@ -21,7 +20,7 @@ internal sealed class SchemaGate(
     private readonly Queue<(HostChannel Channel, PeerMessage Request)> waiting = [];
 
     /// <summary>Null for a transient queue, and for delayed messages, which their destination validates.</summary>
-    private readonly string? topic = DelayLevels.LevelOf(queue) is null ? queue.Topic : null;
+    private readonly string? topic = queue.Kind.IsInternal ? null : queue.Topic;
 
     private IRecordValidation Validation => (IRecordValidation)services.Context.Node.Gateway!;
 

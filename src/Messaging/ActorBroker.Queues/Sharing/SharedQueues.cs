@@ -36,7 +36,7 @@ internal sealed class SharedQueues(HostServices services)
             }
         }
 
-        return state.QueuesByTopic.GetValueOrDefault(topic) is { IsStream: false } queue
+        return state.QueuesByTopic.GetValueOrDefault(topic) is { Kind.KeepsConsumedMessages: false } queue
             ? queues.GetOrAdd(queue.Id, static (_, args) => new(args.services, args.queue), (services, queue))
             : state.Removals.Contains(topic) && services.Context.Node.Gateway!.FindStatePartition(topic) is not null
                 ? throw new IOException($"Topic {topic} is being deleted.")

@@ -57,7 +57,7 @@ internal static class BusEntityRules
             ? new(QueueError.TooLarge, $"The message has {message.Body.Length} bytes, but '{queue.Name.Name}' accepts at most {limit}.")
         : queue.Bus is { RequiresSession: true } entity && message.Properties.GroupId is null
             ? new(QueueError.NotAllowed, $"The message has no SessionId, which the {entity.Description} requires.")
-        : queue.Bus is not null && message.Properties.GroupId?.Length > MaxSessionIdLength
+        : queue.Kind.HasBusOperations && message.Properties.GroupId?.Length > MaxSessionIdLength
             ? QueueException.Invalid($"A SessionId can have at most {MaxSessionIdLength} characters.")
         : null;
 

@@ -70,12 +70,6 @@ internal sealed record QueueDefinition(
     public EarlierTtl[]? EarlierTtls { get; init; }
 
     [JsonIgnore]
-    public bool IsQuorum => Arguments[QueueArguments.Type] is "quorum";
-
-    [JsonIgnore]
-    public bool IsStream => Arguments[QueueArguments.Type] is "stream";
-
-    [JsonIgnore]
     public QueueKind Kind => QueueKind.Of(this);
 
     [JsonIgnore]
@@ -83,7 +77,7 @@ internal sealed record QueueDefinition(
 
     /// <summary>Returns the owner of the queue's topic.</summary>
     public TopicOwner ToOwner() => Bus is { } entity ? TopicOwner.Entity(entity.Path)
-        : Name.VirtualHost == VirtualHostDefinition.Hidden ? TopicOwner.Delays
+        : Kind.IsInternal ? TopicOwner.Delays
         : TopicOwner.Queue(Name.VirtualHost, Name.Name);
 
     public override string GetKey() => KeyOf("queue", Name.VirtualHost, Name.Name);

@@ -53,7 +53,7 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
             case ExchangeDefinition exchange:
                 Declare(exchange);
                 break;
-            case QueueDefinition { Bus: not null } entity:
+            case QueueDefinition { Kind.HasBusOperations: true } entity:
                 DeclareEntity(entity, change.Replaces);
                 break;
             case QueueDefinition { WasConsumed: true } queue:
@@ -108,7 +108,7 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
             return;
         }
 
-        if (queue.Name.VirtualHost == VirtualHostDefinition.Hidden)
+        if (queue.Kind.IsInternal)
         {
             Put(queue);
             return;

@@ -88,7 +88,7 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
 
     /// <summary>Returns a Service Bus entity by its path in any case, or another queue of the default virtual host by its name.</summary>
     public QueueDefinition? FindEntity(string path) =>
-        Queues.GetValueOrDefault(BusEntity.NameOf(path)) is { Bus: not null } entity
+        Queues.GetValueOrDefault(BusEntity.NameOf(path)) is { Kind.HasBusOperations: true } entity
             ? entity
             : Queues.GetValueOrDefault(new(VirtualHostDefinition.Default, path));
 

@@ -63,4 +63,27 @@ public sealed class BlockedDestinationTests
         Assert.Equal(["0", "1", "2"], (await (await channel.ConsumeAsync(full)).TakeAsync(3)).Select(one => one.Text).Order());
         Assert.Equal("0 1 2", await channel.DrainAsync(healthy));
     }
+
+    [Fact]
+    public async Task Rejected_messages_that_wait_for_a_destination_stay_rejected_after_a_restart()
+    {
+        const int count = 5000;
+        await using var cluster = await AmqpCluster.StartAsync();
+        await using var before = await cluster.ConnectAsync();
+        var channel = await before.CreateChannelAsync();
+        var source = await channel.DurableAsync([Quorum, .. DeadLettersTo("missing"), ("x-dead-letter-strategy", "at-least-once")]);
+        await channel.FillAsync(source, count);
+        await channel.BasicQosAsync(0, count, global: false);
+        await channel.BasicNackAsync((await (await channel.ConsumeAsync(source)).TakeAsync(count))[^1].Tag, multiple: true, requeue: false);
+        await channel.CloseAsync();
+
+        await cluster.Kafka.Nodes[0].KillAsync();
+        await cluster.Kafka.Nodes[0].StartAsync();
+
+        await using var after = await cluster.ConnectAsync();
+        channel = await after.CreateChannelAsync();
+        Assert.Null(await channel.GetAsync(source));
+        await channel.QueueDeclareAsync("missing", durable: true, exclusive: false, autoDelete: false);
+        await Eventually.Holds(async () => await channel.MessageCountAsync("missing") == count);
+    }
 }

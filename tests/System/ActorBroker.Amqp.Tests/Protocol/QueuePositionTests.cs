@@ -2,8 +2,8 @@ using ActorBroker.Amqp.Tests.Bridge;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Services;
-using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Peers;
+using ActorBroker.Queues.StreamQueues;
 using RabbitMQ.Client;
 
 namespace ActorBroker.Amqp.Tests.Protocol;

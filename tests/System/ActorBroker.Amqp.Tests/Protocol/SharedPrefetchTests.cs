@@ -39,4 +39,20 @@ public sealed class SharedPrefetchTests(AmqpClusters clusters)
             "012345678", string.Concat(received.Where(one => one.Text[..^2] == queue).Select(one => one.Text[^1]))));
         Assert.Equal(3, received.Take(9).DistinctBy(one => one.Text[..^2]).Count());
     }
+
+    [Fact]
+    public async Task A_kombu_handler_that_holds_a_job_still_gets_its_reply()
+    {
+        var factory = clusters.Single.CreateFactory();
+        factory.ClientProperties["product"] = "py-amqp";
+        await using var connection = await factory.CreateConnectionAsync();
+        var channel = await connection.ConfirmingAsync();
+        await channel.BasicQosAsync(0, 1, global: false);
+
+        foreach (var queue in (string[])[await channel.TransientAsync(), await channel.QueueDeclareAsync()])
+        {
+            await channel.SendAsync(queue, queue);
+            Assert.Equal(queue, (await (await channel.ConsumeAsync(queue)).NextAsync()).Text);
+        }
+    }
 }

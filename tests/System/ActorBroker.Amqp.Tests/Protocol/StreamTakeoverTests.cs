@@ -19,7 +19,7 @@ public sealed class StreamTakeoverTests
         var log = DispatchProxy.Create<ILeaderLog, LaggingLog>();
         ((LaggingLog)log).Log = ((IQueueGateway)service.Context.Node.Gateway!).OpenLog(stream.Topic!);
 
-        var host = new QueueHost(service.Shared, stream, log);
+        var host = new QueueHost(service.Shared, stream, log, Queues.ActiveQueues.LoadAsync);
 
         await Eventually.Holds(() => host.Stats is not null);
         Assert.Equal(5, host.Stats!.Ready);

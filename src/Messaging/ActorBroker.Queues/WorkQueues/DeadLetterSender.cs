@@ -1,9 +1,10 @@
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.WorkQueues;
 
 /// <summary>Publishes a queue's dead letters, or a delay queue's due messages. Each stays in the queue until it is confirmed.</summary>
 /// <remarks>Each destination has its own <see cref="LetterLane"/>, so a blocked one holds back only its own messages.</remarks>

@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
 using ActorBroker.Queues.Bus;
 using ActorBroker.Queues.Filters;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>Moves messages to other entities: from a topic to its subscriptions, by forwarding, and out of a transaction.</summary>
 /// <remarks>A message stays until all its destinations have stored it. Its origin lets them recognize a repetition.</remarks>
@@ -147,7 +148,7 @@ internal sealed class EntityForwarder(HostServices services, QueueMailbox mailbo
         entity.TryWriteBytes(origin);
         BinaryPrimitives.WriteInt64LittleEndian(
             origin[8..], BinaryPrimitives.ReadInt64LittleEndian(origin[8..]) ^ transfer.Entry.Offset ^ ((long)copy << 48));
-        message = queue.Bus is null ? message with { Origin = null, Note = null } : message with { Origin = new Guid(origin) };
+        message = queue.Kind.HasBusOperations ? message with { Origin = new Guid(origin) } : message with { Origin = null, Note = null };
         (destinations.GetValueOrDefault(queue.Id) ?? (destinations[queue.Id] = new(queue))).Copies.Enqueue((transfer, message));
         (bytesInFlight, copiesInFlight) = (bytesInFlight + message.Footprint, copiesInFlight + 1);
         transfer.Pending++;
@@ -168,7 +169,7 @@ internal sealed class EntityForwarder(HostServices services, QueueMailbox mailbo
         }
 
         destination.InFlight = messages.Count;
-        PeerMessage request = destination.Queue.Bus is null ? new PublishMessages() : new SendToEntity(IsTransfer: true);
+        PeerMessage request = destination.Queue.Kind.HasBusOperations ? new SendToEntity(IsTransfer: true) : new PublishMessages();
         services.Outlets.Queues.Of(destination.Queue)
             .Call(request with { Messages = messages }, (reply, _) => mailbox.Post(() => OnReply(destination, reply)));
     }

@@ -1,8 +1,9 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.StreamQueues;
 
 /// <summary>Keeps the retention of a stream's topic equal to its arguments and its policy. It runs in the stream's mailbox.</summary>
 internal sealed class StreamRetention(HostServices services, QueueMailbox mailbox, QueueDefinition stream)

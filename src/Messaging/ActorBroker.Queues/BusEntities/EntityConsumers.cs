@@ -1,9 +1,10 @@
 using ActorBroker.Queues.Bus;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>Connects the consumers of a Service Bus entity to their channels.</summary>
 internal sealed class EntityConsumers : IBusOutput

@@ -1,7 +1,8 @@
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.WorkQueues;
 
 /// <summary>Keeps a transient queue's messages in memory within the node's limit, and writes the others to disk.</summary>
 internal sealed class MemoryIntake(

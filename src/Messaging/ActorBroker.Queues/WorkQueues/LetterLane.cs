@@ -1,7 +1,7 @@
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.WorkQueues;
 
 /// <summary>A message on its way out of a queue. Its body stays in the queue, and is read for each attempt.</summary>
 /// <param name="sequence">Its place in the order of departure.</param>

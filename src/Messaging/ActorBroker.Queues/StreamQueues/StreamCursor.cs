@@ -1,10 +1,11 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.StreamQueues;
 
 /// <summary>One consumer's position in a stream, and its credit.</summary>
 internal sealed class StreamCursor

@@ -1,8 +1,9 @@
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.WorkQueues;
 
 internal sealed partial class ActiveQueue : IClaimTarget
 {

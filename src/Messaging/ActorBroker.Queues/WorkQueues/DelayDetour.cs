@@ -1,10 +1,11 @@
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.WorkQueues;
 
 /// <summary>Sends the messages that reach a delay queue late, as after an outage, to the levels for their remaining time.</summary>
 /// <remarks>A delay queue has a timer only for its head, so it must store its messages in the order in which they leave.</remarks>

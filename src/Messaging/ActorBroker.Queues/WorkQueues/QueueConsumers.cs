@@ -1,8 +1,9 @@
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.WorkQueues;
 
 /// <summary>Connects the holders of a queue to their channels, and restores them from claims.</summary>
 internal sealed class QueueConsumers(QueueDefinition queue, QueueCore core, QueueProgress? progress)

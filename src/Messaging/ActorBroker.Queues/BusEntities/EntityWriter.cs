@@ -1,7 +1,8 @@
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Bus;
+using ActorBroker.Queues.Hosting;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>Records that are stored all or not at all.</summary>
 /// <param name="Bytes">An estimate of their size.</param>

@@ -1,9 +1,10 @@
 using ActorBroker.Queues.Bus;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>Serves the requests that read, lock or delete a Service Bus entity's messages without a consumer's credit.</summary>
 /// <remarks>A method returns null if its request must wait for a write, and throws a <see cref="QueueException"/> if it fails.</remarks>

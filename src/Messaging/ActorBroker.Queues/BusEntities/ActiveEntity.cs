@@ -2,11 +2,12 @@ using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Bus;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>A loaded Service Bus entity: the shell that connects its core to its log and its channels.</summary>
 /// <remarks>It also serves the requests of an ordinary queue, so that every protocol can use it.</remarks>

@@ -3,7 +3,7 @@ using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.WorkQueues;
 
 /// <summary>One place to which a dead letter or a delayed message goes.</summary>
 /// <param name="Key">Equal for all messages to that place.</param>

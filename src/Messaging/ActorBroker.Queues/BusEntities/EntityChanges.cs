@@ -1,10 +1,11 @@
 using ActorBroker.Queues.Bus;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>Serves the requests that write to a Service Bus entity, and replies when their effects are stored.</summary>
 internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox, EntityParts parts)

@@ -3,7 +3,7 @@ using ActorBroker.Queues.Bus;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>Applies a Service Bus entity's log to its store, and reads the messages that are not in memory.</summary>
 internal sealed class EntityLog(QueueDefinition queue, ILeaderLog log, BusStore store)

@@ -1,10 +1,11 @@
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.WorkQueues;
 
 /// <summary>A loaded queue: the shell that connects its core to its log and its channels. It runs in the queue's mailbox.</summary>
 internal sealed partial class ActiveQueue : IActiveQueue
@@ -255,7 +256,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
         var state = services.Topology.State;
         policies = state.AllPolicies;
         var latest = state.Contains(queue) ? state.Queues[queue.Name] : queue;
-        return DelayLevels.LevelOf(queue) is null ? state.SettingsOf(latest) : DelayLevels.Settings;
+        return !queue.Kind.IsInternal ? state.SettingsOf(latest) : DelayLevels.Settings;
     }
 
     private sealed record DurableParts(ILeaderLog Log, QueueProgress Progress, ProgressWriter Writer)

@@ -1,7 +1,8 @@
 using ActorBroker.Queues.Bus;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Peers;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>Restores the sessions, locks and settlements that clients claim from a Service Bus entity.</summary>
 internal sealed class EntityClaims(

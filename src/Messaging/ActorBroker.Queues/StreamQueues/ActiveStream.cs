@@ -1,11 +1,12 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.StreamQueues;
 
 /// <summary>A loaded stream. Each consumer reads the whole log from its own position, so no progress is stored.</summary>
 internal sealed class ActiveStream : IActiveQueue

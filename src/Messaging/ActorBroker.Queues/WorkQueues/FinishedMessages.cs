@@ -1,9 +1,10 @@
 using System.Globalization;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Hosting;
+namespace ActorBroker.Queues.WorkQueues;
 
 /// <summary>Interprets a queue's stored progress for the cleaner of any replica.</summary>
 internal sealed class FinishedMessages : IFinishedRecords
