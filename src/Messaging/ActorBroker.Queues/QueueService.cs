@@ -23,6 +23,8 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
 
     private const int TickMs = 100;
     private const int TicksInSweep = 10;
+    private const int SettlePolls = 25;
+    private static readonly TimeSpan SettlePoll = TimeSpan.FromMilliseconds(20);
 
     private readonly PartitionOwners owners = new();
     private long unroutable;
@@ -136,6 +138,12 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
     {
         if (Hosts is not null)
         {
+            // The next leader would send the dead letters in flight again.
+            for (var poll = 0; poll < SettlePolls && Hosts.Active.Any(static one => one.Stats.PendingDeadLetters > 0); poll++)
+            {
+                await Task.Delay(SettlePoll, Context.Time).ConfigureAwait(false);
+            }
+
             Outlets.Queues.RemoveDeleted();
             await Task.WhenAll(Hosts.StopAsync(), Feeds.Stopped).WaitAsync(TimeSpan.FromSeconds(2), Context.Time)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -190,6 +198,19 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         return new();
     }
 
+    private async Task CleanAsync()
+    {
+        try
+        {
+            await FinishedMessages.CleanAsync(Shared).ConfigureAwait(false);
+        }
+        catch (Exception error) when (Context.Node.Health.IsReady && !Context.Stopping.IsCancellationRequested)
+        {
+            QueueTrace.CleaningFailed(Shared.Logger, error);
+            await Task.Delay(TimeSpan.FromSeconds(30), Context.Time, Context.Stopping).ConfigureAwait(false);
+        }
+    }
+
     private async Task MaintainAsync(CancellationToken stopping)
     {
         var janitor = new QueueJanitor(this);
@@ -207,7 +228,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
             ShareGroups.Maintain();
             if (tick % TicksInSweep == 1)
             {
-                cleaning = cleaning.IsCompleted ? FinishedMessages.CleanAsync(Shared) : cleaning;
+                cleaning = cleaning.IsCompleted ? CleanAsync() : cleaning;
                 Outlets.Queues.RemoveDeleted();
                 Hosts.Maintain();
                 Clients.DisconnectFromDeletedHosts(() => Topology.State);

@@ -9,6 +9,7 @@ internal sealed class Ledger(Timeline timeline, Layout layout)
     private readonly Queue<long> recentMs = [];
     private Worker? active;
     private long flagAllowance;
+    private bool hasFailed;
 
     public long Deliveries { get; private set; }
 
@@ -22,7 +23,11 @@ internal sealed class Ledger(Timeline timeline, Layout layout)
         && (layout.Dead is [] || !Array.TrueForAll(layout.Dead, queue => processed.Contains((queue.Id, number)))));
 
     /// <summary>Allows flags on as many unseen messages as the consumers could have held or got at their recent rate.</summary>
-    public void OnFailure(int prefetch) => flagAllowance += (2 * prefetch) + recentMs.Count(atMs => atMs > timeline.NowMs - 500);
+    public void OnFailure(int prefetch)
+    {
+        hasFailed = true;
+        flagAllowance += (2 * prefetch) + recentMs.Count(atMs => atMs > timeline.NowMs - 500);
+    }
 
     public void OnDelivered(Worker worker, QueueDelivery delivery)
     {
@@ -43,6 +48,13 @@ internal sealed class Ledger(Timeline timeline, Layout layout)
             {
                 Require(--flagAllowance >= 0, $"{what}, although nobody can have seen it");
             }
+        }
+
+        // A queue's message without headers has come straight from its publisher. An intact log has the receipts of all attempts.
+        if (ExpectsClaims && !hasFailed && delivery is { Message.Properties.Headers: null, Note.Bus: null }
+            && worker.Node.Cluster.Partitions[worker.Queue.Topic!] is { StartOffset: 0, Cleaned.Count: 0 })
+        {
+            Require(!delivery.Message.IsResent, $"{what}, only because its publish was repeated");
         }
 
         record.WasSeen = true;

@@ -11,7 +11,7 @@ namespace ActorBroker.QueueSimulation;
 internal sealed class SimulatedNode(SimulatedCluster cluster, Timeline timeline, int id)
     : IServiceNode, INodeGateway, IQueueGateway, IQueueCleaner, IRecordValidation, IDisposable
 {
-    private static readonly BrokerOptions Defaults = new();
+    private static readonly BrokerOptions Defaults = new() { Cluster = new() { Voters = [new(new(1), new("127.0.0.1", 9093))] } };
     private readonly CancellationTokenSource stopping = new();
 
     public int Id => id;

@@ -1,5 +1,4 @@
 using System.Text;
-using ActorBroker.Queues.Messages;
 
 namespace ActorBroker.QueueSimulation;
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using ActorBroker.Model;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Peers;
@@ -32,6 +33,7 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
     private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Guid clientId = Guid.NewGuid();
+    private readonly string tagPrefix = Convert.ToBase64String(RandomNumberGenerator.GetBytes(12));
     private readonly SortedDictionary<long, PendingCall> calls = [];
     private readonly Dictionary<Guid, IHolderEndpoint> consumers = [];
     private QueueChannel? channel;
@@ -226,11 +228,17 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         calls[call.Request.Id] = call;
         if (channel is { IsOpen: true, Port: { } port })
         {
-            port.Send(call.WasSent && call.Request is PublishMessages publish
-                ? publish with { Messages = [.. publish.Messages.Select(static message => message with { IsResent = true })] }
-                : call.Request);
+            port.Send(call.Request is PublishMessages publish ? Prepare(call, publish, channel.End) : call.Request);
             call.WasSent = true;
         }
+    }
+
+    /// <summary>A repeated publish is flagged, unless every leader that has got it stores receipts.</summary>
+    private PublishMessages Prepare(PendingCall call, PublishMessages publish, long? end)
+    {
+        call.Since = call.WasSent && end is not null ? call.Since : end;
+        var tagged = end is null ? publish : publish with { Tag = $"{tagPrefix}{publish.Id:x}" };
+        return !call.WasSent ? tagged : call.Since is null ? tagged.AsResent() : tagged with { Since = call.Since };
     }
 
     private void Confirm(Action<bool> complete)
@@ -332,6 +340,7 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
                     break;
                 case PeerReply reply:
                     calls.Remove(message.Id, out call);
+                    from.End = reply.End ?? from.End;
                     if (call is not null && reply.Error is null && from.IsRecorded)
                     {
                         Ledger.Record(call.Request, reply, from);
@@ -377,6 +386,7 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
     private void OnOpened(QueueChannel opened, QueueOpened leader)
     {
         opened.IsOpen = true;
+        opened.End = leader.End;
         opened.AcceptsClaims = leader.AcceptsClaims;
 
         // A stream stores nothing about its consumers, and the channel to a local transient queue ends only with the queue.
@@ -458,6 +468,9 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
 
         public bool WasSent { get; set; }
 
+        /// <summary>Gets or sets the end of the log before a publish was first sent; null if an attempt had no tag.</summary>
+        public long? Since { get; set; }
+
         /// <summary>Gets or sets the time without an open channel.</summary>
         public int WaitedMs { get; set; }
     }
@@ -471,6 +484,9 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         public bool IsOpen { get; set; }
 
         public bool AcceptsClaims { get; set; }
+
+        /// <summary>Gets or sets the last known end of the log; null if the leader stores no receipts.</summary>
+        public long? End { get; set; }
 
         /// <summary>Gets or sets whether the ledger has the channel's deliveries. Otherwise, they end with the channel.</summary>
         public bool IsRecorded { get; set; }

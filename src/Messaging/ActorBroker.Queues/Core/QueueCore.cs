@@ -37,6 +37,7 @@ internal sealed class QueueCore : IProgressSource
     private readonly ConsumerRotation consumers;
     private readonly Dictionary<Guid, MessageHolder> holders = [];
     private readonly Dictionary<long, DeathReason> rejected = [];
+    private long dyingBytes;
 
     /// <summary>The time since which a consumer has waited only for a write. The wait must not make its messages expire.</summary>
     private long stalledMs = long.MaxValue;
@@ -80,6 +81,9 @@ internal sealed class QueueCore : IProgressSource
 
     /// <summary>Gets the number of dead letters that are not yet stored at their destinations.</summary>
     public int DyingCount => Window.EntryCount - ready.Count - HeldCount;
+
+    /// <summary>Gets the dead letters that count towards a limit at which publishes are rejected, as in RabbitMQ.</summary>
+    public (int Count, long Bytes) Retained => Settings.RetainsDeadLetters ? (DyingCount, dyingBytes) : default;
 
     public int ConsumerCount => consumers.Count;
 
@@ -353,6 +357,7 @@ internal sealed class QueueCore : IProgressSource
     public void Finish(QueueEntry entry)
     {
         Window.Finish(entry);
+        dyingBytes -= entry.IsDying ? entry.Size : 0;
         rejected.Remove(entry.Offset);
         Reservation?.Seen.Remove(entry.Offset);
     }
@@ -481,6 +486,8 @@ internal sealed class QueueCore : IProgressSource
         else
         {
             Reservation?.OnDeadLettered(entry, reason);
+            entry.IsDying = true;
+            dyingBytes += entry.Size;
             DeadLetters.Enqueue((entry, reason));
         }
     }

@@ -25,6 +25,8 @@ internal sealed class QueueEntry(in MessageFacts facts)
     /// <summary>Gets or sets whether an earlier leader may have sent the message to the dead-letter exchange.</summary>
     public bool MayBeDeadLettered { get; set; }
 
+    public bool IsDying { get; set; }
+
     /// <summary>Gets why an earlier leader has started to dead-letter it, if its delivery count says so.</summary>
     public DeathReason? StoredRejection { get; init; }
 

@@ -36,6 +36,9 @@ internal static partial class QueueTrace
     [LoggerMessage(8906, LogLevel.Debug, "The connection to the queues of node {Node} has closed: {Reason}")]
     public static partial void PeerClosed(ILogger logger, int node, string reason);
 
+    [LoggerMessage(8907, LogLevel.Warning, "Failed to free the space of finished messages")]
+    public static partial void CleaningFailed(ILogger logger, Exception error);
+
     [LoggerMessage(8925, LogLevel.Warning, "The {Reader} cannot continue at its position: {Reason}")]
     public static partial void ReaderMoved(ILogger logger, string reader, LogBreak reason);
 }

@@ -19,6 +19,9 @@ internal interface IActiveQueue
     /// <summary>Gets whether finished records are still in the log.</summary>
     bool HasRecordsToFree { get; }
 
+    /// <summary>Gets the end of the committed log if publishes get <see cref="PublishReceipts"/>; otherwise null.</summary>
+    long? ReceiptEnd => null;
+
     void Handle(HostChannel channel, PeerMessage message);
 
     /// <summary>Ends the consumers of a channel that has ended.</summary>

@@ -15,6 +15,7 @@ internal sealed class LogIntake(
     /// <summary>The appends in flight. Only the last can be unwritten, so that a rejected one is not overtaken.</summary>
     private readonly Queue<LogWrite> writes = [];
     private LogWrite? last;
+    private PublishReceipts? receipts;
     private long committedEnd = log.EndOffset;
     private long unseenCount;
     private long unseenBytes;
@@ -47,6 +48,7 @@ internal sealed class LogIntake(
         while (PeekPublish() is not null && last?.MayBeFollowed() != false && Gather(nowMs) is { } write)
         {
             writes.Enqueue(last = write);
+            WriteCount++;
             if (write.Messages is [])
             {
                 write.OnCompleted(ConditionalAppendStatus.Committed, -1, null);
@@ -58,10 +60,13 @@ internal sealed class LogIntake(
             }
         }
 
+        receipts = writes.Count == 0 && PeekPublish() is null ? null : receipts;
         return false;
     }
 
     public override void Close() => last?.ReleaseMemory();
+
+    private static QueueMessage WithoutReceipt(QueueMessage one) => one.Receipt is null ? one : one with { Receipt = null };
 
     private bool Collect(long nowMs)
     {
@@ -83,14 +88,14 @@ internal sealed class LogIntake(
             {
                 if (write.BaseOffset + write.Messages.Count <= log.StableOffset)
                 {
-                    backlog.Add(write.Messages, write.BaseOffset, nowMs);
+                    backlog.Add(write.Messages.ConvertAll(WithoutReceipt), write.BaseOffset, nowMs);
                 }
 
                 Core.Counters.Published += write.Messages.Count;
                 (committedEnd, hasCommitted) = (write.BaseOffset + write.Messages.Count, true);
             }
 
-            write.Publishes.Take(write.Completes).ToList().ForEach(static publish => publish.Reply());
+            write.Publishes.Take(write.Completes).ToList().ForEach(publish => publish.Reply(log.StableOffset));
         }
 
         return hasCommitted;
@@ -105,7 +110,7 @@ internal sealed class LogIntake(
         }
 
         var write = new LogWrite(budget, mailbox);
-        for (var bytes = 0; PeekPublish() is { } publish;)
+        for (var bytes = 0; PeekUnstored() is { } publish;)
         {
             var message = publish.Next;
             var isFull = IsFullFor(message, unseenCount, unseenBytes);
@@ -126,7 +131,7 @@ internal sealed class LogIntake(
             }
             else
             {
-                write.Messages.Add(message);
+                write.Add(publish);
                 (publish.Index, write.BodyBytes) = (publish.Index + 1, write.BodyBytes + message.Body.Length);
                 (unseenCount, unseenBytes) = (unseenCount + 1, unseenBytes + message.Body.Length);
             }
@@ -134,7 +139,29 @@ internal sealed class LogIntake(
             write.Completes += publish.IsConsumed ? 1 : 0;
         }
 
+        write.AddReceipt();
         return write.Publishes is [] ? null : write;
+    }
+
+    /// <summary>Returns the next publish, without what its earlier attempts have stored; null while those may be in flight.</summary>
+    private PendingPublish? PeekUnstored()
+    {
+        while (PeekPublish() is { Request.Since: not null } repeated)
+        {
+            if (WriteCount - writes.Count < repeated.EarlierWrites)
+            {
+                return null;
+            }
+
+            var (stored, isCertain) = (receipts ??= new(log)).Find(repeated.Request, committedEnd);
+            repeated.Resume(stored, isCertain);
+            if (repeated.IsConsumed)
+            {
+                repeated.Reply(log.StableOffset);
+            }
+        }
+
+        return PeekPublish();
     }
 
     private sealed class LogWrite(AppendBudget budget, QueueMailbox mailbox) : ILogAppendObserver
@@ -143,6 +170,7 @@ internal sealed class LogIntake(
         private volatile bool isAwaited;
         private AppendBudget.Lease? lease;
         private bool isUnsent;
+        private PendingPublish? current;
 
         public List<QueueMessage> Messages { get; } = [];
 
@@ -158,6 +186,27 @@ internal sealed class LogIntake(
         public long BaseOffset { get; private set; }
 
         public string? Reason { get; private set; }
+
+        public void Add(PendingPublish publish)
+        {
+            if (publish != current)
+            {
+                AddReceipt();
+                current = publish;
+            }
+
+            Messages.Add(publish.Next);
+        }
+
+        /// <summary>Marks the last message with the progress of its request.</summary>
+        public void AddReceipt()
+        {
+            if (current is { Request.Tag: not null })
+            {
+                var stored = current.Overflowed is null ? current.Index : 0;
+                Messages[^1] = Messages[^1] with { Receipt = PublishReceipts.Format(current.Request, stored) };
+            }
+        }
 
         public void RequestMemory()
         {

@@ -74,7 +74,7 @@ internal sealed class QueueHost
             channels.Add(channel);
             if (active is not null)
             {
-                channel.Notify(new QueueOpened(AcceptsClaims: true));
+                channel.Notify(new QueueOpened(AcceptsClaims: true, active.ReceiptEnd));
             }
         });
         return channel;
@@ -115,7 +115,7 @@ internal sealed class QueueHost
             if (stopReason is null && log?.IsServing != false)
             {
                 active = loading.GetAwaiter().GetResult()();
-                channels.ForEach(static channel => channel.Notify(new QueueOpened(AcceptsClaims: true)));
+                channels.ForEach(channel => channel.Notify(new QueueOpened(AcceptsClaims: true, active.ReceiptEnd)));
             }
         });
     }

@@ -25,6 +25,9 @@ internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflo
 
     protected QueueCore Core => core;
 
+    /// <summary>Gets or sets the number of batches that have been started.</summary>
+    protected long WriteCount { get; set; }
+
     public void Add(HostChannel channel, PublishMessages request)
     {
         if (Blocker is not null && pendingBytes > MaxBlockedBytes)
@@ -33,7 +36,7 @@ internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflo
             return;
         }
 
-        var publish = new PendingPublish(channel, request);
+        var publish = new PendingPublish(channel, request) { EarlierWrites = WriteCount };
         pending.Enqueue(publish);
         pendingBytes += publish.Bytes;
     }
@@ -57,7 +60,8 @@ internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflo
 
     /// <summary>Returns whether a message would exceed a limit at which the queue rejects publishes.</summary>
     protected bool IsFullFor(QueueMessage message, long unseenCount, long unseenBytes) =>
-        core.Settings.Overflow != OverflowMode.DropHead && core.WouldOverflow(unseenCount + 1, unseenBytes + message.Body.Length);
+        core.Settings.Overflow != OverflowMode.DropHead
+        && core.WouldOverflow(core.Retained.Count + unseenCount + 1, core.Retained.Bytes + unseenBytes + message.Body.Length);
 
     protected void RejectNext(PendingPublish publish)
     {
@@ -69,6 +73,11 @@ internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflo
     protected sealed class PendingPublish(HostChannel channel, PublishMessages request)
     {
         public HostChannel Channel => channel;
+
+        public PublishMessages Request => request;
+
+        /// <summary>Gets the number of batches that were started before the request arrived.</summary>
+        public long EarlierWrites { get; init; }
 
         public long Bytes { get; } = request.Messages.Sum(static message => (long)message.Body.Length + QueueMessage.OverheadBytes);
 
@@ -84,8 +93,18 @@ internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflo
 
         public string? Failure { get; set; }
 
-        public void Reply() => channel.Reply(
+        /// <summary>Skips the messages that an earlier attempt has stored, and flags the others if it may have stored more.</summary>
+        public void Resume(int stored, bool isCertain)
+        {
+            Index = stored;
+            request = isCertain ? request with { Since = null } : request.AsResent();
+        }
+
+        /// <param name="end">The end of the committed log.</param>
+        public void Reply(long? end = null) => channel.Reply(
             request,
-            Failure is null ? new() { Overflowed = Overflowed?.ToArray() } : PeerReply.Failed(QueueError.PreconditionFailed, Failure));
+            Failure is null
+                ? new() { Overflowed = Overflowed?.ToArray(), End = request.Tag is null ? null : end }
+                : PeerReply.Failed(QueueError.PreconditionFailed, Failure));
     }
 }

@@ -159,6 +159,7 @@ internal static class MessageDecoder
             Names.Exchange => message with { Exchange = text },
             Names.HiddenKey => message with { HiddenKeys = Append(message.HiddenKeys, text) },
             Names.ViaTopic => message with { ViaTopics = Append(message.ViaTopics, text) },
+            Names.Receipt => message,
             Names.Resent => message with { IsResent = true },
             Names.Republished => message with { IsRepublished = true },
             _ => properties is null ? null : message with { Properties = properties },

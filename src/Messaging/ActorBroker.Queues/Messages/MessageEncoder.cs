@@ -66,6 +66,7 @@ internal static class MessageEncoder
         AddBinaryHeaders(headers, message);
         headers.AddRange(message.HiddenKeys.Select(static key => new RecordHeader(Names.HiddenKey, RawText.Encode(key))));
         headers.AddRange(message.ViaTopics.Select(static topic => new RecordHeader(Names.ViaTopic, RawText.Encode(topic))));
+        Add(Names.Receipt, message.Receipt);
         Add(Names.Resent, message.IsResent ? "true" : null);
         Add(Names.Republished, message.IsRepublished ? "true" : null);
         if (message.Schedule is var (host, exchange, dueMs, delayMs))
@@ -96,7 +97,7 @@ internal static class MessageEncoder
         one.Properties == other.Properties && one.Exchange == other.Exchange && one.IsResent == other.IsResent
         && one.HiddenKeys == other.HiddenKeys && one.ViaTopics == other.ViaTopics && one.Schedule == other.Schedule
         && one.IsRepublished == other.IsRepublished && one.Origin == other.Origin && one.Hops == other.Hops
-        && one.Note is null && other.Note is null;
+        && one.Receipt == other.Receipt && one.Note is null && other.Note is null;
 
     private static void AddBinaryHeaders(List<RecordHeader> headers, QueueMessage message)
     {

@@ -17,6 +17,9 @@ internal sealed record QueueMessage(string Exchange, string RoutingKey, MessageP
     /// <summary>Gets whether an earlier attempt may have stored the message too. It is then flagged as redelivered.</summary>
     public bool IsResent { get; init; }
 
+    /// <summary>Gets the mark by which a later leader recognizes the message's request. It is stored, but not read back.</summary>
+    public string? Receipt { get; init; }
+
     /// <summary>Gets whether the x-death header is the publisher's. The next death then starts a new history.</summary>
     public bool IsRepublished { get; init; }
 

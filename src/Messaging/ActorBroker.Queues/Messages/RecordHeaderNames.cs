@@ -25,6 +25,7 @@ internal static class RecordHeaderNames
     public const string HeaderTypes = "amqp.header-types";
     public const string HiddenKey = "amqp.bcc";
     public const string ViaTopic = "amqp.via-topic";
+    public const string Receipt = "amqp.receipt";
     public const string Resent = "amqp.resent";
     public const string Republished = "amqp.republished";
     public const string Schedule = "amqp.schedule";

@@ -83,6 +83,9 @@ internal sealed record PeerReply : PeerMessage
     /// <summary>Gets whether the queue has stopped, and must be deleted.</summary>
     public bool IsRetired { get; init; }
 
+    /// <summary>Gets the end of the committed log after a publish with a tag.</summary>
+    public long? End { get; init; }
+
     public int[]? Overflowed { get; init; }
 
     /// <summary>Gets why messages are invalid, by index. <see cref="Overflowed"/> lists them too, so that no node confirms them.</summary>
@@ -142,10 +145,18 @@ internal sealed record DisconnectClient(string Name, string Reason) : PeerMessag
 internal sealed record OpenQueue(EntityName Name, Guid Queue) : PeerMessage;
 
 /// <param name="AcceptsClaims">Whether the leader understands <see cref="ClaimDeliveries"/>.</param>
-internal sealed record QueueOpened(bool AcceptsClaims = false) : PeerMessage;
+/// <param name="End">The end of the committed log, if the leader stores receipts for publishes.</param>
+internal sealed record QueueOpened(bool AcceptsClaims = false, long? End = null) : PeerMessage;
 
 /// <summary>Completes when the messages are stored, and sets the indexes of those that a full queue has rejected.</summary>
-internal sealed record PublishMessages : PeerMessage;
+/// <param name="Tag">Identifies all attempts of the request; null if the leader stores no receipts.</param>
+/// <param name="Since">For a repeated request, the lowest offset at which an earlier attempt can have been stored.</param>
+internal sealed record PublishMessages(string? Tag = null, long? Since = null) : PeerMessage
+{
+    /// <summary>Returns the request for a queue that may already have its messages.</summary>
+    public PublishMessages AsResent() =>
+        this with { Since = null, Messages = [.. Messages.Select(static message => message with { IsResent = true })] };
+}
 
 /// <summary>For a session's consumer, completes when the session is locked, and sets its id and the end of its lock.</summary>
 /// <remarks>A queue sets the count to the consumer's rank.</remarks>

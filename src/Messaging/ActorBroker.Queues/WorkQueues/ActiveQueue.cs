@@ -77,6 +77,10 @@ internal sealed partial class ActiveQueue : IActiveQueue
         LastLoss = deadLetters?.LastLoss,
     };
 
+    /// <remarks>On a standalone node, publishers do not outlive the leader.</remarks>
+    public long? ReceiptEnd =>
+        services.Context is { ServicesVersion: >= 1, Options.Cluster.IsClustered: true } ? durable?.Log.StableOffset : null;
+
     private bool IsBehind => core.CountedEnd < durable?.Log.StableOffset;
 
     private bool WasConsumed => queue.IsAutoDelete && services.Topology.State.Queues.GetValueOrDefault(queue.Name)?.WasConsumed == true;
@@ -256,7 +260,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
         var state = services.Topology.State;
         policies = state.AllPolicies;
         var latest = state.Contains(queue) ? state.Queues[queue.Name] : queue;
-        return !queue.Kind.IsInternal ? state.SettingsOf(latest) : DelayLevels.Settings;
+        return queue.Kind.IsInternal ? DelayLevels.Settings : state.SettingsOf(latest);
     }
 
     private sealed record DurableParts(ILeaderLog Log, QueueProgress Progress, ProgressWriter Writer)

@@ -20,6 +20,7 @@ internal sealed class DelayDetour(QueueMailbox mailbox, HostChannel channel, Pub
             return false;
         }
 
+        request = request.Since is null ? request : request.AsResent();
         var publisher = new MessagePublisher(services.Outlets, null);
         publisher.Delay([.. request.Messages.Select(message => Plan(message, level, nowMs))], new DelayDetour(mailbox, channel, request));
         publisher.Flush();

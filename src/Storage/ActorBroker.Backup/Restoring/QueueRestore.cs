@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Inventories;
@@ -141,6 +142,16 @@ internal sealed class QueueRestore(BatchClient client, IBackupReader backup, Res
         queue.Definition["id"] = Guid.NewGuid().ToString();
         queue.Definition.Remove("wasConsumed");
         var host = queue.Key.Split('/')[1];
+        if (queue.Definition["bus"] is null && live.Any(one => IsNewTtlPolicy(one.Key, one.Value, queue)))
+        {
+            // The restored messages have not arrived under that policy.
+            (queue.Definition["earlierTtls"] ??= new JsonArray()).AsArray().Add((JsonNode)new JsonObject
+            {
+                ["untilMs"] = client.UtcNow.ToUnixTimeMilliseconds(),
+                ["ttlMs"] = queue.Definition["arguments"]?[0]?["x-message-ttl"]?.DeepClone(),
+            });
+        }
+
         var bindings = queue.Bindings.FindAll(static binding => !IsFeed(binding.Value));
         HashSet<string> visited = [];
         for (var index = 0; index < bindings.Count; index++)
@@ -158,6 +169,30 @@ internal sealed class QueueRestore(BatchClient client, IBackupReader backup, Res
                       where parent is not null
                       select KeyValuePair.Create(key, parent);
         return [.. parents, new(queue.Key, queue.Definition), .. bindings];
+    }
+
+    /// <summary>Returns whether a policy of the target may give a queue a message TTL that it did not have in the backup.</summary>
+    private bool IsNewTtlPolicy(string key, JsonObject policy, SavedQueue queue)
+    {
+        return key.StartsWith($"policy/{queue.Key.Split('/')[1]}/", StringComparison.Ordinal) && TtlOf(policy) is { } ttl
+            && ttl != TtlOf(saved.Current.GetValueOrDefault(key));
+
+        string? TtlOf(JsonObject? one) => one?["settings"]?[0]?["message-ttl"] is { } value && MayMatch($"{one["pattern"]}")
+            ? $"{value} {one["priority"]} {one["applyTo"]}"
+            : null;
+
+        bool MayMatch(string pattern)
+        {
+            try
+            {
+                return pattern.Contains("[:", StringComparison.Ordinal)
+                    || Regex.IsMatch($"{queue.Definition["name"]?["name"]}", pattern, RegexOptions.None, TimeSpan.FromSeconds(1));
+            }
+            catch (Exception error) when (error is ArgumentException or RegexMatchTimeoutException)
+            {
+                return true;
+            }
+        }
     }
 
     private async Task AppendAsync(List<KeyValuePair<string, JsonObject>> definitions, CancellationToken cancellation)

@@ -86,4 +86,24 @@ public sealed class BlockedDestinationTests
         await channel.QueueDeclareAsync("missing", durable: true, exclusive: false, autoDelete: false);
         await Eventually.Holds(async () => await channel.MessageCountAsync("missing") == count);
     }
+
+    [Theory]
+    [InlineData("x-max-length")]
+    [InlineData("x-max-length-bytes")]
+    public async Task Retained_dead_letters_count_towards_the_limit(string limit)
+    {
+        await using var cluster = await AmqpCluster.StartAsync();
+        await using var connection = await cluster.ConnectAsync();
+        var channel = await connection.ConfirmingAsync();
+        var source = await channel.DurableAsync(
+        [
+            Quorum, .. DeadLettersTo("missing"), ("x-dead-letter-strategy", "at-least-once"), ("x-overflow", "reject-publish"),
+            ("x-message-ttl", 0), (limit, 2),
+        ]);
+
+        await channel.FillAsync(source, 2);
+
+        Assert.Equal(0u, await channel.MessageCountAsync(source));
+        await Assert.ThrowsAsync<RabbitMQ.Client.Exceptions.PublishException>(() => channel.SendAsync(source, "2"));
+    }
 }

@@ -56,6 +56,31 @@ public sealed class LeaderChangeTests(AmqpClusters clusters)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Publishes_in_flight_are_stored_once_and_not_flagged()
+    {
+        await using var connection = await clusters.Three.ConnectAsync();
+        var channel = await connection.CreateChannelAsync();
+        var queue = await channel.DurableAsync();
+        var count = 0;
+        foreach (var node in (int[])[1, 2, 0, 1])
+        {
+            var move = clusters.Three.MoveQueueAsync(queue, node);
+            for (; !move.IsCompleted; await Task.Delay(count % 5 == 0 ? 1 : 0))
+            {
+                await channel.SendAsync(queue, $"{count++}");
+            }
+
+            await move;
+        }
+
+        Assert.Equal((uint)count, await channel.MessageCountAsync(queue));
+        var received = await (await channel.ConsumeAsync(queue, autoAck: true)).TakeAsync(count);
+        Assert.Equal(Enumerable.Range(0, count).Select(number => $"{number}"), received.Select(one => one.Text));
+        Assert.DoesNotContain(received, one => one.IsRedelivered || one.Properties.Headers is not null);
+    }
+
+    [Fact]
     public async Task A_single_active_consumer_stays_active_when_the_queue_moves_to_its_standby()
     {
         await using var first = await clusters.Three.ConnectAsync(0);

@@ -83,6 +83,21 @@ public sealed class OwnedQueueTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_TTL_policy_from_after_the_backup_does_not_expire_the_restored_messages()
+    {
+        await RunAsync($"backup --dir {backup}");
+        await DeleteQueueAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = East.AmqpManagementAddress };
+        using var policy = new StringContent("""{"pattern":"^jobs$","definition":{"message-ttl":1}}""", null, "application/json");
+        (await http.PutAsync(new Uri("api/policies/%2F/brief", UriKind.Relative), policy)).EnsureSuccessStatusCode();
+
+        await RunAsync($"restore --dir {backup} --topic {Jobs}");
+
+        await user.DeclareAsync("jobs");
+        Assert.Equal(2, await user.CountAsync("jobs"));
+    }
+
+    [Fact]
     public async Task A_queue_is_restored_into_a_cluster_without_queues()
     {
         await RunAsync($"backup --dir {backup}");
