@@ -42,6 +42,8 @@ def policy(rng):
                {"alternate-exchange": rng.choice(EXCHANGES)}, {"message-ttl": 3_600_000}]
     choices += [{"overflow": rng.choice(["reject-publish", "reject-publish-dlx"])}] if target == "classic_queues" else []
     definition = {key: value for choice in rng.sample(choices, rng.randrange(1, 4)) for key, value in choice.items()}
+    if "overflow" in definition:  # A documented difference: RabbitMQ applies a policy's limit before its overflow.
+        definition = {key: value for key, value in definition.items() if not key.startswith("max-length")}
     pattern = "1" if "dead-letter-exchange" in definition else rng.choice(["1", "2", "3", "^[[:alpha:]][1-3]$"])
     return "set_policy", rng.randrange(3), pattern, target, definition
 
@@ -100,7 +102,7 @@ class Client:
 
     def __init__(self, server, host, pause):
         self.server, self.host, self.pause, self.published, self.quorum = server, host, pause, 0, set()
-        self.arguments, self.policies, self.purged, self.seen = {}, {}, set(), set()
+        self.arguments, self.policies, self.purged, self.seen, self.transient = {}, {}, set(), set(), set()
         server.call("PUT", f"vhosts/{host}")
         self.restart()
 
@@ -158,6 +160,7 @@ class Client:
         count = self.control.queue_declare(name, durable=durable, auto_delete=auto_delete, arguments=arguments).method.message_count
         (self.quorum.add if "x-queue-type" in arguments else self.quorum.discard)(name)
         self.arguments[name] = arguments
+        (self.transient.discard if durable else self.transient.add)(name)
         return count
 
     def declare_exchange(self, name, kind, auto_delete, arguments):
@@ -249,7 +252,7 @@ class Client:
         self.wind_down()
         rejecting = [queue for queue in QUEUES[1:] if self.may_have(queue, "overflow")]
         for queue, _, tag in self.held:
-            if queue in rejecting:
+            if queue in rejecting or queue in self.transient:  # What a transient queue does while it ends is a race.
                 self.receiver.basic_ack(tag)
         return [self.drain(queue) for queue in rejecting]
 

@@ -34,6 +34,9 @@ internal sealed class DeadLetterSender(
     private readonly Queue<(LetterLane Lane, long DueMs)> retries = [];
     private readonly int? delayLevel = DelayLevels.LevelOf(queue);
 
+    /// <summary>The definitions of this turn. A lane must remember exactly those by which its letters were routed.</summary>
+    private TopologyState state = services.Topology.State;
+
     /// <summary>The busy lane for which new letters wait.</summary>
     private LetterLane? busy;
     private long busyUntilMs;
@@ -63,6 +66,7 @@ internal sealed class DeadLetterSender(
 
         var before = (sequence, letters);
         isLastTurn = isLast;
+        state = services.Topology.State;
         budget = isLast ? MaxBytesInFlight : WindowBytes;
         ResumeLanes(nowMs);
         foreach (var lane in ready.Count == 0 ? [] : ready.ToArray())
@@ -110,7 +114,7 @@ internal sealed class DeadLetterSender(
         for (var count = retries.Count; count > 0 && (isLastTurn || retries.Peek().DueMs <= nowMs); count--)
         {
             var lane = retries.Dequeue().Lane;
-            if (ReferenceEquals(lane.UnroutableIn, services.Topology.State))
+            if (ReferenceEquals(lane.UnroutableIn.State, state) && ReferenceEquals(lane.UnroutableIn.Settings, core.Settings))
             {
                 retries.Enqueue((lane, nowMs + RetryMs));
                 continue;
@@ -157,8 +161,8 @@ internal sealed class DeadLetterSender(
         budget -= message.Footprint;
         message = letter.WasSent ? message with { IsResent = true } : message;
         return letter.IsPostponed ? LetterRouter.Postpone(message, letter.LeftMs)
-            : delayLevel is { } level ? LetterRouter.RouteDelayed(services.Topology.State, level, message, letter.LeftMs)
-            : LetterRouter.RouteDead(services.Topology.State, queue.Name, core.Settings, message, letter.Reason, letter.LeftMs);
+            : delayLevel is { } level ? LetterRouter.RouteDelayed(state, level, message, letter.LeftMs)
+            : LetterRouter.RouteDead(state, queue.Name, core.Settings, message, letter.Reason, letter.LeftMs);
     }
 
     /// <summary>Enters a letter in the lanes of the destinations that are new to it.</summary>
@@ -202,7 +206,7 @@ internal sealed class DeadLetterSender(
 
         // Letters share a lane if one binding will route them all.
         var lane = LaneOf(routed.DependsOnHeaders ? letter : (exchange, message.RoutingKey), nowMs);
-        lane.UnroutableIn = services.Topology.State;
+        lane.UnroutableIn = (state, core.Settings);
         letter.Pending++;
         Retry(lane, letter, problem, nowMs);
     }

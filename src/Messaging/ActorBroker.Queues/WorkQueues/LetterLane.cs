@@ -47,5 +47,5 @@ internal sealed class LetterLane((object Destination, bool IsInvalid) key, long 
     public string? Problem { get; set; }
 
     /// <summary>Gets or sets the definitions under which the letters had no destination.</summary>
-    public TopologyState? UnroutableIn { get; set; }
+    public (TopologyState? State, QueueSettings? Settings) UnroutableIn { get; set; }
 }
