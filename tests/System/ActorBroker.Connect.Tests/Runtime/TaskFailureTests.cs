@@ -51,11 +51,13 @@ public sealed class TaskFailureTests(RuntimeNode node) : RuntimeTest(node)
     {
         Worker = Worker with { OffsetFlushIntervalMs = int.MaxValue };
         await CreateAsync($"{Name}-dead", 1, ("cleanup.policy", "compact"));
-        await ProduceAsync("a", "bad", "c");
+        await ProduceAsync("a");
+        var task = Start($"{Sink} {Tolerant} errors.deadletterqueue.topic.name={Name}-dead", new() { OnRecord = Mark });
+        await task.UntilAsync(script => script.Written.Contains("a"));
 
         // A compacted topic rejects the dead letter, which has no key.
-        await Start($"{Sink} {Tolerant} errors.deadletterqueue.topic.name={Name}-dead", new() { OnRecord = Mark })
-            .FailsAsync<IOException>();
+        await ProduceAsync("bad", "c");
+        await task.FailsAsync<IOException>();
 
         Assert.Equal(1, await OffsetAsync(Sink));
     }
