@@ -234,6 +234,10 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
                 Clients.DisconnectFromDeletedHosts(() => Topology.State);
                 janitor.Sweep();
             }
+            else if (tick > 1 && Hosts.HavePoliciesChanged)
+            {
+                Hosts.Maintain();
+            }
         }
     }
 }

@@ -39,6 +39,8 @@ internal sealed class QueueHosts(HostServices services, QueueHome home, QueueLoa
         where services.Outlets.Queues.Locate(queue) == home.Node && Gateway.Inspect(queue.Topic!) is not (true, false)
         select queue;
 
+    public bool HavePoliciesChanged => !ReferenceEquals(policies, services.Topology.State.AllPolicies);
+
     public IEnumerable<QueueHost> All => hosts.Values;
 
     private IQueueGateway Gateway => (IQueueGateway)services.Context.Node.Gateway!;
