@@ -91,6 +91,7 @@ internal sealed class Site(TestKafka kafka) : IAsyncDisposable
                 where topics(topic.Name)
                 from partition in topic.Partitions
                 where partition.Leader != replicas[0] || !partition.Isr.ToHashSet().SetEquals(replicas)
+                    || partition.Replicas.Count != replicas.Length
                 select new TopicPartition(topic.Name, partition.Partition)).ToList();
             if (misplaced is not [])
             {
