@@ -71,6 +71,9 @@ internal sealed class DeliveryReservation(QueueProgress progress, QueueWindow wi
     {
         var level = window.LevelOf(entry.Priority);
         entry.MayBeDeadLettered |= !entry.IsClaimed && entry.Offset < Math.Max(progress.UncertainEnd, level.DeadLetteredEnd);
+
+        // A rejection waits for no write, so this leader's successor may dead-letter the message too.
+        entry.MayBeDeadLettered |= progress.NeedsConfirmation;
         if (reason is DeathReason.Expired or DeathReason.MaxLength)
         {
             level.DeadLetters.Use(entry.Offset);
