@@ -2,7 +2,7 @@ using ActorBroker.Queues.Peers;
 
 namespace ActorBroker.Queues.Hosting;
 
-/// <summary>Asks a node for a client's claim, until that is no longer worth waiting for. It runs in the queue's mailbox.</summary>
+/// <summary>Polls a node for a client's claim until the client is gone or times out. It runs in the queue's mailbox.</summary>
 /// <param name="channel">The client's failed channel; null if it was a client of the previous leader.</param>
 internal sealed class ClientRecall(HostServices services, QueueMailbox mailbox, RecallClient request, int node, HostChannel? channel)
 {

@@ -83,7 +83,7 @@ internal sealed class QueueKind
     /// <summary>Gets whether deliveries have <c>x-delivery-count</c> and a limit.</summary>
     public bool CountsDeliveries { get; private init; }
 
-    /// <summary>Gets whether each consumer reads from its own offset, so that there is no backlog and nothing can be returned.</summary>
+    /// <summary>Gets whether consumers read by offset, without removing or requeuing messages.</summary>
     public bool KeepsConsumedMessages { get; private init; }
 
     /// <summary>Gets whether it has locks, sessions, transactions and subqueues, which its definition's <c>Bus</c> configures.</summary>
