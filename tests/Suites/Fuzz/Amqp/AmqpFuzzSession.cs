@@ -22,6 +22,7 @@ internal sealed class AmqpFuzzSession
     private readonly ulong[] lastTags = new ulong[Channels + 1];
     private readonly ulong[] openTags = new ulong[Channels + 1];
     private byte[] input = [];
+    private int maxFrameBytes = 4096;
     private bool hasServerClosed;
     private bool hasSentAll;
 
@@ -85,7 +86,9 @@ internal sealed class AmqpFuzzSession
 
     private void EndTurn()
     {
-        input = input[connection.Receive(input)..];
+        var length = connection.Receive(input);
+        FollowTuning(input.AsSpan(0, length));
+        input = input[length..];
         if (hasSentAll && !connection.IsBusy)
         {
             hasSentAll = false;
@@ -96,7 +99,7 @@ internal sealed class AmqpFuzzSession
         {
             for (ReadOnlySpan<byte> rest = segment; !rest.IsEmpty;)
             {
-                Require(AmqpFrame.TryRead(rest, 4096 - AmqpFrame.OverheadBytes, out var frame), "whole frames");
+                Require(AmqpFrame.TryRead(rest, maxFrameBytes - AmqpFrame.OverheadBytes, out var frame), "whole frames");
                 Check(frame);
                 rest = rest[frame.Length..];
             }
@@ -108,6 +111,25 @@ internal sealed class AmqpFuzzSession
         if (connection.IsFinished)
         {
             finished.TrySetResult();
+        }
+    }
+
+    /// <summary>A damaged handshake can still be valid, and ask for another frame size.</summary>
+    private void FollowTuning(ReadOnlySpan<byte> received)
+    {
+        try
+        {
+            for (; AmqpFrame.TryRead(received, maxFrameBytes, out var frame); received = received[frame.Length..])
+            {
+                if (frame.Method == MethodId.ConnectionTuneOk && MethodDecoder.Decode(frame.Payload) is ConnectionTuneOk tuned)
+                {
+                    maxFrameBytes = tuned.MaxFrameBytes == 0 ? int.MaxValue : (int)Math.Clamp(tuned.MaxFrameBytes, 4096, int.MaxValue);
+                }
+            }
+        }
+        catch (AmqpException)
+        {
+            // The server closes the connection.
         }
     }
 
