@@ -51,7 +51,11 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
         var isStored = isDurable && !isExclusive;
         var wanted = new QueueDefinition(
             entity, Guid.NewGuid(), isDurable, isAutoDelete, arguments, isExclusive ? connection : null,
-            isStored ? ResourceNames.OfQueue(entity) : null, isStored ? null : service.Home);
+            isStored ? ResourceNames.OfQueue(entity) : null, isStored ? null : service.Home)
+        {
+            // A handler that holds a job must still get its replies.
+            SharesPrefetch = !isExclusive && !isAutoDelete,
+        };
         wanted = wanted with { Arguments = (await service.Topology.GetCurrentAsync().ConfigureAwait(false)).WithDefaultType(wanted) };
         QueueArguments.Validate(wanted);
         while (true)

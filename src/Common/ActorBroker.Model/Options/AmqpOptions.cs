@@ -47,4 +47,11 @@ internal sealed record AmqpOptions
     /// <summary>The time after which an unacknowledged delivery closes its AMQP 0-9-1 channel; 0 for no limit.</summary>
     [NodeSetting("consumer-timeout")]
     public long ConsumerTimeoutMs { get; init; } = 1_800_000;
+
+    /// <summary>
+    /// Whether the prefetch of the client py-amqp limits its channel instead of each consumer, which Celery expects. On a queue that
+    /// release 0.5.0 has created, that applies only to consumers of Celery's tasks.
+    /// </summary>
+    [NodeSetting("share-py-amqp-prefetch")]
+    public bool SharePyAmqpPrefetch { get; init; } = true;
 }

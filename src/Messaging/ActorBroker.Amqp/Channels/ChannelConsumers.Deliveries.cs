@@ -36,6 +36,11 @@ internal sealed partial class ChannelConsumers
     public void OnDeliveries(ChannelConsumer consumer, QueueDelivery[] deliveries)
     {
         var nowMs = services.NowMs;
+        if (consumer is { SharesPrefetch: false, Unsettled: 0 } && deliveries is [var first, ..])
+        {
+            consumer.SharesPrefetch = SharedPrefetch.IsCeleryTask(first.Message);
+        }
+
         consumer.OnReceived(deliveries.Length);
         CheckPermission(consumer, nowMs, BusyCheckMs);
 
@@ -161,7 +166,7 @@ internal sealed partial class ChannelConsumers
 
         isGlobal = method.IsGlobal && method.Prefetch > 0;
         prefetch = method.IsGlobal ? prefetch : method.Prefetch;
-        shared.Limit = method.IsGlobal || services.Owner.AdjustsPrefetch ? method.Prefetch : 0;
+        shared.Limit = method.IsGlobal || (services.Owner.AdjustsPrefetch && services.Options.SharePyAmqpPrefetch) ? method.Prefetch : 0;
         if (!method.IsGlobal && services.Owner.AdjustsPrefetch)
         {
             foreach (var consumer in consumers.Values)

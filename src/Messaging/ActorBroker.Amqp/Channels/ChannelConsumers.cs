@@ -97,10 +97,7 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
         var limit = PrefetchOf(receiver.Queue, method.IsAutoAck);
         var consumer = new ChannelConsumer(channel, receiver, new(tag, name, limit, traits, method.Arguments));
         consumer.CheckedMs = services.NowMs;
-
-        // Unless the client has asked for a global limit, a handler that holds a job must still get its replies.
-        consumer.SharesPrefetch = isGlobal || !services.Owner.AdjustsPrefetch
-            || receiver.Queue is { Connection: null, IsAutoDelete: false };
+        consumer.SharesPrefetch = isGlobal || !services.Owner.AdjustsPrefetch || receiver.Queue.SharesPrefetch;
         consumers.Add(tag, consumer);
         canceledTags.Remove(tag);
         holders.Add(consumer);

@@ -1,5 +1,6 @@
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
 
 namespace ActorBroker.Amqp.Channels;
 
@@ -28,6 +29,9 @@ internal sealed class SharedPrefetch(AmqpChannel channel)
     public long Offer => Limit > 0 && (turns.Count > 0 || current is not null) ? 0 : Free;
 
     private long Free => Limit > 0 ? Math.Max(0, Limit - Unsettled) : ChannelConsumer.Unlimited;
+
+    public static bool IsCeleryTask(QueueMessage message) =>
+        message.Properties.Headers is { } headers && headers["task"] is string && headers["lang"] is string;
 
     public void Hold(ChannelConsumer consumer, in QueueDelivery delivery, long nowMs) => surplus.Enqueue((consumer, delivery, nowMs));
 

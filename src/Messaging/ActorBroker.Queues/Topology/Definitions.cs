@@ -66,6 +66,10 @@ internal sealed record QueueDefinition(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasConsumed { get; init; }
 
+    /// <summary>Gets whether py-amqp's consumers share their channel's prefetch. They did not in release 0.5.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SharesPrefetch { get; init; }
+
     /// <summary>Gets the message TTLs that policies have replaced, oldest first; null if there are none.</summary>
     public EarlierTtl[]? EarlierTtls { get; init; }
 

@@ -1,3 +1,5 @@
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
 using RabbitMQ.Client;
 
 namespace ActorBroker.Amqp.Tests.Protocol;
@@ -54,5 +56,35 @@ public sealed class SharedPrefetchTests(AmqpClusters clusters)
             await channel.SendAsync(queue, queue);
             Assert.Equal(queue, (await (await channel.ConsumeAsync(queue)).NextAsync()).Text);
         }
+    }
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public async Task On_queues_of_the_last_release_only_Celery_shares_its_prefetch(bool isCelery, uint waiting)
+    {
+        var factory = clusters.Single.CreateFactory();
+        factory.ClientProperties["product"] = "py-amqp";
+        await using var connection = await factory.CreateConnectionAsync();
+        var channel = await connection.ConfirmingAsync();
+        var (service, inbox) = (clusters.Single.QueuesOf(0), new Inbox(channel));
+        string[] queues = [AmqpCluster.UniqueName(), AmqpCluster.UniqueName()];
+        var task = new BasicProperties { Headers = new Dictionary<string, object?> { ["lang"] = "py", ["task"] = "shop.mail" } };
+        await channel.BasicQosAsync(0, 1, global: false);
+        foreach (var queue in queues)
+        {
+            await service.Topology.ChangeAsync(
+                new(new QueueDefinition(new("/", queue), Guid.NewGuid(), false, false, FieldTable.Empty, Home: service.Home)));
+            await channel.BasicPublishAsync("", queue, mandatory: true, isCelery ? task : new(), new byte[1]);
+            await channel.BasicConsumeAsync(queue, autoAck: false, inbox);
+            if (!isCelery || queue == queues[0])
+            {
+                await inbox.NextAsync();
+            }
+        }
+
+        await Task.Delay(100);
+        await Eventually.Holds(async () => await channel.MessageCountAsync(queues[1]) == waiting);
     }
 }
