@@ -41,10 +41,10 @@ class Broker:
     def resident_mib(self) -> float:
         return int(Path(f"/proc/{self.launcher.pid()}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 2**20
 
-    def perf_test(self, *options: object) -> list[str]:
+    def perf_test(self, *options: object, prefetch: int = 3000) -> list[str]:
         uris = ",".join(f"amqp://127.0.0.1:{port}" for port in self.ports)
-        return [RABBITMQ, "perf-test", "--uris", uris, "--quorum-queue", "--confirm", "3000", "--qos", "3000", "--multi-ack-every", "100",
-                *map(str, options)]
+        return [RABBITMQ, "perf-test", "--uris", uris, "--quorum-queue", "--confirm", "3000", "--qos", str(prefetch),
+                "--multi-ack-every", "100" if prefetch >= 1000 else "1", *map(str, options)]
 
     def measure(self, size: int, seconds: int, *options: object) -> tuple[float, float, float]:
         """Returns the messages per second, the microseconds of CPU time per message and the median p99 in ms, of the last two thirds."""

@@ -18,15 +18,17 @@ internal sealed class Ledger(Timeline timeline, Layout layout)
     /// <summary>Gets or sets whether a leader change must be invisible, which needs <c>services.version</c> 1 from the start.</summary>
     public bool ExpectsClaims { get; set; }
 
+    public bool ReservesAhead { get; init; }
+
     /// <summary>Gets the confirmed messages that have neither been processed nor reached every dead-letter queue.</summary>
     public IEnumerable<int> Missing => Confirmed.Where(number => !processed.Contains((layout.Work.Id, number))
         && (layout.Dead is [] || !Array.TrueForAll(layout.Dead, queue => processed.Contains((queue.Id, number)))));
 
-    /// <summary>Allows flags on as many unseen messages as the consumers could have held or got at their recent rate.</summary>
+    /// <summary>Allows flags on as many unseen messages as the consumers could have held, or as the queue may reserve ahead.</summary>
     public void OnFailure(int prefetch)
     {
         hasFailed = true;
-        flagAllowance += (2 * prefetch) + recentMs.Count(atMs => atMs > timeline.NowMs - 500);
+        flagAllowance += (2 * prefetch) + (ReservesAhead ? recentMs.Count(atMs => atMs > timeline.NowMs - 500) : 0);
     }
 
     public void OnDelivered(Worker worker, QueueDelivery delivery)

@@ -19,8 +19,8 @@ internal sealed class Scenario
         this.timeline = timeline;
         layout = new(timeline);
         hasFailures = timeline.Chance(0.5);
-        Ledger = new(timeline, layout) { ExpectsClaims = timeline.Chance(0.85) };
-        cluster = new(timeline, layout.Topology) { ServicesVersion = Ledger.ExpectsClaims ? 1 : 0 };
+        Ledger = new(timeline, layout) { ExpectsClaims = timeline.Chance(0.85), ReservesAhead = timeline.Seed % 4 == 1 };
+        cluster = new(timeline, layout.Topology) { ReservesAhead = Ledger.ReservesAhead, ServicesVersion = Ledger.ExpectsClaims ? 1 : 0 };
     }
 
     public Ledger Ledger { get; }

@@ -8,6 +8,8 @@ internal sealed class SimulatedCluster(Timeline timeline, TopologyState topology
 
     public TopologyState Topology => topology;
 
+    public bool ReservesAhead { get; init; }
+
     public SimulatedNode[] Nodes { get; } = new SimulatedNode[3];
 
     public Dictionary<string, SimulatedPartition> Partitions { get; } = topology.QueuesByTopic.Keys.Order(StringComparer.Ordinal)

@@ -41,8 +41,12 @@ internal sealed class SimulatedNode(SimulatedCluster cluster, Timeline timeline,
     {
         Node = Defaults.Node with { Id = new(id) },
 
-        // With so few ranges, short backlogs need the checkpoint's cursors too.
-        Queues = cluster.ServicesVersion >= 1 ? Defaults.Queues with { PriorityWindow = id } : Defaults.Queues,
+        Queues = Defaults.Queues with
+        {
+            // With so few ranges, short backlogs need the checkpoint's cursors too.
+            PriorityWindow = cluster.ServicesVersion >= 1 ? id : Defaults.Queues.PriorityWindow,
+            ReserveAhead = cluster.ReservesAhead,
+        },
 
         // A starting service empties its spill directory, which must not be that of a real node.
         Storage = Defaults.Storage with { DataDirs = [Path.Combine(AppContext.BaseDirectory, "data")] },

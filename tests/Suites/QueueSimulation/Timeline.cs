@@ -7,6 +7,8 @@ internal sealed class Timeline(int seed, bool isTraced)
     private readonly PriorityQueue<Action, (long AtMs, long Order)> events = new();
     private long order;
 
+    public int Seed => seed;
+
     public Random Random { get; } = new(seed);
 
     public long NowMs { get; private set; }

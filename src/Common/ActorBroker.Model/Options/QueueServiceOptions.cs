@@ -37,6 +37,13 @@ internal sealed record QueueServiceOptions
     [NodeSetting("priority-window", Min = 1, Max = 1_000_000)]
     public int PriorityWindow { get; init; } = 50_000;
 
+    /// <summary>
+    /// Whether a busy durable queue delivers without waiting for earlier acknowledgements to be stored. Consumers with a small prefetch
+    /// are then faster, but a crash can flag up to 100 ms of unseen messages as redelivered.
+    /// </summary>
+    [NodeSetting("reserve-ahead")]
+    public bool ReserveAhead { get; init; }
+
     /// <summary>The memory for the messages of a node's transient queues. Further messages are written to disk.</summary>
     [NodeSetting("max-transient-memory", Min = 1024)]
     public long MaxTransientBytes { get; init; } = 512L << 20;

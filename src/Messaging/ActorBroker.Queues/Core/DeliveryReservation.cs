@@ -2,8 +2,8 @@ namespace ActorBroker.Queues.Core;
 
 /// <summary>Decides which messages may leave a durable queue before its next write, and which are flagged. It does no I/O.</summary>
 /// <remarks>
-/// A checkpoint reserves the messages that the consumers have credit for, and those that a busy queue will deliver before the following
-/// write. The next leader flags them only if a client fails to report what it has received.
+/// A checkpoint reserves the messages that the consumers have credit for. The next leader flags them only if a client fails to report
+/// what it has received.
 /// </remarks>
 internal sealed class DeliveryReservation(QueueProgress progress, QueueWindow window, ReadyEntries ready, ConsumerRotation consumers)
 {
@@ -21,6 +21,9 @@ internal sealed class DeliveryReservation(QueueProgress progress, QueueWindow wi
     /// <summary>Gets the recent settlements and requests, each of which makes room for a delivery.</summary>
     public RecentCount Turnover { get; } = new();
 
+    /// <summary>Gets or sets whether a busy queue also reserves what it expects to deliver before the following write.</summary>
+    public bool ReservesAhead { get; set; }
+
     /// <inheritdoc cref="QueueCheckpoint.Seen"/>
     public HashSet<long> Seen { get; } = [.. progress.Inherited?.Seen ?? []];
 
@@ -28,7 +31,8 @@ internal sealed class DeliveryReservation(QueueProgress progress, QueueWindow wi
 
     private RecentCount Deaths { get; } = new();
 
-    private long Demand => isClosed ? 0 : Math.Min(MaxCount, consumers.SumCredit(MaxCount) + requested + Turnover.Expected);
+    private long Demand =>
+        isClosed ? 0 : Math.Min(MaxCount, consumers.SumCredit(MaxCount) + requested + (ReservesAhead ? Turnover.Expected : 0));
 
     /// <summary>Includes a client's request for messages in the next write.</summary>
     public void Request(int count) => requested = Math.Max(requested, count);
@@ -70,7 +74,10 @@ internal sealed class DeliveryReservation(QueueProgress progress, QueueWindow wi
     public void OnDeadLettered(QueueEntry entry, DeathReason reason)
     {
         var level = window.LevelOf(entry.Priority);
-        entry.MayBeDeadLettered |= !entry.IsClaimed && entry.Offset < Math.Max(progress.UncertainEnd, level.DeadLetteredEnd);
+
+        // A claim shows only that the last leader has not dead-lettered the message. An earlier one may have.
+        var end = entry.IsClaimed ? level.Inherited?.DeadLetteredEnd ?? 0 : level.DeadLetteredEnd;
+        entry.MayBeDeadLettered |= entry.Offset < Math.Max(progress.UncertainEnd, end);
 
         // A rejection waits for no write, so this leader's successor may dead-letter the message too.
         entry.MayBeDeadLettered |= progress.NeedsConfirmation;

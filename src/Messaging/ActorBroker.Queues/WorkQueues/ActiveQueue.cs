@@ -52,6 +52,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
         var (options, progress) = (services.Options, log is null ? null : ProgressWriter.Resume(services, queue, log, stored!));
         var start = log is null ? 0 : Math.Max(stored!.StartOffset, log.StartOffset);
         core = new(FindSettings(), start, progress, options.MaxUnacknowledged, options.PriorityWindow);
+        core.Reservation?.ReservesAhead = options.ReserveAhead;
         durable = log is null ? null : new(log, progress!, new(services, mailbox, log, core, progress!));
         spill = log is null ? new(services.Transients, queue.Id, core.Window) : null;
         core.Window.Evicted = log is null ? services.Transients.Remove : null;
