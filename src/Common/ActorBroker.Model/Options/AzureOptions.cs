@@ -5,6 +5,8 @@ namespace ActorBroker.Model.Options;
 /// <summary>Service Bus and Event Hubs, for Azure's SDKs. They connect to the listeners of the amqp section.</summary>
 internal sealed record AzureOptions
 {
+    public const int DefaultMaxMessages = 100_000_000;
+
     /// <summary>
     /// The shared access keys, each set as azure.keys.NAME = "KEY", or all as a list of NAME:KEY. Use the same keys on every node. A key
     /// acts as the principal User:NAME. Without keys and without authentication, the key of Microsoft's emulator is accepted.
@@ -20,9 +22,16 @@ internal sealed record AzureOptions
     public HostPort? AdministrationListener { get; init; }
 
     /// <summary>
-    /// The number of messages at which a Service Bus entity rejects sends, including dead letters and session states. Each uses about
-    /// 300 bytes of memory. It also limits the message ids that an entity remembers for duplicate detection.
+    /// The number of messages at which a Service Bus entity rejects sends, including dead letters and session states. A topic also
+    /// rejects them when one of its subscriptions has that many. While services.version is 0, the default is 1,000,000.
     /// </summary>
-    [NodeSetting("max-messages", Min = 1, Max = 10_000_000)]
-    public int MaxMessages { get; init; } = 1_000_000;
+    [NodeSetting("max-messages", Min = 1, Max = 1_000_000_000)]
+    public int MaxMessages { get; init; } = DefaultMaxMessages;
+
+    /// <summary>
+    /// The memory for the indexes of all Service Bus entities that a node leads. The rest is in a file in the first data directory.
+    /// New messages that consumers will need can use the same amount again.
+    /// </summary>
+    [NodeSetting("index-memory", Min = 65_536)]
+    public long IndexMemoryBytes { get; init; } = 32L << 20;
 }

@@ -44,6 +44,9 @@ internal sealed record QueueCheckpoint
     /// <summary>Gets the messages that were returned without raising their delivery counts, and must be flagged.</summary>
     public long[] Seen { get; init; } = [];
 
+    /// <summary>Gets what a Service Bus entity adds; null for other queues.</summary>
+    public EntityCheckpoint? Entity { get; init; }
+
     /// <summary>Gets the rejected and the returned messages.</summary>
     public IEnumerable<long> Offsets => Rejected.Select(static one => one.Key).Concat(Returns.Select(static one => one.Key));
 
@@ -68,6 +71,11 @@ internal sealed record QueueCheckpoint
             Rotation = (int)Number(),
             Returns = List(() => KeyValuePair.Create(Number(), Number())),
             Seen = List(Number),
+            Entity = reader.BaseStream.Position == bytes.Length ? null : new(Number(), Number(), Number(), List(Number))
+            {
+                CommonCursor = Number(),
+                Cursors = List(() => KeyValuePair.Create(new Guid(reader.ReadBytes(16), bigEndian: true), Number())),
+            },
         };
 
         long Number() => reader.Read7BitEncodedInt64();
@@ -119,6 +127,17 @@ internal sealed record QueueCheckpoint
         }
 
         Write([Seen.Length, .. Seen]);
+        if (Entity is { } entity)
+        {
+            Write([entity.End, entity.NotesStart, entity.IdsStart, entity.Totals.Length, .. entity.Totals]);
+            Write(entity.CommonCursor, entity.Cursors.Length);
+            foreach (var (subscription, cursor) in entity.Cursors)
+            {
+                writer.Write(subscription.ToByteArray(bigEndian: true));
+                Write(cursor);
+            }
+        }
+
         return bytes.ToArray();
 
         void Write(params ReadOnlySpan<long> numbers)
@@ -147,5 +166,6 @@ internal sealed record QueueCheckpoint
         Rejected = Array.FindAll(Rejected, one => one.Key < end),
         Returns = Array.FindAll(Returns, one => one.Key < end),
         Seen = Array.FindAll(Seen, offset => offset < end),
+        Entity = Entity?.Below(end),
     };
 }

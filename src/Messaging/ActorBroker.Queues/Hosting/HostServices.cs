@@ -3,6 +3,7 @@ using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Coordination;
+using ActorBroker.Queues.Paging;
 using ActorBroker.Queues.Topology;
 using Microsoft.Extensions.Logging;
 
@@ -31,6 +32,20 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
     public long NowMs => context.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public TransientStore Transients { get; } = new(context.Options);
+
+    /// <summary>Gets the memory and the file that the indexes of Service Bus entities share.</summary>
+    public PageCache Pages
+    {
+        get
+        {
+            lock (gate)
+            {
+                return field ??= new(
+                    new PageFile(Path.Combine(Transients.SpillDirectory, "entity-indexes"), context.Options.Storage.MinFreeBytes / 2),
+                    context.Options.Azure.IndexMemoryBytes);
+            }
+        }
+    }
 
     public AppendBudget Appends { get; } = new(context.Time);
 

@@ -42,13 +42,14 @@ internal static class MessageDecoder
 
     /// <summary>Decodes the records from an offset on.</summary>
     /// <inheritdoc cref="ForEach"/>
-    public static List<(MessageFacts Facts, QueueMessage Message)> Decode(ReadOnlySpan<byte> batches, long from, string defaultKey)
+    public static List<(MessageFacts Facts, QueueMessage Message)> Decode(
+        ReadOnlySpan<byte> batches, long from, string defaultKey, int maxCount = int.MaxValue)
     {
         List<(MessageFacts, QueueMessage)> messages = [];
         var (previous, previousKey, previousHeaders) = (default(QueueMessage), default(byte[]), Array.Empty<RecordHeader>());
         ForEach(batches, (in record) =>
         {
-            if (record.Offset < from)
+            if (record.Offset < from || messages.Count == maxCount)
             {
                 return;
             }

@@ -195,7 +195,8 @@ internal sealed record PeekMessages(int MaxCount) : PeerMessage;
 
 /// <summary>Sets the queue's statistics.</summary>
 /// <param name="IsUse">Whether the request restarts the time of x-expires.</param>
-internal sealed record DescribeQueue(bool IsUse) : PeerMessage;
+/// <param name="MayEstimate">Whether a Service Bus entity replies before it knows its exact counts.</param>
+internal sealed record DescribeQueue(bool IsUse, bool MayEstimate = false) : PeerMessage;
 
 /// <summary>Sets the count to the number of purged messages.</summary>
 internal sealed record PurgeQueue : PeerMessage;

@@ -34,7 +34,7 @@ internal sealed class FinishedMessages : IFinishedRecords
 
     public ReadOnlySpan<byte> HeaderName => cursors is [] ? [] : "amqp.priority"u8;
 
-    /// <summary>Cleans this node's replicas of queues. Entities and streams still need their finished records.</summary>
+    /// <summary>Cleans this node's replicas of queues and entities. Streams still need their finished records.</summary>
     public static Task CleanAsync(HostServices services)
     {
         return services.Context is { ServicesVersion: >= 1, Node.Gateway: IQueueCleaner cleaner }
@@ -42,9 +42,19 @@ internal sealed class FinishedMessages : IFinishedRecords
             : Task.CompletedTask;
 
         FinishedRecordsReader? ReaderOf(string topic) => services.Topology.State.QueuesByTopic.GetValueOrDefault(topic)
-            is { Kind: { HasBusOperations: false, KeepsConsumedMessages: false } } queue
-            ? (state, epoch) => new FinishedMessages(QueueSettings.Of(queue, null), state, epoch)
+            is { Kind.KeepsConsumedMessages: false } queue
+            ? (state, epoch) => new FinishedMessages(
+                QueueSettings.Of(queue, null), queue.Kind.HasBusOperations ? WithoutNeededRecords(state, epoch) : state, epoch)
             : null;
+    }
+
+    /// <summary>Returns an entity's progress without the finished records whose notes or ids its next leader must read.</summary>
+    public static ShareProgressState WithoutNeededRecords(ShareProgressState state, int leaderEpoch)
+    {
+        var stored = state.Checkpoint is { } bytes ? QueueCheckpoint.Decode(bytes) : null;
+        var end = stored is { Entity: { } entity } && stored.LeaderEpoch == leaderEpoch ? Math.Min(entity.NotesStart, entity.IdsStart) : 0;
+        var below = state.Ranges.Where(range => range.First < end).Select(range => range with { Last = Math.Min(range.Last, end - 1) });
+        return new(Math.Min(state.StartOffset, end), 0, [.. below]);
     }
 
     public long ProgressIn(long from, long end) =>
