@@ -39,7 +39,8 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
     private QueueClients Queues => service.Outlets.Queues;
 
     /// <summary>Creates a router for this user's messages.</summary>
-    public SessionPublisher CreatePublisher() => new(service, VirtualHost, Permissions, new(service.Outlets, User));
+    public SessionPublisher CreatePublisher() =>
+        new(service, VirtualHost, Permissions, new(service.Outlets, User) { PrepareWrite = new DeviceReplies(service, this).Prepare });
 
     /// <summary>Creates a queue, or checks that the existing one is equivalent.</summary>
     /// <param name="name">Empty for a generated name.</param>

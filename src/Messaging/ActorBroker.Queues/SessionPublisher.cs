@@ -2,6 +2,8 @@ using ActorBroker.Client;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Messages;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Queues;
 
@@ -22,6 +24,12 @@ internal sealed class SessionPublisher(QueueService service, string virtualHost,
     {
         message = Validate(message);
         var state = service.Topology.State;
+        if (TopicAddress.Parse(message.RoutingKey) is { } reply && (message.Exchange is "" || message.Exchange == reply.Exchange)
+            && service.Context.FindTopic(reply.Topic) is not null && !state.Queues.ContainsKey(new(virtualHost, message.RoutingKey)))
+        {
+            message = message with { Exchange = reply.Exchange, RoutingKey = reply.Key };
+        }
+
         if (last is { } known && ReferenceEquals(known.State, state) && known.Exchange == message.Exchange
             && known.Key == message.RoutingKey
             && message.HiddenKeys.Count == 0 && message.Properties.Headers?["CC"] is null)

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Unicode;
 using ActorBroker.Client;
+using ActorBroker.Queues.Feeds;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Records;
 
@@ -32,12 +33,13 @@ internal static class EventRecords
     }
 
     /// <summary>The headers of a record that no AMQP client has written become binary properties, as on Azure.</summary>
-    public static QueueMessage ToEvent(ConsumeResult record)
+    public static QueueMessage ToEvent(ConsumeResult record, ServiceContext context)
     {
         var body = record.Value.GetValueOrDefault();
         var properties = record.Headers.Count == 0 ? MessageProperties.None
             : record.Headers.Any(IsAmqpHeader) ? MessageDecoder.ToMessage(null, body, record.Headers, "").Properties
             : new() { Headers = ToBinaryTable(record.Headers) };
+        properties = DeviceProperties.AddTo(properties, record, context);
         var key = record.Key.GetValueOrDefault().Span;
         return Utf8.IsValid(key)
             ? new("", Encoding.UTF8.GetString(key), properties, body)

@@ -151,7 +151,7 @@ internal sealed class HubSource : LinkSource, IAsyncDisposable
 
                 // The records may be those of a new topic with the same name.
                 Check();
-                polled.ForEach(record => backlog.Enqueue((EventRecords.ToEvent(record), new()
+                polled.ForEach(record => backlog.Enqueue((EventRecords.ToEvent(record, hub.User.Context), new()
                 {
                     Sequence = record.Offset,
                     Offset = record.Offset,

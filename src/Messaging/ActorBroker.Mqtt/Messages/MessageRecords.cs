@@ -4,6 +4,7 @@ using System.Text;
 using ActorBroker.Mqtt.Topics;
 using ActorBroker.Mqtt.Wire;
 using ActorBroker.Records;
+using ActorBroker.Services.Runtime.Messages;
 
 namespace ActorBroker.Mqtt.Messages;
 
@@ -19,11 +20,11 @@ internal static class MessageRecords
     private const string Retain = "mqtt.retain";
     private const string ClientId = "mqtt.client-id";
     private const string Token = "mqtt.id";
-    private const string Expiry = "mqtt.message-expiry";
+    private const string Expiry = SharedProperties.MqttExpiry;
     private const string PayloadFormat = "mqtt.payload-format";
-    private const string ContentType = "mqtt.content-type";
-    private const string ResponseTopic = "mqtt.response-topic";
-    private const string CorrelationData = "mqtt.correlation-data";
+    private const string ContentType = SharedProperties.MqttContentType;
+    private const string ResponseTopic = SharedProperties.MqttResponseTopic;
+    private const string CorrelationData = SharedProperties.MqttCorrelationData;
 
     private static readonly byte[][] Digits = [[.. "0"u8], [.. "1"u8], [.. "2"u8]];
     private static readonly byte[] True = [.. "true"u8];
@@ -98,6 +99,7 @@ internal static class MessageRecords
             }
         }
 
+        AddAmqpProperties(record.Headers, ref properties, ref expiry);
         return new(Encoding.UTF8.GetString(key.Span), key, record.Value, qos, retain)
         {
             Properties = properties.Bytes,
@@ -108,6 +110,31 @@ internal static class MessageRecords
             KafkaTopic = record.KafkaTopic,
             Position = record.Position,
         };
+    }
+
+    /// <summary>Fills in what MQTT's own headers have left open. AMQP's headers also remain user properties.</summary>
+    private static void AddAmqpProperties(IReadOnlyList<RecordHeader> headers, ref PropertyList properties, ref uint? expiry)
+    {
+        for (var index = 0; index < headers.Count; index++)
+        {
+            var value = headers[index].Value.GetValueOrDefault().Span;
+            switch (headers[index].Key)
+            {
+                case SharedProperties.AmqpContentType:
+                    properties.TryAdd(ContentType, value, isOptional: true);
+                    break;
+                case SharedProperties.AmqpCorrelationId:
+                    properties.TryAdd(CorrelationData, SharedProperties.ToCorrelationData(value), isOptional: true);
+                    break;
+                case SharedProperties.AmqpReplyTo:
+                    var address = TopicAddress.Parse(Encoding.UTF8.GetString(value));
+                    properties.TryAdd(ResponseTopic, address is null ? value : Encoding.UTF8.GetBytes(address.Key), isOptional: true);
+                    break;
+                case SharedProperties.AmqpExpiration when Utf8Parser.TryParse(value, out ulong ms, out var end) && end == value.Length:
+                    expiry ??= Math.Max(1, uint.CreateSaturating(Math.Ceiling(ms / 1000.0)));
+                    break;
+            }
+        }
     }
 
     private static string HeaderNameOf(string property) =>
@@ -125,7 +152,8 @@ internal static class MessageRecords
 
         public readonly ReadOnlyMemory<byte> Bytes => buffer?.WrittenMemory ?? default;
 
-        public bool TryAdd(string header, ReadOnlySpan<byte> value)
+        /// <param name="isOptional">Whether to omit a header that would become a user property.</param>
+        public bool TryAdd(string header, ReadOnlySpan<byte> value, bool isOptional = false)
         {
             var id = header switch
             {
@@ -141,7 +169,7 @@ internal static class MessageRecords
             var name = id != PropertyId.UserProperty
                 ? []
                 : Encoding.UTF8.GetBytes(header.StartsWith(Escape + Prefix, StringComparison.Ordinal) ? header[Escape.Length..] : header);
-            if (id == PropertyId.UserProperty && !(TopicFilters.IsText(name) && TopicFilters.IsText(value)))
+            if (id == PropertyId.UserProperty && (isOptional || !(TopicFilters.IsText(name) && TopicFilters.IsText(value))))
             {
                 return false;
             }

@@ -17,6 +17,9 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
     private readonly Dictionary<QueueClient, PublishBatch> batches = [];
     private PublishBatch? last;
 
+    /// <summary>Gets the function that starts the work, if any, for which a write to a Kafka topic must wait.</summary>
+    public Func<string, QueueMessage, Task?>? PrepareWrite { get; init; }
+
     /// <summary>Adds a message to the batches of its destinations. Call <see cref="Flush"/> before waiting for anything.</summary>
     public void Publish(MessageRoute route, QueueMessage message, Publication publication)
     {
@@ -33,7 +36,7 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
 
         foreach (var (topic, owner) in route.Topics)
         {
-            outlets.Topics.Write(topic, owner ?? user, message, publication);
+            outlets.Topics.Write(topic, owner ?? user, new(message, publication, PrepareWrite?.Invoke(topic, message)));
         }
 
         foreach (var address in route.Replies)

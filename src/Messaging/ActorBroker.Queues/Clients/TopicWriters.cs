@@ -10,18 +10,21 @@ using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Queues.Clients;
 
+/// <param name="Preparation">What must complete before the message is written; null for nothing.</param>
+internal readonly record struct TopicWrite(QueueMessage Message, Publication Publication, Task? Preparation);
+
 /// <summary>Writes routed messages to Kafka topics, with a producer for each topic and user. This class is thread-safe.</summary>
 internal sealed class TopicWriters(ServiceContext context)
 {
     private const int IdleMs = 300_000;
 
-    private readonly Dictionary<(string Topic, BindingOwner User), Channel<(QueueMessage, Publication)>> writers = [];
+    private readonly Dictionary<(string Topic, BindingOwner User), Channel<TopicWrite>> writers = [];
 
-    public void Write(string topic, BindingOwner? user, QueueMessage message, Publication publication)
+    public void Write(string topic, BindingOwner? user, TopicWrite write)
     {
         if (user is null)
         {
-            publication.Complete(PublishOutcome.Failed, $"no user is known who may write to topic {topic}");
+            write.Publication.Complete(PublishOutcome.Failed, $"no user is known who may write to topic {topic}");
             return;
         }
 
@@ -29,11 +32,11 @@ internal sealed class TopicWriters(ServiceContext context)
         {
             if (!writers.TryGetValue((topic, user), out var writer))
             {
-                writers[(topic, user)] = writer = Channel.CreateUnbounded<(QueueMessage, Publication)>(new() { SingleReader = true });
+                writers[(topic, user)] = writer = Channel.CreateUnbounded<TopicWrite>(new() { SingleReader = true });
                 _ = Task.Run(() => RunAsync(topic, user, writer.Reader));
             }
 
-            writer.Writer.TryWrite((message, publication));
+            writer.Writer.TryWrite(write);
         }
     }
 
@@ -46,7 +49,7 @@ internal sealed class TopicWriters(ServiceContext context)
         },
         error is null ? null : $"failed to write to topic {topic}: {error.Message}");
 
-    private async Task RunAsync(string topic, BindingOwner user, ChannelReader<(QueueMessage, Publication)> messages)
+    private async Task RunAsync(string topic, BindingOwner user, ChannelReader<TopicWrite> messages)
     {
         var address = IPAddress.TryParse(user.Address, out var parsed) ? parsed : IPAddress.None;
         var caller = context.CreateCaller(user.Principal, PrincipalGroups.Parse(user.Groups), address);
@@ -72,7 +75,7 @@ internal sealed class TopicWriters(ServiceContext context)
             {
                 while (messages.TryRead(out var next))
                 {
-                    await WriteAsync(producer, topic, next.Item1, next.Item2).ConfigureAwait(false);
+                    await WriteAsync(producer, topic, next).ConfigureAwait(false);
                 }
 
                 using var idle = context.Time.Timeout(IdleMs, context.Stopping);
@@ -82,8 +85,10 @@ internal sealed class TopicWriters(ServiceContext context)
         }
     }
 
-    private async ValueTask WriteAsync(KafkaProducer producer, string topic, QueueMessage message, Publication publication)
+    private async ValueTask WriteAsync(KafkaProducer producer, string topic, TopicWrite write)
     {
+        var (message, publication, preparation) = write;
+
         // The producer would wait for the topic, once for each message.
         if (context.FindTopic(topic) is null)
         {
@@ -93,6 +98,7 @@ internal sealed class TopicWriters(ServiceContext context)
 
         try
         {
+            await (preparation ?? Task.CompletedTask).ConfigureAwait(false);
             var key = message.RoutingKey is "" ? default(ReadOnlyMemory<byte>?) : RawText.Encode(message.RoutingKey);
             var record = new ProducerRecord(topic, key, message.Body, Headers: MessageEncoder.HeadersOf(message with { HiddenKeys = [] }));
             await producer.EnqueueAsync(record, report => Complete(publication, topic, report.Error), context.Stopping)
@@ -104,7 +110,7 @@ internal sealed class TopicWriters(ServiceContext context)
         }
     }
 
-    private bool TryRetire(string topic, BindingOwner user, ChannelReader<(QueueMessage, Publication)> messages)
+    private bool TryRetire(string topic, BindingOwner user, ChannelReader<TopicWrite> messages)
     {
         lock (writers)
         {

@@ -214,6 +214,7 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
         message = message with
         {
             Exchange = feed.Source.Name,
+            Properties = DeviceProperties.AddTo(message.Properties, record, context),
             ViaTopics = [.. message.ViaTopics.Append(feed.Topic).Distinct()],
             IsResent = message.IsResent || positions.WasSent(record),
             HiddenKeys = [],

@@ -1,3 +1,5 @@
+using ActorBroker.Services.Runtime.Messages;
+
 namespace ActorBroker.Queues.Messages;
 
 /// <summary>The record headers that store a message's properties. See docs/formats/queues.md.</summary>
@@ -9,13 +11,13 @@ internal static class RecordHeaderNames
     public const string Escape = "amqp.header.";
 
     public const string Exchange = "amqp.exchange";
-    public const string ContentType = "amqp.content-type";
+    public const string ContentType = SharedProperties.AmqpContentType;
     public const string ContentEncoding = "amqp.content-encoding";
     public const string DeliveryMode = "amqp.delivery-mode";
     public const string Priority = "amqp.priority";
-    public const string CorrelationId = "amqp.correlation-id";
-    public const string ReplyTo = "amqp.reply-to";
-    public const string Expiration = "amqp.expiration";
+    public const string CorrelationId = SharedProperties.AmqpCorrelationId;
+    public const string ReplyTo = SharedProperties.AmqpReplyTo;
+    public const string Expiration = SharedProperties.AmqpExpiration;
     public const string MessageId = "amqp.message-id";
     public const string Timestamp = "amqp.timestamp";
     public const string Type = "amqp.type";

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using ActorBroker.Model;
 using ActorBroker.Queues.Messages;
+using ActorBroker.Services.Runtime.Messages;
 
 namespace ActorBroker.Queues.Topology;
 
@@ -16,7 +17,7 @@ internal static class Exchanges
     public const string AlternateArgument = "alternate-exchange";
 
     /// <summary>Followed by a Kafka topic's name, this is a topic exchange that stands for the topic.</summary>
-    public const string KafkaPrefix = "amq.kafka.";
+    public const string KafkaPrefix = TopicAddress.Prefix;
 
     /// <summary>Gets the types of every virtual host's exchanges, by name.</summary>
     public static FrozenDictionary<string, string> BuiltIn { get; } = new Dictionary<string, string>

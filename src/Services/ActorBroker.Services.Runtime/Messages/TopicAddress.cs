@@ -1,0 +1,30 @@
+using System.Buffers.Text;
+using System.Text;
+
+namespace ActorBroker.Services.Runtime.Messages;
+
+/// <summary>A record key in a Kafka topic, as a reply address that looks like a queue's name: <c>amq.kafka.TOPIC/KEY</c>.</summary>
+internal sealed record TopicAddress(string Topic, string Key)
+{
+    /// <summary>Followed by a Kafka topic's name, this is the exchange that stands for the topic.</summary>
+    public const string Prefix = "amq.kafka.";
+
+    public string Exchange => Prefix + Topic;
+
+    /// <summary>Returns null for any other text.</summary>
+    public static TopicAddress? Parse(string text) =>
+        !text.StartsWith(Prefix, StringComparison.Ordinal) ? null : text[Prefix.Length..].Split('/', 2) switch
+        {
+            [var topic, ['~', .. var encoded]] when Base64Url.IsValid(encoded) =>
+                new(topic, Encoding.UTF8.GetString(Base64Url.DecodeFromChars(encoded))),
+            [var topic, not "" and var key] => new(topic, key),
+            _ => null,
+        };
+
+    /// <summary>Azure's SDKs put an address into a URI, so a key that would not survive there is encoded.</summary>
+    public override string ToString() =>
+        $"{Exchange}/{(Key.Split('/').All(IsPlain) ? Key : $"~{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(Key))}")}";
+
+    private static bool IsPlain(string level) =>
+        level.Trim('.') is not "" && level.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_');
+}
