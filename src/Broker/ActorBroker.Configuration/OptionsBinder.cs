@@ -37,7 +37,7 @@ internal static class OptionsBinder
                     ? null
                     : TlsBinder.Bind(read, "for AMQP", SecurityProtocol.Ssl),
             },
-            Azure = options.Azure with { Keys = AzureKeysBinder.Bind(read) },
+            Azure = AzureKeysBinder.Bind(read, options.Azure),
             Mqtt = MqttBinder.Bind(read, options),
             Connect = ServiceBinder.Bind(read, options.Connect),
             Tiering = TieringBinder.Bind(read, options.Tiering),

@@ -32,7 +32,7 @@ internal static class SaslBinder
             },
             Kerberos = KerberosBinder.Bind(read, options.Kerberos),
         };
-        if (options.EnabledMechanisms.Contains(Plain) && options.PlainUsers.Count == 0)
+        if (options.EnabledMechanisms.Contains(Plain) && options.PlainUsers.Count == 0 && !AzureKeysBinder.HasKeys(read))
         {
             read.Add(PlainUsersKey, $"{Plain} is enabled but has no users; add users here, or remove it from {EnabledMechanisms}.");
         }

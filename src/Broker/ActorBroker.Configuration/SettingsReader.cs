@@ -196,10 +196,8 @@ internal sealed class SettingsReader
         return [];
     }
 
-    /// <summary>Returns the fields of an object, with null for a value that is not text; null if the setting is not an object.</summary>
-    public List<(string Name, string? Text)>? OptionalFields(string name) =>
-        values.GetValueOrDefault(name)?.Object?.Items.Where(static field => !field.Value.IsNull)
-            .Select(static field => (field.Key, field.Value.Text)).ToList();
+    /// <summary>Returns null if the setting is not an object.</summary>
+    public HoconObject? OptionalObject(string name) => values.GetValueOrDefault(name)?.Object;
 
     /// <summary>The topic settings whose value is not Kafka's default, in Kafka's units.</summary>
     public Dictionary<string, string> TopicDefaults()

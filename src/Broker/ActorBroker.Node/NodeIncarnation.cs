@@ -437,7 +437,9 @@ internal sealed class NodeIncarnation : IDisposable
 
     /// <summary>Loads nothing of logins where nobody logs in.</summary>
     private IReadOnlyDictionary<string, SaslServers> LoginsOf(Broker broker) =>
-        options.Listeners.Any(static listener => listener.Sasl is not null) ? broker.CreateSaslServers(options.Listeners, environment.Loggers) : new Dictionary<string, SaslServers>();
+        options.Listeners.Any(static listener => listener.Sasl is not null)
+            ? broker.CreateSaslServers(options.Listeners, environment.Loggers, options.Azure)
+            : new Dictionary<string, SaslServers>();
 
     private void OnReady(NodeStart start, Action ready)
     {

@@ -36,18 +36,23 @@ public sealed partial class Broker
 
     /// <summary>The mechanisms of the listeners whose clients log in, by the names of the listeners.</summary>
     /// <exception cref="ListenerException">A mechanism lacks what it needs on this machine.</exception>
-    public IReadOnlyDictionary<string, SaslServers> CreateSaslServers(IEnumerable<ListenerOptions> listeners, ILoggerFactory loggers)
+    public IReadOnlyDictionary<string, SaslServers> CreateSaslServers(IEnumerable<ListenerOptions> listeners, ILoggerFactory loggers) =>
+        CreateSaslServers(listeners, loggers, null);
+
+    internal IReadOnlyDictionary<string, SaslServers> CreateSaslServers(
+        IEnumerable<ListenerOptions> listeners, ILoggerFactory loggers, AzureOptions? azure)
     {
         var users = new ImageScramUsers(cluster, DelegationTokens, new ScramDecoys(cluster.ClusterId + cookie));
         var log = loggers.CreateLogger("ActorBroker.Network");
-        return listeners.Where(static listener => listener.Sasl is not null).ToDictionary(static listener => listener.Name, listener => Create(listener, users, log));
+        return listeners.Where(static listener => listener.Sasl is not null)
+            .ToDictionary(static listener => listener.Name, listener => Create(listener, users, log, azure));
     }
 
-    private SaslServers Create(ListenerOptions listener, ImageScramUsers users, ILogger log)
+    private SaslServers Create(ListenerOptions listener, ImageScramUsers users, ILogger log, AzureOptions? azure)
     {
         try
         {
-            return new SaslServers(listener.Sasl!, users, log, time);
+            return new SaslServers(listener.Sasl!, users, log, time) { Azure = azure };
         }
         catch (SaslException problem)
         {

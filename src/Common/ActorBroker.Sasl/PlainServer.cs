@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Sasl;
 
@@ -8,6 +9,9 @@ public sealed class PlainServer(PlainUsers users) : ISaslServer
     private const int Parts = 3;
 
     private bool isOver;
+
+    /// <summary>Gets the keys for <see cref="ConnectionStringLogin"/>; null for none.</summary>
+    internal AzureOptions? Azure { get; init; }
 
     public ValueTask<SaslStep> StepAsync(ReadOnlyMemory<byte> token, CancellationToken cancellation) => new(Step(token.Span));
 
@@ -28,13 +32,14 @@ public sealed class PlainServer(PlainUsers users) : ISaslServer
         }
 
         var (authorization, name, password) = (parts[0], parts[1], parts[2]);
+        var key = name == ConnectionStringLogin.User && Azure is not null ? ConnectionStringLogin.Verify(Azure, password) : null;
         return name.Length == 0 ? Told("Authentication failed: username not specified")
             : password.Length == 0 ? Told("Authentication failed: password not specified")
-            : !users.Has(name, password)
+            : key is null && !users.Has(name, password)
                 ? SaslStep.Refuse($"unknown user or wrong password for '{SaslStep.Shown(name)}'",
                     "Authentication failed: Invalid username or password")
             : authorization.Length > 0 && authorization != name ? Told("Authentication failed: Client requested an authorization id that is different from username")
-            : SaslStep.Accept(new SaslIdentity(name), []);
+            : SaslStep.Accept(new SaslIdentity(key?.Key.Name ?? name) { KeyLogin = key }, []);
     }
 
     private static SaslStep Told(string message) => SaslStep.Refuse(message, message);

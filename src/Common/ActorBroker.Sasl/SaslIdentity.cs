@@ -10,4 +10,6 @@ namespace ActorBroker.Sasl;
 public sealed record SaslIdentity(string Name, long? EndsAtMs = null, bool IsByDelegationToken = false, string Type = "User")
 {
     internal PrincipalGroups Groups { get; init; } = PrincipalGroups.None;
+
+    internal ConnectionStringLogin? KeyLogin { get; init; }
 }

@@ -45,14 +45,12 @@ internal sealed class NodeServices : IAsyncDisposable
         {
             if (service.Listener is { } listener)
             {
-                Report(service.Name, service.ListenerSetting, listener, Open(() => service.IsExclusive
-                    ? OpenExclusive(listener, service)
-                    : OpenHttp(listener, service.Name)));
+                Report(service.Name, service.ListenerSetting, listener, Open(() => OpenHttp(listener, service.Name)));
             }
 
             foreach (var (index, (address, tls)) in (service.Protocol?.Ports ?? []).Index())
             {
-                var setting = $"{service.Name}.{service.Protocol!.Settings?[index] ?? (tls is null ? "listener" : "tls-listener")}";
+                var setting = service.Protocol!.Settings?[index] ?? $"{service.Name}.{(tls is null ? "listener" : "tls-listener")}";
                 Report(service.Name, setting, address, Open(() => OpenProtocol(address, tls, service, setting)));
             }
         }
@@ -87,9 +85,13 @@ internal sealed class NodeServices : IAsyncDisposable
         FindQueue = FindQueueAsync,
         DescribeServiceActors = () => host is { IsCompletedSuccessfully: true } running ? running.Result.DescribeActors() : "",
         Services = new(Array.ConvertAll(services, static service => service.Name), ListInventoryAsync),
-        ServiceProblems = () => host is { IsCompletedSuccessfully: true } loaded
-            ? loaded.Result.GetProblems()
-            : PortProblems.ConvertAll(static problem => problem.Text),
+        ServiceProblems = () =>
+        [
+            .. host is { IsCompletedSuccessfully: true } loaded
+                ? loaded.Result.GetProblems()
+                : PortProblems.ConvertAll(static problem => problem.Text),
+            .. Options.Azure.LiveKeys?.Problem is { } problem ? [$"azure.keys-file keeps its earlier keys: {problem}"] : (string[])[],
+        ],
     };
 
     /// <summary>Connects the services to the node, once it has opened its logs.</summary>
@@ -162,12 +164,6 @@ internal sealed class NodeServices : IAsyncDisposable
         var port = new ServicePort(address) { Service = service, Encryption = httpEncryption };
         WarnAboutExposure(port, address, isRestricted: address != configured);
         return port;
-    }
-
-    private ServicePort OpenExclusive(HostPort address, ServiceEntry service)
-    {
-        var encryption = Encrypt(service.ListenerTls, isHttp: true);
-        return new(address) { Service = service.Name, Encryption = encryption };
     }
 
     private ServicePort OpenProtocol(HostPort address, TlsOptions? tls, ServiceEntry service, string setting)

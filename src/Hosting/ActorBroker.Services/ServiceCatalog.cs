@@ -42,26 +42,21 @@ internal static class ServiceCatalog
         {
             ActivationTopic = options.Queues.Topic,
         },
-        new("amqp", null, (options.Amqp.Listener ?? options.Amqp.TlsListener) is not null && options.Node.Roles.HasFlag(NodeRoles.Broker),
+        new("amqp", null, ServesAmqp(options),
             static _ => new AmqpService(static (endpoint, mailbox, usesSasl) => new Amqp10Connection(endpoint, mailbox, usesSasl)))
         {
-            Protocol = new([.. PortsOf(options.Amqp)], options.Amqp.MaxConnections),
+            Protocol = ProtocolOf(
+                options.Amqp.MaxConnections,
+                ("amqp.listener", options.Amqp.Listener, null),
+                ("amqp.tls-listener", options.Amqp.TlsListener, options.Amqp.Tls),
+                (AmqpService.HttpListener, options.Azure.AdministrationListener, options.Amqp.Tls)),
         },
         new("amqp-management", "/rabbitmq", options.Node.Roles.HasFlag(NodeRoles.Broker), static _ => new ManagementService())
         {
             Listener = options.Amqp.ManagementListener,
             ListenerSetting = "amqp.management-listener",
         },
-        new("azure-administration", null,
-            (options.Amqp.Listener ?? options.Amqp.TlsListener ?? options.Azure.AdministrationListener) is not null
-                && options.Node.Roles.HasFlag(NodeRoles.Broker),
-            static _ => new AdministrationService())
-        {
-            IsExclusive = true,
-            Listener = options.Azure.AdministrationListener,
-            ListenerSetting = "azure.administration-listener",
-            ListenerTls = options.Amqp.Tls,
-        },
+        new("azure-administration", null, ServesAmqp(options), static _ => new AdministrationService()) { IsExclusive = true },
         new("mqtt", null, options.Node.Roles.HasFlag(NodeRoles.Broker), static _ => new MqttService())
         {
             ActivationTopic = options.Mqtt.SessionTopic,
@@ -75,18 +70,26 @@ internal static class ServiceCatalog
         },
     ];
 
+    private static bool ServesAmqp(BrokerOptions options) => options.Node.Roles.HasFlag(NodeRoles.Broker)
+        && (options.Amqp.Listener ?? options.Amqp.TlsListener ?? options.Azure.AdministrationListener) is not null;
+
     private static ServiceProtocol ProtocolOf(MqttOptions mqtt)
     {
-        var (ports, settings) = (new List<(HostPort, TlsOptions?)>(), new List<string>());
-        Add("listener", mqtt.Listener, null);
-        Add("tls-listener", mqtt.TlsListener, mqtt.Tls);
-        Add("websocket-listener", mqtt.WebSocketListener, null);
-        Add("websocket-tls-listener", mqtt.WebSocketTlsListener, mqtt.Tls);
+        var protocol = ProtocolOf(
+            mqtt.MaxConnections,
+            ("mqtt.listener", mqtt.Listener, null),
+            ("mqtt.tls-listener", mqtt.TlsListener, mqtt.Tls),
+            ("mqtt.websocket-listener", mqtt.WebSocketListener, null),
+            ("mqtt.websocket-tls-listener", mqtt.WebSocketTlsListener, mqtt.Tls));
 
         // After an outage, many devices wait for their passwords to be hashed. The service itself limits the wait for CONNECT.
-        return new(ports, mqtt.MaxConnections) { Settings = settings, LoginTimeoutMs = 60_000 };
+        return protocol with { LoginTimeoutMs = 60_000 };
+    }
 
-        void Add(string setting, HostPort? address, TlsOptions? tls)
+    private static ServiceProtocol ProtocolOf(int maxConnections, params (string Setting, HostPort? Address, TlsOptions? Tls)[] candidates)
+    {
+        var (ports, settings) = (new List<(HostPort, TlsOptions?)>(), new List<string>());
+        foreach (var (setting, address, tls) in candidates)
         {
             if (address is { } configured)
             {
@@ -94,18 +97,7 @@ internal static class ServiceCatalog
                 settings.Add(setting);
             }
         }
-    }
 
-    private static IEnumerable<(HostPort, TlsOptions?)> PortsOf(AmqpOptions amqp)
-    {
-        if (amqp.Listener is { } plain)
-        {
-            yield return (plain, null);
-        }
-
-        if (amqp.TlsListener is { } encrypted)
-        {
-            yield return (encrypted, amqp.Tls);
-        }
+        return new(ports, maxConnections) { Settings = settings };
     }
 }

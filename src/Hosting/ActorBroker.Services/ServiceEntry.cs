@@ -15,11 +15,8 @@ internal sealed record ServiceEntry(string Name, string? Prefix, bool IsEnabled,
     /// <summary>Gets the setting that <see cref="Listener"/> comes from.</summary>
     public string ListenerSetting { get; init; } = $"{Name}.listener";
 
-    /// <summary>Gets whether the service has HTTP routes only on its own ports, and authenticates their requests itself.</summary>
+    /// <summary>Gets whether the service has HTTP routes only on another service's ports, and authenticates their requests itself.</summary>
     public bool IsExclusive { get; init; }
-
-    /// <summary>Gets the certificates of an exclusive service's <see cref="Listener"/>. Other services use the console's.</summary>
-    public TlsOptions? ListenerTls { get; init; }
 
     /// <summary>Gets the ports and limits of a <see cref="Runtime.Listeners.IConnectionService"/>; null for other services.</summary>
     public ServiceProtocol? Protocol { get; init; }
@@ -39,6 +36,6 @@ internal sealed record ServiceProtocol(IReadOnlyList<(HostPort Address, TlsOptio
     /// <summary>Gets the time that a client has to authenticate, after its TLS handshake.</summary>
     public int LoginTimeoutMs { get; init; } = 10_000;
 
-    /// <summary>Gets the key of each port's setting in the service's section; null if they are listener and tls-listener.</summary>
+    /// <summary>Gets each port's setting; null if they are the service's listener and tls-listener.</summary>
     public IReadOnlyList<string>? Settings { get; init; }
 }

@@ -67,9 +67,10 @@ internal static class NodeSettings
     }
 
     /// <summary>Returns a key for each user, in their order, and then the other configured keys.</summary>
-    private static Dictionary<string, Secret> WithUserKeys(IReadOnlyDictionary<string, Secret> configured, TestKafkaOptions wanted) =>
+    private static Dictionary<string, SharedAccessKey> WithUserKeys(
+        IReadOnlyDictionary<string, SharedAccessKey> configured, TestKafkaOptions wanted) =>
         wanted.Users.Keys.Union(configured.Keys, StringComparer.OrdinalIgnoreCase).ToDictionary(
-            static name => name, name => configured.GetValueOrDefault(name) ?? new(Guid.NewGuid().ToString("N")),
+            static name => name, name => configured.GetValueOrDefault(name) ?? new SharedAccessKey(name, new(Guid.NewGuid().ToString("N"))),
             StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Those of one node.</summary>

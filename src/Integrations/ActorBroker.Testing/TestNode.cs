@@ -267,8 +267,8 @@ public sealed class TestNode
     internal string AzureConnectionStringOf(string user)
     {
         var keys = optionsAt(Port).Azure.Keys;
-        return keys.TryGetValue(user, out var key)
-            ? ConnectionStringOf(user, key.Value)
+        return optionsAt(Port).Azure.FindKey(user) is { } key
+            ? ConnectionStringOf(user, key.Primary.Value)
             : throw new ArgumentException(
                 $"The cluster was started without user '{user}'{TestKafkaOptions.Nearest(user, keys.Keys)}", nameof(user));
     }

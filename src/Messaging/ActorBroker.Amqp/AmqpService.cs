@@ -15,10 +15,14 @@ namespace ActorBroker.Amqp;
 /// <param name="createAmqp10">Creates a connection, with or without SASL. Its assembly is loaded by the first call.</param>
 internal sealed class AmqpService(Func<ClientEndpoint, SerialMailbox, bool, IPumpedConnection> createAmqp10) : IConnectionService
 {
+    /// <summary>The setting of a port that serves only HTTP and WebSockets.</summary>
+    public const string HttpListener = "azure.administration-listener";
+
     private const string HttpService = "azure-administration";
     private const string UnsupportedProtocol = "UNSUPPORTED_PROTOCOL";
 
     private static readonly byte[] ProtocolHeader = [.. "AMQP"u8, 0, 0, 9, 1];
+    private static readonly byte[] Amqp10Header = [.. "AMQP"u8, 3, 1, 0, 0];
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(ConnectionPump.TickMs);
 
     /// <summary>How long a stopping node lets its clients receive connection.close.</summary>
@@ -45,12 +49,13 @@ internal sealed class AmqpService(Func<ClientEndpoint, SerialMailbox, bool, IPum
         await connection.Stream.ReadExactlyAsync(header, connection.Closing).ConfigureAwait(false);
         await (header switch
         {
+            _ when IsHttp(header) || connection.ListenerSetting == HttpListener => ServeHttpAsync(connection, header),
+
             // Older clients of 0-9-1 announce themselves as 0-9.
             [(byte)'A', (byte)'M', (byte)'Q', (byte)'P', .. [0, 0, 9, 1] or [1, 1, 0, 9]] => PumpAsync(
-                connection, (endpoint, mailbox) =>
+                connection, connection.Stream, (endpoint, mailbox) =>
                     new AmqpConnection(endpoint, mailbox, logger ??= endpoint.Context.Loggers.CreateLogger(AmqpTrace.Category))),
-            _ when IsAmqp10(header) => PumpAsync(connection, (endpoint, mailbox) => createAmqp10(endpoint, mailbox, header[4] == 3)),
-            _ when IsHttp(header) => connection.ServeHttpAsync(HttpService, header),
+            _ when IsAmqp10(header) => PumpAmqp10Async(connection, connection.Stream, header),
             _ => throw new ServiceException(400, UnsupportedProtocol, "The client does not speak AMQP 0-9-1, AMQP 1.0 or HTTP."),
         }).ConfigureAwait(false);
     }
@@ -110,7 +115,28 @@ internal sealed class AmqpService(Func<ClientEndpoint, SerialMailbox, bool, IPum
     private static bool IsHttp(byte[] header) =>
         Encoding.ASCII.GetString(header).Split(' ')[0] is "GET" or "PUT" or "POST" or "DELETE" or "HEAD" or "PATCH" or "OPTIONS";
 
-    private async Task PumpAsync(ServiceConnection connection, Func<ClientEndpoint, SerialMailbox, IPumpedConnection> create)
+    private async Task ServeHttpAsync(ServiceConnection connection, byte[] start)
+    {
+        var head = await WebSocketRequest.ReadAsync(connection.Stream, start, connection.Closing).ConfigureAwait(false);
+        var request = new WebSocketRequest(Encoding.Latin1.GetString(head));
+        var serving = request.IsUpgrade && head is [(byte)'G', ..]
+            ? AmqpWebSocket.ServeAsync(connection, request, ServeUnwrappedAsync)
+            : connection.ServeHttpAsync(HttpService, head);
+        await serving.ConfigureAwait(false);
+
+        async Task ServeUnwrappedAsync(Stream stream)
+        {
+            var header = new byte[ProtocolHeader.Length];
+            await stream.ReadExactlyAsync(header, connection.Closing).ConfigureAwait(false);
+            await (IsAmqp10(header) ? PumpAmqp10Async(connection, stream, header) : stream.WriteAsync(Amqp10Header).AsTask())
+                .ConfigureAwait(false);
+        }
+    }
+
+    private Task PumpAmqp10Async(ServiceConnection connection, Stream stream, byte[] header) =>
+        PumpAsync(connection, stream, (endpoint, mailbox) => createAmqp10(endpoint, mailbox, header[4] == 3));
+
+    private async Task PumpAsync(ServiceConnection connection, Stream stream, Func<ClientEndpoint, SerialMailbox, IPumpedConnection> create)
     {
         var context = connection.Context;
         var endpoint = new ClientEndpoint(
@@ -119,7 +145,7 @@ internal sealed class AmqpService(Func<ClientEndpoint, SerialMailbox, bool, IPum
             HasCertificate = connection.HasCertificate,
             AdmitAsync = connection.AdmitAsync,
         };
-        var pump = new ConnectionPump(connection.Stream, mailbox => create(endpoint, mailbox));
+        var pump = new ConnectionPump(stream, mailbox => create(endpoint, mailbox));
         (time, pumps[pump]) = (context.Time, true);
         CountConnections(+1);
         try

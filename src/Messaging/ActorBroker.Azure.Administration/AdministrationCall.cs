@@ -2,10 +2,13 @@ using System.Xml.Linq;
 using ActorBroker.Azure.Administration.Atom;
 using ActorBroker.Azure.Security;
 using ActorBroker.Http;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Queues;
 using ActorBroker.Queues.Entities;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Access;
 using static ActorBroker.Azure.Administration.Atom.AtomXml;
 
 namespace ActorBroker.Azure.Administration;
@@ -26,8 +29,10 @@ internal sealed class AdministrationCall
     {
         (this.request, this.service, this.keys, this.path, resource) = (request, service, keys, path, ResourcePath.Parse(path));
         (directory, response) = (new(service, request.Caller), new(request, service.Shared.NowMs));
-        entities = new(new(service.Shared.Options.MaxMessageBytes), response);
+        entities = new(new(service.Context.Options), new(request.Caller, service.Context.ServicesVersion), response);
     }
+
+    public required AdmittedUser User { get; init; }
 
     private bool IsUpdate => request.Http.Request.Headers.IfMatch.Count switch
     {
@@ -56,8 +61,9 @@ internal sealed class AdministrationCall
     {
         // A cluster does not record when it was created.
         var name = service.Context.ClusterId;
+        var tier = service.Context.Options.Azure.Strict is not AzureTier.Off and var strict ? strict : AzureTier.Standard;
         return response.WriteEntryAsync(response.Entry(path, name, 0, 0, Description(
-            "NamespaceInfo", new XElement(Bus + "CreatedTime", TimeOf(0)), new XElement(Bus + "MessagingSKU", "Standard"),
+            "NamespaceInfo", new XElement(Bus + "CreatedTime", TimeOf(0)), new XElement(Bus + "MessagingSKU", tier),
             new XElement(Bus + "ModifiedTime", TimeOf(0)), new XElement(Bus + "Name", name),
             new XElement(Bus + "NamespaceType", "Messaging"))));
     }
@@ -95,25 +101,46 @@ internal sealed class AdministrationCall
     private async Task PutEntityAsync()
     {
         var description = await ReadDescriptionAsync(request);
+
+        // The change runs synchronously, and decides which of the targets are new.
+        var targets = entities.Read(description, resource, null, service.Shared.NowMs);
+        var forwarding = await FindTokenErrorAsync(targets.ForwardTo, "ServiceBusSupplementaryAuthorization");
+        var deadLettering = await FindTokenErrorAsync(targets.ForwardDeadLettersTo, "ServiceBusDlqSupplementaryAuthorization");
         var entity = await (IsUpdate ? directory.UpdateAsync(resource.Entity, Read) : directory.CreateAsync(Read(null)));
         await response.WriteEntryAsync(ToEntry(entity, IsUpdate ? await directory.CountAsync(entity) : null), isCreated: !IsUpdate);
 
         BusEntity Read(BusEntity? current)
         {
             var wanted = entities.Read(description, resource, current, service.Shared.NowMs);
-            DemandToken(wanted.ForwardTo, current?.ForwardTo, "ServiceBusSupplementaryAuthorization");
-            DemandToken(wanted.ForwardDeadLettersTo, current?.ForwardDeadLettersTo, "ServiceBusDlqSupplementaryAuthorization");
-            return wanted;
+            return forwarding is not null && wanted.ForwardTo != current?.ForwardTo ? throw forwarding
+                : deadLettering is not null && wanted.ForwardDeadLettersTo != current?.ForwardDeadLettersTo ? throw deadLettering
+                : wanted;
         }
     }
 
     /// <summary>Keeps a token for one entity from being used to write to another.</summary>
-    private void DemandToken(string? target, string? current, string header)
+    private async Task<ServiceException?> FindTokenErrorAsync(string? target, string header)
     {
-        if (target is not null && target != current)
+        if (target is null)
+        {
+            return null;
+        }
+
+        try
         {
             var headers = request.Http.Request.Headers;
-            keys.Verify(headers.TryGetValue(header, out var token) ? token : headers.Authorization, target);
+            var token = headers.TryGetValue(header, out var given) ? given : headers.Authorization;
+            var sender = (await keys.VerifyAsync(token, target, request.Caller.Address)).User;
+            sender.Demand(KeyRights.Send);
+
+            // The target's ACLs are checked for the caller, who is only the owner of an entity's key.
+            return User.HasEntityKey && sender.Principal != User.Principal
+                ? new QueueException(QueueError.AccessRefused, $"The keys for '{path}' and '{target}' must act as the same user.")
+                : null;
+        }
+        catch (ServiceException error)
+        {
+            return error;
         }
     }
 

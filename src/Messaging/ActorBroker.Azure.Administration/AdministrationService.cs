@@ -1,8 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Net;
 using System.Xml.Linq;
 using ActorBroker.Azure.Administration.Atom;
 using ActorBroker.Azure.Security;
 using ActorBroker.Http;
+using ActorBroker.Model.Security;
 using ActorBroker.Queues;
 using ActorBroker.Queues.Topology;
 using ActorBroker.Services.Runtime.Access;
@@ -46,9 +48,11 @@ internal sealed class AdministrationService : IHttpService
     private async Task HandleAsync(ServiceRequest request)
     {
         var (keys, path) = (new SharedAccessKeys(context), Uri.UnescapeDataString(request.Http.Request.Path.Value ?? "").Trim('/'));
-        var grant = keys.Verify(request.Http.Request.Headers.Authorization, path);
-        request.ActAs(ServiceAuthenticator.Permanent(grant.Principal));
+        var from = request.Http.Connection.RemoteIpAddress ?? IPAddress.None;
+        var user = (await keys.VerifyAsync(request.Http.Request.Headers.Authorization, path, from)).User;
+        user.Demand(KeyRights.Manage);
+        request.ActAs(ServiceAuthenticator.Permanent(user.Principal) with { Groups = user.Groups });
         var queues = (await context.Services.GetAsync<QueueService>(QueueService.Name, request.Cancellation))!;
-        await new AdministrationCall(request, queues, keys, path).RunAsync();
+        await new AdministrationCall(request, queues, keys, path) { User = user }.RunAsync();
     }
 }

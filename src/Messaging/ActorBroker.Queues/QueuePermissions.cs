@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Access;
 
 namespace ActorBroker.Queues;
 
@@ -35,6 +36,10 @@ internal sealed class QueuePermissions(Caller caller, IServiceNode? node = null)
         try
         {
             caller.Demand(operation, AclResourceType.Topic, resource);
+        }
+        catch (ServiceException error) when (error.Error == AdmittedUser.MissingRight)
+        {
+            throw new QueueException(QueueError.AccessRefused, error.Message);
         }
         catch (ServiceException)
         {

@@ -3,7 +3,9 @@ using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Access;
+using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
+using ActorBroker.Services.Runtime.Access;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -29,6 +31,9 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     public IPAddress Address => identity.Address;
 
     public CallerIdentity Identity => identity;
+
+    /// <summary>Gets the key or token of an Azure client, whose rights narrow the ACLs; null for any other caller.</summary>
+    public AdmittedUser? Admission { get; init; }
 
     /// <summary>Gets the value for <see cref="ClientOptions.BootstrapServers"/>.</summary>
     public string BootstrapServers => gateway.BootstrapServers;
@@ -72,7 +77,8 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     }
 
     /// <summary>Checks a permission without writing to the audit log, for filtering lists.</summary>
-    public bool Allows(AclOperation operation, AclResourceType type, string name = "") => Authorize(operation, type, name, audit: false);
+    public bool Allows(AclOperation operation, AclResourceType type, string name = "") =>
+        Admission?.Rights.HasFlag(RightFor(operation)) != false && Authorize(operation, type, name, audit: false);
 
     /// <inheritdoc cref="INodeGateway.FindAcl"/>
     public bool? FindAcl(AclOperation operation, AclResourceType type, string name) =>
@@ -82,6 +88,7 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     /// <exception cref="ServiceException">The permission is denied (403).</exception>
     public void Demand(AclOperation operation, AclResourceType type, string name = "")
     {
+        Admission?.Demand(RightFor(operation));
         if (!Authorize(operation, type, name, audit: true))
         {
             var kind = JsonNamingPolicy.SnakeCaseUpper.ConvertName(type.ToString());
@@ -107,6 +114,15 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
         await Task.WhenAll(values.Select(static value => value.DisposeAsync().AsTask())).ConfigureAwait(false);
     }
+
+    /// <summary>Over AMQP, Alter changes only a subscription's rules, which Azure allows to its listeners.</summary>
+    private static KeyRights RightFor(AclOperation operation) => operation switch
+    {
+        AclOperation.Describe => KeyRights.None,
+        AclOperation.Write => KeyRights.Send,
+        AclOperation.Read or AclOperation.Alter => KeyRights.Listen,
+        _ => KeyRights.Manage,
+    };
 
     private bool Authorize(AclOperation operation, AclResourceType type, string name, bool audit) =>
         gateway.Allows(identity, (sbyte)operation, (sbyte)type, type == AclResourceType.Cluster ? ClusterName : name, audit);

@@ -5,6 +5,7 @@ using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
+using ActorBroker.Services.Runtime.Access;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Services.Runtime;
@@ -67,10 +68,11 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
         Health.AddMany(name, check, () => problems().Select(text => $"the {name} service is unhealthy: {text}"), Stopping);
 
     /// <summary>Creates a caller for work that outlives a request. The service must dispose it.</summary>
-    public Caller CreateCaller(string principal, PrincipalGroups groups, IPAddress address) =>
+    public Caller CreateCaller(string principal, PrincipalGroups groups, IPAddress address, AdmittedUser? admission = null) =>
         new(new CallerIdentity(principal, address) { Groups = groups, Listener = node.ClientListener.Name }, node.Gateway!, name)
         {
             Loggers = loggers,
+            Admission = admission,
         };
 
     /// <summary>Returns the schema registry, and starts it if necessary; null if it is disabled.</summary>

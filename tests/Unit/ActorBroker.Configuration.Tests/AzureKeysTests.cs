@@ -1,3 +1,5 @@
+using ActorBroker.Model.Security;
+
 namespace ActorBroker.Configuration.Tests;
 
 public sealed class AzureKeysTests
@@ -17,7 +19,7 @@ public sealed class AzureKeysTests
         var loaded = OptionsLoader.Load(sources);
 
         Assert.Equal(["App", "my-job", "reader"], loaded.Options.Azure.Keys.Keys.Order(StringComparer.Ordinal));
-        Assert.All(loaded.Options.Azure.Keys.Values, static key => Assert.Equal(Key, key.Value));
+        Assert.All(loaded.Options.Azure.Keys.Values, static key => Assert.Equal(Key, key.Primary.Value));
         Assert.DoesNotContain(
             Key, Assert.Single(SettingsComparison.Compare(loaded, sources).Settings).ToString(), StringComparison.Ordinal);
     }
@@ -30,7 +32,18 @@ public sealed class AzureKeysTests
         Assert.Equal(["App", "Other"], OptionsLoader.Load(new() { Environment = environment }).Options.Azure.Keys.Keys);
     }
 
+    [Fact]
+    public void A_key_can_have_rights_and_a_secondary_value_and_is_enough_for_plain()
+    {
+        string[] key = [$"azure.keys.app.primary={Key}", "azure.keys.app.secondary=old", "azure.keys.app.rights=send, Listen"];
+        var loaded = OptionsLoader.Load(new() { Sets = [.. key, "listeners=SASL_PLAINTEXT://:9092", "sasl.enabled.mechanisms=PLAIN"] });
+
+        Assert.Equal(new("app", new(Key), new("old"), KeyRights.Send | KeyRights.Listen), loaded.Options.Azure.FindKey("App"));
+    }
+
     [Theory]
+    [InlineData("azure.keys.a.secondary=hush")]
+    [InlineData("azure.keys-file=missing.conf")]
     [InlineData("azure.keys.a.b=hush")]
     [InlineData("azure.keys.a=")]
     [InlineData("azure.keys=hush")]

@@ -31,13 +31,16 @@ public sealed class SaslServers
 
     public SaslOptions Options { get; }
 
+    /// <summary>Gets the shared access keys, which PLAIN accepts in connection strings.</summary>
+    internal AzureOptions? Azure { get; init; }
+
     /// <summary>Gets the token validator; null unless OAUTHBEARER is enabled.</summary>
     internal ITokenValidator? TokenValidator => Options.EnabledMechanisms.Contains(SaslMechanisms.OAuthBearer) ? tokens.Value : null;
 
     /// <summary>The server's side of a new login; null when the mechanism is not enabled.</summary>
     public ISaslServer? Create(string mechanism) => !Options.EnabledMechanisms.Contains(mechanism) ? null : mechanism switch
     {
-        SaslMechanisms.Plain => new PlainServer(plainUsers),
+        SaslMechanisms.Plain => new PlainServer(plainUsers) { Azure = Azure },
         SaslMechanisms.ScramSha256 => new ScramServer(ScramMechanism.Sha256, scramUsers),
         SaslMechanisms.ScramSha512 => new ScramServer(ScramMechanism.Sha512, scramUsers),
         SaslMechanisms.OAuthBearer => new OAuthBearerServer(tokens.Value),

@@ -1,7 +1,8 @@
+using System.Net.Sockets;
 using ActorBroker.Engine;
+using ActorBroker.Model.Security;
 using ActorBroker.Network;
 using ActorBroker.Network.Tls;
-using System.Net.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
@@ -75,7 +76,7 @@ internal sealed class KafkaConnection
     public HandlerTable Handlers => services.Handlers;
 
     /// <summary>Null when nobody is restricted.</summary>
-    public IAuthorizer? Authorizer => services.Authorizer;
+    public IAuthorizer? Authorizer { get => field ?? services.Authorizer; private set; }
 
     /// <summary>Null when nobody wants to know.</summary>
     public Auditor? Auditor => services.Auditor;
@@ -220,6 +221,9 @@ internal sealed class KafkaConnection
     /// <inheritdoc cref="RequestContext.LogIn"/>
     public void OnLoggedIn(Principal principal, Authentication authentication)
     {
+        Authorizer = authentication.KeyRights is { } rights and not KeyRights.Manage
+            ? new KeyAuthorizer(rights, services.Authorizer)
+            : null;
         Info.Authenticate(principal, authentication);
         services.Metrics.LoggedIn();
         NetworkTrace.LoggedIn(services.Logger, Info, principal, authentication.Method);

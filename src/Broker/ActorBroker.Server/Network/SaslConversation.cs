@@ -57,6 +57,7 @@ internal sealed class SaslConversation(SaslServers servers, TimeProvider time)
     private ISaslServer? server;
     private string mechanism = "";
     private Principal? principal;
+    private ConnectionStringLogin? keyLogin;
     private MonotonicTime? sessionEnd;
     private MonotonicTime? begunAgainAt;
 
@@ -96,7 +97,8 @@ internal sealed class SaslConversation(SaslServers servers, TimeProvider time)
     public bool TakesTokens => phase == Phase.Tokens;
 
     /// <summary>Whether the client should have logged in again by now.</summary>
-    public bool HasExpired => phase == Phase.Open && sessionEnd is { } end && MonotonicTime.Of(time) >= end;
+    public bool HasExpired =>
+        phase == Phase.Open && ((sessionEnd is { } end && MonotonicTime.Of(time) >= end) || keyLogin?.IsCurrent == false);
 
     /// <summary>Whether a request may be served now. Nothing is, but for what belongs to the login, before the client has logged in.</summary>
     public bool Admits(ApiKey api) => phase switch
@@ -180,9 +182,11 @@ internal sealed class SaslConversation(SaslServers servers, TimeProvider time)
         long? lifetime = LifetimeOf(identity) is { } lifetimeMs ? DurationLimit.Clamp(lifetimeMs) : null;
         sessionEnd = lifetime is { } ms ? MonotonicTime.Of(time) + ms : null;
         principal = proved;
+        keyLogin = identity.KeyLogin;
         server = null;
         phase = Phase.Open;
-        return new LoginAnswer(answer) { Principal = proved, SessionLifetimeMs = lifetime ?? 0, Authentication = new Authentication(mechanism, identity.IsByDelegationToken) };
+        var authentication = new Authentication(mechanism, identity.IsByDelegationToken) { KeyRights = keyLogin?.Key.Rights };
+        return new LoginAnswer(answer) { Principal = proved, SessionLifetimeMs = lifetime ?? 0, Authentication = authentication };
     }
 
     /// <summary>Null for no end.</summary>

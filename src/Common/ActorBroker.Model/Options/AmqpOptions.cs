@@ -20,6 +20,10 @@ internal sealed record AmqpOptions
     [NodeSetting("management-listener")]
     public HostPort? ManagementListener { get; init; }
 
+    /// <summary>The origins of the web pages that may use AMQP 1.0 over WebSockets, such as https://example.com, or * for all.</summary>
+    [NodeSetting("websocket-origins")]
+    public IReadOnlyList<string> WebSocketOrigins { get; init; } = [];
+
     /// <summary>The maximum number of AMQP connections to a node.</summary>
     [NodeSetting("max-connections", Min = 1)]
     public int MaxConnections { get; init; } = 20_000;

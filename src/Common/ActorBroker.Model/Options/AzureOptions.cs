@@ -8,15 +8,29 @@ internal sealed record AzureOptions
     public const int DefaultMaxMessages = 100_000_000;
 
     /// <summary>
-    /// The shared access keys, each set as azure.keys.NAME = "KEY", or all as a list of NAME:KEY. Use the same keys on every node. A key
-    /// acts as the principal User:NAME. Without keys and without authentication, the key of Microsoft's emulator is accepted.
+    /// The shared access keys, each set as azure.keys.NAME = "KEY" or as an object with primary, secondary and rights, or all as a list
+    /// of NAME:KEY. Use the same keys on every node. A key acts as the principal User:NAME. Without keys and without authentication, the
+    /// key of Microsoft's emulator is accepted.
     /// </summary>
     [NodeSetting("keys", IsSecret = true, IsCustom = true)]
-    public IReadOnlyDictionary<string, Secret> Keys { get; init; } = new Dictionary<string, Secret>();
+    public IReadOnlyDictionary<string, SharedAccessKey> Keys { get; init; } = new Dictionary<string, SharedAccessKey>();
+
+    /// <summary>A HOCON or JSON file with further keys, which take precedence over azure.keys. Changes apply within a second.</summary>
+    [NodeSetting("keys-file", IsPath = true)]
+    public string? KeysFile { get; init; }
+
+    /// <summary>Gets the keys of <see cref="KeysFile"/>.</summary>
+    public IKeySource? LiveKeys { get; init; }
+
+    public bool HasKeys => Keys.Count > 0 || LiveKeys is not null;
+
+    /// <summary>The tier of Azure whose limits are enforced too, for tests: basic, standard or premium; or off.</summary>
+    [NodeSetting("strict")]
+    public AzureTier Strict { get; init; }
 
     /// <summary>
-    /// A second host:port for the administration API, over TLS with the settings in the tls section. The AMQP listeners serve that API
-    /// too, but some SDKs always call it on port 443.
+    /// A second host:port for the administration API and AMQP over WebSockets, over TLS with the settings in the tls section. The AMQP
+    /// listeners serve both too, but the SDKs expect them on port 443.
     /// </summary>
     [NodeSetting("administration-listener")]
     public HostPort? AdministrationListener { get; init; }
@@ -34,4 +48,14 @@ internal sealed record AzureOptions
     /// </summary>
     [NodeSetting("index-memory", Min = 65_536)]
     public long IndexMemoryBytes { get; init; } = 32L << 20;
+
+    public SharedAccessKey? FindKey(string name) => LiveKeys?.Find(name) ?? Keys.GetValueOrDefault(name);
+}
+
+internal enum AzureTier
+{
+    Off,
+    Basic,
+    Standard,
+    Premium,
 }

@@ -18,7 +18,7 @@ internal static class ServiceBusJson
         var view = new JsonObject
         {
             ["kind"] = entity.Kind.ToString().ToLowerInvariant(), ["path"] = entity.Path,
-            ["settings"] = new JsonObject(new EntitySettings(call.Service.Shared.Options.MaxMessageBytes).Read(entity)
+            ["settings"] = new JsonObject(new EntitySettings(call.Service.Context.Options).Read(entity)
                 .Select(static setting => KeyValuePair.Create<string, JsonNode?>(setting.Key, setting.Value))),
         };
         if (entity.TopicPath is { } topic)

@@ -18,7 +18,7 @@ internal sealed record ClientEndpoint(
     /// Gets the function that returns the caller for the principal of a shared access key, which AMQP 1.0 verifies
     /// itself.
     /// </summary>
-    public Func<string, Task<Caller>> AdmitAsync { get; init; } = static _ =>
+    public Func<AdmittedUser, Task<Caller>> AdmitAsync { get; init; } = static _ =>
         throw new NotSupportedException("The transport admits no keys.");
 
     public static IPEndPoint Unmap(IPEndPoint end) => end.Address.IsIPv4MappedToIPv6 ? new(end.Address.MapToIPv4(), end.Port) : end;

@@ -7,7 +7,7 @@ using static ActorBroker.Azure.Administration.Atom.AtomXml;
 namespace ActorBroker.Azure.Administration.Atom;
 
 /// <summary>Converts between entities and their QueueDescription, TopicDescription or SubscriptionDescription.</summary>
-internal sealed class EntityXml(EntitySettings settings, AtomResponse response)
+internal sealed class EntityXml(EntitySettings settings, KeyXml keys, AtomResponse response)
 {
     private static readonly XNamespace Counts = "http://schemas.microsoft.com/netservices/2011/06/servicebus";
 
@@ -35,14 +35,15 @@ internal sealed class EntityXml(EntitySettings settings, AtomResponse response)
         {
             RequiresSession = current?.RequiresSession ?? false,
             DetectsDuplicates = current?.DetectsDuplicates ?? false,
+            Keys = keys.Read(description.Child(KeyXml.ElementName), current, nowMs),
             Rules = current?.Rules ?? (kind == BusKind.Subscription ? [BusRule.Default with { CreatedMs = nowMs }] : []),
         };
         foreach (var element in description.Children())
         {
             entity = element.Name.LocalName switch
             {
-                "AuthorizationRules" => element.HasElements
-                    ? throw QueueException.Invalid("AuthorizationRules are not supported. Define keys in azure.keys, and grant them ACLs.")
+                KeyXml.ElementName => element.HasElements && kind == BusKind.Subscription
+                    ? throw QueueException.Invalid("A subscription cannot have AuthorizationRules. Set them on its topic.")
                     : entity,
                 "DefaultRuleDescription" when kind == BusKind.Subscription => current is null
                     ? entity with { Rules = [RuleXml.Read(element, element.Child("Name")?.Value ?? BusRule.Default.Name, nowMs)] }
@@ -63,7 +64,7 @@ internal sealed class EntityXml(EntitySettings settings, AtomResponse response)
         {
             EntitySettings.ForwardTo or EntitySettings.ForwardDeadLettersTo =>
                 values.TryGetValue(name, out var target) ? new XElement(Bus + name, response.AddressOf(target)) : null,
-            "AuthorizationRules" => new(Bus + name, ""),
+            KeyXml.ElementName => keys.Write(entity),
             "SizeInBytes" => new(Bus + name, counts.Bytes),
             "MessageCount" => new(Bus + name, counts.Messages),
             "CountDetails" => Details(counts),

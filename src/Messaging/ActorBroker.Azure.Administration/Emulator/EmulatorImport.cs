@@ -40,7 +40,7 @@ internal sealed class EmulatorImport
     public EmulatorImport(QueueService service, Caller caller, ReadOnlyMemory<byte> file)
     {
         (this.service, this.caller, directory, settings) =
-            (service, caller, new(service, caller), new(service.Shared.Options.MaxMessageBytes));
+            (service, caller, new(service, caller), new(service.Context.Options));
         items = new EmulatorConfig(settings, service.Shared.NowMs).Read(file);
         results = new ImportedItem?[items.Count];
         foreach (var entity in items.OfType<EmulatorEntity>())

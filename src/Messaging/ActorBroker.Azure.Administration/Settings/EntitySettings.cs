@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Xml;
+using ActorBroker.Model.Options;
 using ActorBroker.Model.Text;
 using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Azure.Administration.Settings;
 
 /// <summary>Reads and writes the settings of entities as text, by their names in the administration API and in Config.json.</summary>
-/// <param name="maxMessageBytes">The value of queues.max-message-size.</param>
-internal sealed class EntitySettings(int maxMessageBytes)
+internal sealed class EntitySettings(BrokerOptions options)
 {
     public const string ForwardTo = "ForwardTo";
     public const string ForwardDeadLettersTo = "ForwardDeadLetteredMessagesTo";
@@ -73,13 +73,17 @@ internal sealed class EntitySettings(int maxMessageBytes)
         ],
     };
 
+    private int MaxKilobytes => options.Queues.MaxMessageBytes >> 10;
+
+    private int DefaultKilobytes => Math.Min(MaxKilobytes, TierLimits.Of(options)?.DefaultMessageKilobytes ?? int.MaxValue);
+
     /// <summary>Returns the names of a description's elements, including those that are not settings.</summary>
     public static IReadOnlyList<string> ElementsOf(BusKind kind) => Orders[kind];
 
     /// <summary>Returns the settings of an entity. Those without a value are missing.</summary>
     public OrderedDictionary<string, string> Read(BusEntity entity)
     {
-        entity = entity with { MaxMessageKilobytes = Math.Min(entity.MaxMessageKilobytes ?? long.MaxValue, maxMessageBytes >> 10) };
+        entity = entity with { MaxMessageKilobytes = Math.Min(entity.MaxMessageKilobytes ?? DefaultKilobytes, MaxKilobytes) };
         return new(
             from name in Orders[entity.Kind]
             let text = All.GetValueOrDefault(name)?.Read(entity)
@@ -106,9 +110,10 @@ internal sealed class EntitySettings(int maxMessageBytes)
             // Clients send back what they have read, and the node's limit must not become the entity's own.
             return setting.Write(entity, text) switch
             {
-                var changed when setting.Name != MaxMessageSize || changed.MaxMessageKilobytes < maxMessageBytes >> 10 => changed,
-                var changed when changed.MaxMessageKilobytes == maxMessageBytes >> 10 => changed with { MaxMessageKilobytes = null },
-                _ => throw new FormatException($"the limit is {maxMessageBytes >> 10} (queues.max-message-size)"),
+                var changed when setting.Name != MaxMessageSize => changed,
+                var changed when changed.MaxMessageKilobytes == DefaultKilobytes => changed with { MaxMessageKilobytes = null },
+                var changed when changed.MaxMessageKilobytes <= MaxKilobytes => changed,
+                _ => throw new FormatException($"the limit is {MaxKilobytes} (queues.max-message-size)"),
             };
         }
         catch (FormatException error)

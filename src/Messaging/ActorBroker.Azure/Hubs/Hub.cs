@@ -38,6 +38,11 @@ internal sealed class Hub
     /// <exception cref="ServiceException">The topic does not exist, or the user lacks the permission.</exception>
     public static Hub Open(LinkUser user, string name, AclOperation operation)
     {
+        if (user.Caller.Admission is { HasEntityKey: true })
+        {
+            throw new QueueException(QueueError.AccessRefused, $"The key of a Service Bus entity does not open the event hub '{name}'.");
+        }
+
         var topic = Resolve(user, name) ?? name;
         user.Caller.Demand(operation, AclResourceType.Topic, topic);
         return new(user, topic, (user.Context.FindTopic(topic) ?? throw Missing(user, name)).TopicId);

@@ -21,8 +21,9 @@ internal sealed class HubSink(Hub hub, int? fixedPartition) : MessageSink
     private uint turn = (uint)Random.Shared.Next();
 
     /// <summary>Gets a little less than the topic's limit, which also counts the framing of the records.</summary>
-    public override int MaxMessageBytes =>
-        Math.Clamp(maxBatchBytes - (maxBatchBytes / 64) - 128, 1, hub.User.Context.Options.Queues.MaxMessageBytes);
+    public override int MaxMessageBytes => Math.Min(
+        Math.Clamp(maxBatchBytes - (maxBatchBytes / 64) - 128, 1, hub.User.Context.Options.Queues.MaxMessageBytes),
+        hub.User.Tier?.MaxEventBytes ?? int.MaxValue);
 
     public override void Check() => hub.Check(AclOperation.Write);
 

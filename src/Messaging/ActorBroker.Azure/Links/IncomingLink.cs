@@ -142,7 +142,7 @@ internal sealed class IncomingLink(LinkSession session, Attach request, uint han
 
     protected override async Task OpenAsync(Attach response)
     {
-        target = await Host.Resolver.OpenTargetAsync(Request, Session.Channel);
+        target = await Host.Resolver.OpenTargetAsync(Request, Session.Channel, () => Session.LinkCount > 1);
         (response.Source, response.MaxMessageSize) = (CopyOf(Request.Source as Source), (ulong)target.Node.MaxMessageBytes);
         response.RcvSettleMode = ReceiverSettleMode.First;
         response.Target = Request.Target is Target terminus ? CopyOf(terminus) : new Coordinator

@@ -3,6 +3,7 @@ using ActorBroker.Amqp.Channels;
 using ActorBroker.Azure.Nodes;
 using ActorBroker.Azure.Routing;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Azure.Links;
 
@@ -27,7 +28,7 @@ internal sealed class LinkHost(
 
     public ConnectionErrors Errors => errors;
 
-    public NodeResolver Resolver { get; } = new(access, errors, context.Options.Queues.MaxMessageBytes);
+    public NodeResolver Resolver { get; } = new(access, errors, context.Options.Queues.MaxMessageBytes, TierLimits.Of(context.Options));
 
     public int MaxLinks => access.IsTrusted ? context.Options.Amqp.MaxConsumers : MaxUntrusted;
 

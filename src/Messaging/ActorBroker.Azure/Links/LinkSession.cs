@@ -34,6 +34,8 @@ internal sealed class LinkSession(LinkHost host, ushort channel, Begin begin)
 
     public ushort Channel => channel;
 
+    public int LinkCount => links.Count;
+
     public UnsettledDeliveries Unsettled { get; } = new();
 
     public bool CanTransfer => remoteWindow > 0 && partial is null;

@@ -1,5 +1,6 @@
 using ActorBroker.Queues;
 using ActorBroker.Queues.Entities;
+using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Azure.Nodes;
 
@@ -16,6 +17,9 @@ internal sealed class LinkUser(ServiceContext context, Caller caller, QueueServi
     public QueueService Queues => queues;
 
     public QueueSession Session => session;
+
+    /// <inheritdoc cref="TierLimits.Of"/>
+    public TierLimits? Tier { get; } = TierLimits.Of(context.Options);
 
     public EntityDirectory Entities { get; } = new(queues, caller);
 

@@ -5,6 +5,7 @@ using ActorBroker.Azure.Security;
 using ActorBroker.Azure.Wire;
 using ActorBroker.Queues;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Access;
 
 namespace ActorBroker.Azure.Routing;
 
@@ -22,6 +23,7 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
     private readonly Dictionary<Caller, Task<LinkUser>> opening = [];
     private readonly List<LinkUser> users = [];
     private CancellationTokenRegistration queuesStopping;
+    private List<AccessGrant> keyLogins = [];
     private Caller? login;
     private bool isLoginImplied;
     private bool usesTokens;
@@ -48,7 +50,7 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
 
         if (mechanism == "PLAIN")
         {
-            login = await LoginWithPasswordAsync(response);
+            await LoginWithPasswordAsync(response);
         }
         else if (mechanism == "EXTERNAL" && endpoint.HasCertificate)
         {
@@ -59,12 +61,12 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
     /// <summary>Starts the services for a client that has logged in, or that needs no credentials.</summary>
     public async Task OpenAsync()
     {
-        if (login is null && !usesTokens && keys.IsOpen)
+        if (login is null && keyLogins is [] && !usesTokens && keys.IsOpen)
         {
             (login, isLoginImplied) = (await endpoint.AuthenticateAsync(null), true);
         }
 
-        await (login is null ? Task.CompletedTask : UserOfAsync(login));
+        await (login is not null ? UserOfAsync(login) : keyLogins is [var first, ..] ? UserOfAsync(first) : Task.CompletedTask);
     }
 
     /// <summary>Verifies a token, and stores it for the links to a path and below. It replaces the path's earlier token.</summary>
@@ -72,11 +74,11 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
     {
         usesTokens = true;
         var grant = path.Length <= MaxPathLength
-            ? keys.Verify(token, path)
+            ? await keys.VerifyAsync(token, path, endpoint.Remote.Address)
             : throw new ConditionException(Conditions.ArgumentError, $"An audience can have at most {MaxPathLength} characters.");
         var maxTokens = endpoint.Context.Options.Amqp.MaxConsumers;
         if (grants.Count >= maxTokens && !grants.ContainsKey(path)
-            && grants.Where(static one => one.Value.HasExpired).ToList().Count(one => grants.Remove(one.Key)) == 0)
+            && grants.Where(static one => !one.Value.IsValid()).ToList().Count(one => grants.Remove(one.Key)) == 0)
         {
             throw ConditionException.OverLimit($"A connection can have at most {maxTokens} tokens (amqp.max-consumers).");
         }
@@ -86,7 +88,8 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
     }
 
     /// <summary>Verifies a token that a single request carries.</summary>
-    public Task<LinkUser> VerifyAsync(string path, string token) => UserOfAsync(keys.Verify(token, path));
+    public async Task<LinkUser> VerifyAsync(string path, string token) =>
+        await UserOfAsync(await keys.VerifyAsync(token, path, endpoint.Remote.Address));
 
     /// <summary>Returns the user for a path, and a check that throws when that user's token has expired without a renewal.</summary>
     public async Task<(LinkUser User, Action Check)> AuthorizeAsync(string path)
@@ -98,8 +101,8 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
 
         if (FindGrant(path, null) is { } grant)
         {
-            return (await UserOfAsync(grant), () => grant = !grant.HasExpired ? grant
-                : FindGrant(path, grant.Principal) ?? throw Denied($"ExpiredToken: The token for '{path}' has expired."));
+            return (await UserOfAsync(grant), () => grant = grant.IsValid() ? grant
+                : FindGrant(path, grant.User) ?? throw Denied($"ExpiredToken: The token for '{path}' has expired, or its key is gone."));
         }
 
         return login is not null && !(isLoginImplied && usesTokens)
@@ -116,14 +119,22 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
 
     private static ConditionException Denied(string reason) => new(Conditions.Unauthorized, reason, 401);
 
-    private async Task<Caller> LoginWithPasswordAsync(byte[] response)
+    private async Task LoginWithPasswordAsync(byte[] response)
     {
         try
         {
-            return await (System.Text.Encoding.UTF8.GetString(response).Split('\0') is [_, var name, var key]
-                && keys.FindPrincipal(name, key) is { } principal
-                    ? endpoint.AdmitAsync(principal)
-                    : new AmqpLogin(endpoint).AuthenticateAsync("PLAIN", response));
+            if (System.Text.Encoding.UTF8.GetString(response).Split('\0') is [_, var name, var key])
+            {
+                keyLogins = await keys.VerifyPasswordAsync(name, key);
+            }
+
+            if (keyLogins is [var first, ..])
+            {
+                await endpoint.AdmitAsync(first.User);
+                return;
+            }
+
+            login = await new AmqpLogin(endpoint).AuthenticateAsync("PLAIN", response);
         }
         catch (AmqpException error)
         {
@@ -131,23 +142,25 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
         }
     }
 
-    private AccessGrant? FindGrant(string path, string? principal)
+    private AccessGrant? FindGrant(string path, AdmittedUser? user)
     {
         for (var scope = path; ; scope = scope[..Math.Max(0, scope.LastIndexOf('/'))])
         {
-            if (grants.GetValueOrDefault(scope) is { HasExpired: false } grant && (principal ?? grant.Principal) == grant.Principal)
+            if (grants.GetValueOrDefault(scope) is { } grant && Applies(grant))
             {
                 return grant;
             }
 
             if (scope is "")
             {
-                return null;
+                return keyLogins.Find(Applies);
             }
         }
+
+        bool Applies(AccessGrant grant) => (user ?? grant.User) == grant.User && grant.Covers(path) && grant.IsValid();
     }
 
-    private async Task<LinkUser> UserOfAsync(AccessGrant grant) => await UserOfAsync(await endpoint.AdmitAsync(grant.Principal));
+    private async Task<LinkUser> UserOfAsync(AccessGrant grant) => await UserOfAsync(await endpoint.AdmitAsync(grant.User));
 
     private Task<LinkUser> UserOfAsync(Caller caller) =>
         opening.GetValueOrDefault(caller) is { IsFaulted: false, IsCanceled: false } known

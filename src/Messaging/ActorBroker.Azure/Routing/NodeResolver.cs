@@ -7,6 +7,7 @@ using ActorBroker.Client;
 using ActorBroker.Queues.Entities;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Messages;
 using Amqp.Framing;
 using Amqp.Transactions;
 
@@ -25,7 +26,7 @@ internal sealed record Attachment<TNode>(TNode Node, Action? CheckAccess = null)
 }
 
 /// <summary>Opens the nodes that the addresses of one connection's links name. See docs/reference/amqp-1.0.md.</summary>
-internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors errors, int maxMessageBytes)
+internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors errors, int maxMessageBytes, TierLimits? tier)
 {
     private const string Claims = "$cbs";
     private const string Management = "$management";
@@ -35,23 +36,26 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
     private const int MaxOpenRequestBytes = 8192;
 
     private readonly RequestNodes requests = new(errors);
-    private readonly BusConnection bus = new(errors, maxMessageBytes);
+    private readonly BusConnection bus = new(errors, maxMessageBytes, tier);
+    private bool hasViaSender;
 
     /// <summary>Gets or sets what the client is, so that a name never leads one of Azure's SDKs to the other service.</summary>
     public ClientSdk Sdk { get; set; }
 
     /// <summary>Opens the node to which a client wants to send.</summary>
-    public async Task<Attachment<LinkTarget>> OpenTargetAsync(Attach request, ushort channel)
+    /// <param name="sharesSession">Returns whether the link's session has further links.</param>
+    public async Task<Attachment<LinkTarget>> OpenTargetAsync(Attach request, ushort channel, Func<bool> sharesSession)
     {
         if (request.Target is Coordinator)
         {
-            return new(new CoordinatorTarget(bus.Transactions));
+            return new(new CoordinatorTarget(bus.Transactions, () => hasViaSender || sharesSession()));
         }
 
         var target = request.Target as Target ?? throw new ConditionException(Conditions.InvalidField, "A sender's attach needs a target.");
 
         // Older SDKs send through one entity to another in a transaction.
         var address = MapLookup.AsText(request.Properties.Find("com.microsoft:transfer-destination-address")) ?? target.Address;
+        hasViaSender |= address != target.Address;
         if (target.Dynamic || address is null or "")
         {
             return target.Dynamic ? throw Dynamic()
@@ -127,7 +131,8 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
         }
 
         var entity = await user.Entities.OpenAsync(name, operation);
-        return entity is null || (!entity.Queue.Kind.HasBusOperations && part != Subqueue.Main)
+        var needsEntity = part != Subqueue.Main || user.Caller.Admission is { HasEntityKey: true };
+        return entity is null || (!entity.Queue.Kind.HasBusOperations && needsEntity)
             ? throw QueueException.NoEntity(path)
             : (entity, part);
     }
@@ -135,6 +140,14 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
     private async Task<Attachment<LinkTarget>> OpenSinkAsync(string path, Attach request)
     {
         var (user, check) = await access.AuthorizeAsync(path);
+        if (TopicAddress.Parse(path) is { } reply && user.Queues.Topology.State.FindEntity(path) is null
+            && user.Caller.Admission is not { HasEntityKey: true })
+        {
+            var sink = new ReplySink(user, reply);
+            sink.Check();
+            return new(sink, check);
+        }
+
         var (entity, part) = await FindAsync(user, path, AclOperation.Write, mayBeHub: true);
         if (part != Subqueue.Main)
         {

@@ -21,6 +21,10 @@ internal static class EntityPath
         scope is ""
             || (path.StartsWith(scope, StringComparison.OrdinalIgnoreCase) && (path.Length == scope.Length || path[scope.Length] == '/'));
 
+    /// <summary>Returns the queue or topic to which a subscription, a rule, a subqueue or a management node belongs.</summary>
+    public static string RootOf(string path) => string.Join('/', path.Split('/').TakeWhile(static (segment, index) =>
+        index == 0 || !(segment.StartsWith('$') || segment.Equals("Subscriptions", StringComparison.OrdinalIgnoreCase))));
+
     /// <summary>Removes the last segments of a path, if they are the given ones.</summary>
     public static bool TryRemoveSuffix(ref string path, string segments)
     {

@@ -2,20 +2,12 @@ using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
-using ActorBroker.Services.Runtime.Access;
+using ActorBroker.Model.Security;
+using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Azure.Security;
 
-/// <summary>What a valid token permits.</summary>
-/// <param name="Principal">The principal to act as, such as <c>User:app</c>.</param>
-/// <param name="ExpiresSeconds">The end of the token, in seconds since 1970.</param>
-internal sealed record AccessGrant(string Principal, long ExpiresSeconds)
-{
-    /// <summary>Gets whether the token has expired by the real clock, by which clients sign it, whatever a test's clock shows.</summary>
-    public bool HasExpired => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() >= ExpiresSeconds;
-}
-
-/// <summary>Verifies shared access keys, and the tokens that are signed with them. This class is thread-safe.</summary>
+/// <summary>Verifies shared access keys, the tokens that are signed with them, and JWTs. This class is thread-safe.</summary>
 internal sealed class SharedAccessKeys(ServiceContext context)
 {
     /// <summary>The name in the connection string of Microsoft's emulator.</summary>
@@ -24,47 +16,35 @@ internal sealed class SharedAccessKeys(ServiceContext context)
     public const string EmulatorKey = "SAS_KEY_VALUE";
 
     private const string Scheme = "SharedAccessSignature ";
+    private const string BearerScheme = "Bearer ";
     private const int MaxTokenLength = 4096;
 
-    /// <summary>Gets whether the node has no keys and requires no authentication, so that a client needs no credentials.</summary>
-    public bool IsOpen => context.Options.Azure.Keys.Count == 0 && !ServiceAuthenticator.IsRequiredBy(context.Node.ClientListener);
+    private readonly KeyDirectory keys = new(context);
 
-    /// <summary>Verifies a token of the form <c>SharedAccessSignature sr=…&amp;sig=…&amp;se=…&amp;skn=…</c>.</summary>
+    /// <inheritdoc cref="KeyDirectory.IsOpen"/>
+    public bool IsOpen => keys.IsOpen;
+
+    /// <summary>Verifies a JWT, or a token of the form <c>SharedAccessSignature sr=…&amp;sig=…&amp;se=…&amp;skn=…</c>.</summary>
     /// <param name="path">What the client wants to use, as <see cref="EntityPath"/> returns it. The token must cover it.</param>
     /// <exception cref="ServiceException">The token is malformed, forged, expired or for another path (401).</exception>
-    public AccessGrant Verify(string? token, string path)
-    {
-        var (resource, signature, expiry, name) = Parse(token);
-        var known = Find(WebUtility.UrlDecode(name));
-        var expected = HMACSHA256.HashData(Encoding.UTF8.GetBytes(known?.Key ?? ""), Encoding.UTF8.GetBytes($"{resource}\n{expiry}"));
-        if (!AreEqual(Convert.ToBase64String(expected), Uri.UnescapeDataString(signature)) || known is null)
-        {
-            throw Rejected(IsOpen
-                ? $"InvalidSignature: The node has no keys. Set azure.keys, or use the key {EmulatorKeyName} with the value {EmulatorKey}."
-                : "InvalidSignature: The token is not signed with a key of azure.keys. Check SharedAccessKeyName and SharedAccessKey.");
-        }
+    public Task<AccessGrant> VerifyAsync(string? token, string path, IPAddress from) =>
+        token?.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase) == true ? VerifyJwtAsync(token[BearerScheme.Length..], from)
+        : token?.Contains(' ', StringComparison.Ordinal) == false && token.AsSpan().Count('.') == 2 ? VerifyJwtAsync(token, from)
+        : VerifySignatureAsync(token, path);
 
-        var grant = new AccessGrant(known.Value.Principal, long.Parse(expiry, CultureInfo.InvariantCulture));
-        var scope = EntityPath.OfUri(WebUtility.UrlDecode(resource));
-        return grant.HasExpired ? throw Rejected("ExpiredToken: The token has expired. Check the clocks of the client and the node.")
-            : !EntityPath.Covers(scope, path) ? throw Rejected($"InvalidAudience: The token is for '{scope}', and not for '{path}'.")
-            : grant;
-    }
-
-    /// <summary>Returns the principal of a key that a client presents as a password; null if the name or the key is wrong.</summary>
-    public string? FindPrincipal(string name, string key) => Find(name) is { } known && AreEqual(known.Key, key) ? known.Principal : null;
+    /// <summary>Returns the grants of a key that a client presents as a password; empty if it is no key.</summary>
+    public async Task<List<AccessGrant>> VerifyPasswordAsync(string name, string password) =>
+        keys.FindInNamespace(name, key => key.Match(password)) is { } grant ? [grant]
+        : password.Length == BusKey.ValueLength ? await keys.FindInEntitiesAsync(name, null, key => key.Match(password))
+        : [];
 
     private static ServiceException Rejected(string reason) => new(401, "INVALID_TOKEN", reason);
-
-    /// <summary>Compares hashes, so that the time reveals not even the length.</summary>
-    private static bool AreEqual(string expected, string given) => CryptographicOperations.FixedTimeEquals(
-        SHA256.HashData(Encoding.UTF8.GetBytes(expected)), SHA256.HashData(Encoding.UTF8.GetBytes(given)));
 
     private static (string Resource, string Signature, string Expiry, string Name) Parse(string? token)
     {
         if (token is not { Length: <= MaxTokenLength } || !token.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase))
         {
-            throw Rejected("MissingToken: Expected a SharedAccessSignature token. Use a connection string with a shared access key.");
+            throw Rejected("MissingToken: Expected a SharedAccessSignature token or a JWT. Use a connection string with a key.");
         }
 
         var fields = token[Scheme.Length..].Trim().Split('&').Select(static field => field.Split('=', 2))
@@ -77,17 +57,39 @@ internal sealed class SharedAccessKeys(ServiceContext context)
         string? Single(string field) => fields[field].ToList() is [var value] ? value : null;
     }
 
-    /// <remarks>Everyone knows the emulator's key, so it permits only what a client without credentials may do.</remarks>
-    private (string Principal, string Key)? Find(string name)
+    private async Task<AccessGrant> VerifySignatureAsync(string? token, string path)
     {
-        foreach (var (known, key) in context.Options.Azure.Keys)
+        var (resource, signature, expiry, name) = Parse(token);
+        name = WebUtility.UrlDecode(name);
+        var grant = keys.FindInNamespace(name, Match)
+            ?? (await keys.FindInEntitiesAsync(name, path, Match)).FirstOrDefault()
+            ?? throw Rejected($"InvalidSignature: The token is not signed with a key of azure.keys or of '{EntityPath.RootOf(path)}'. "
+                + (IsOpen
+                    ? $"The node has no keys, so it accepts {EmulatorKeyName} with the value {EmulatorKey}."
+                    : "Check SharedAccessKeyName and SharedAccessKey."));
+        var scope = EntityPath.OfUri(WebUtility.UrlDecode(resource));
+        var endSeconds = long.Parse(expiry, CultureInfo.InvariantCulture);
+        return HasExpired() ? throw Rejected("ExpiredToken: The token has expired. Check the clocks of the client and the node.")
+            : !EntityPath.Covers(scope, path) ? throw Rejected($"InvalidAudience: The token is for '{scope}', and not for '{path}'.")
+            : grant with { IsValid = () => !HasExpired() && grant.IsValid() };
+
+        // Clients sign by the real clock, whatever a test's clock shows.
+        bool HasExpired() => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() >= endSeconds;
+
+        Secret? Match(SharedAccessKey key) => key.Match(Uri.UnescapeDataString(signature), value =>
+            Convert.ToBase64String(HMACSHA256.HashData(Encoding.UTF8.GetBytes(value), Encoding.UTF8.GetBytes($"{resource}\n{expiry}"))));
+    }
+
+    private async Task<AccessGrant> VerifyJwtAsync(string token, IPAddress from)
+    {
+        var listener = context.Node.ClientListener;
+        if (listener.Sasl?.EnabledMechanisms.Contains("OAUTHBEARER") != true)
         {
-            if (known.Equals(name, StringComparison.OrdinalIgnoreCase))
-            {
-                return ($"User:{known}", key.Value);
-            }
+            throw Rejected($"InvalidToken: A TokenCredential needs the SASL mechanism OAUTHBEARER on the listener {listener.Name}.");
         }
 
-        return IsOpen && name.Equals(EmulatorKeyName, StringComparison.OrdinalIgnoreCase) ? (Caller.Anonymous, EmulatorKey) : null;
+        var verified = await context.Node.Gateway!.VerifyTokenAsync(listener.Name, token.Trim(), from, context.Stopping)
+            ?? throw Rejected("InvalidToken: The JWT's signature, issuer, audience or lifetime is wrong. The node's log has the reason.");
+        return new(new(verified.Principal, verified.Groups), () => verified.IsValid(context.Time), static _ => true);
     }
 }

@@ -5,13 +5,13 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Azure.ServiceBus;
 
 /// <summary>What the Service Bus links of one connection share.</summary>
-internal sealed class BusConnection(ConnectionErrors errors, int maxMessageBytes)
+internal sealed class BusConnection(ConnectionErrors errors, int maxMessageBytes, TierLimits? tier)
 {
     private readonly Dictionary<(Guid Entity, string Id), (string Link, QueueReceiver Receiver)> sessions = [];
 
     public ConnectionErrors Errors => errors;
 
-    public DeclaredTransactions Transactions { get; } = new(maxMessageBytes);
+    public DeclaredTransactions Transactions { get; } = new(maxMessageBytes, tier);
 
     /// <summary>Gets the sources whose clients settle without waiting for the result.</summary>
     public HashSet<ReceiverSource> SettlingFirst { get; } = [];

@@ -6,8 +6,11 @@ using Amqp.Transactions;
 namespace ActorBroker.Azure.ServiceBus;
 
 /// <summary>Declares and discharges transactions, AMQP 1.0 part 4. It needs no token, because .NET's SDK attaches it first.</summary>
-internal sealed class CoordinatorTarget(DeclaredTransactions transactions) : LinkTarget
+internal sealed class CoordinatorTarget(DeclaredTransactions transactions, Func<bool> maySpanEntities) : LinkTarget
 {
+    /// <summary>Gets whether the client has set its links up for cross-entity transactions, as Azure requires.</summary>
+    public bool MaySpanEntities => maySpanEntities();
+
     public override int MaxMessageBytes => 4096;
 
     public override void Receive(ReadOnlySpan<byte> payload, IIncomingDelivery delivery)

@@ -6,14 +6,14 @@ namespace ActorBroker.Azure.ServiceBus;
 
 /// <summary>The transactions that a connection has declared and not discharged. They hold nothing but memory.</summary>
 /// <param name="maxBytes">The maximum size of one transaction.</param>
-internal sealed class DeclaredTransactions(int maxBytes)
+internal sealed class DeclaredTransactions(int maxBytes, TierLimits? tier)
 {
     public const int MaxOpen = 1000;
 
     private readonly Dictionary<Guid, OpenTransaction> open = [];
 
     /// <param name="coordinator">The node with whose link the transaction ends.</param>
-    public byte[] Declare(object coordinator)
+    public byte[] Declare(CoordinatorTarget coordinator)
     {
         var id = open.Count < MaxOpen
             ? Guid.NewGuid()
@@ -25,7 +25,9 @@ internal sealed class DeclaredTransactions(int maxBytes)
     /// <summary>Adds an operation to a transaction, whose commit waits for it.</summary>
     /// <param name="isReported">Whether the client learns of a failure. Otherwise a failure prevents the commit.</param>
     /// <param name="committed">Runs if the operation has succeeded and is committed.</param>
-    public Task RunAsync(byte[] id, bool isReported, Func<EntityTransaction, Task> operation, Action? committed = null)
+    public Task RunAsync(
+        byte[] id, (EntityHandle Entity, int SentCount) use, bool isReported, Func<EntityTransaction, Task> operation,
+        Action? committed = null)
     {
         var transaction = Find(id);
         var running = ExecuteAsync();
@@ -37,6 +39,11 @@ internal sealed class DeclaredTransactions(int maxBytes)
         {
             try
             {
+                if (tier is not null)
+                {
+                    transaction.Enlist(use.Entity.Queue, use.SentCount, tier);
+                }
+
                 await (open.Values.Sum(static one => one.Work.Bytes) < 4L * maxBytes
                     ? operation(transaction.Work)
                     : throw ConditionException.OverLimit($"The open transactions of a connection can hold at most {4L * maxBytes} bytes."));
@@ -71,7 +78,7 @@ internal sealed class DeclaredTransactions(int maxBytes)
         }
     }
 
-    public void RollBackAll(object coordinator)
+    public void RollBackAll(CoordinatorTarget coordinator)
     {
         foreach (var (id, _) in open.Where(one => one.Value.Coordinator == coordinator).ToList())
         {
@@ -85,12 +92,22 @@ internal sealed class DeclaredTransactions(int maxBytes)
     private OpenTransaction Find(byte[]? id) => (id is { Length: 16 } ? open.GetValueOrDefault(new(id)) : null)
         ?? throw new ConditionException(Conditions.UnknownTransaction, "The transaction has ended, or belongs to another connection.");
 
-    private sealed record OpenTransaction(object Coordinator, EntityTransaction Work)
+    private sealed record OpenTransaction(CoordinatorTarget Coordinator, EntityTransaction Work)
     {
+        private EntityName? root;
+        private int sentCount;
+
         public List<Task> Running { get; } = [];
 
         public Exception? Failure { get; set; }
 
         public Action? Committed { get; set; }
+
+        public void Enlist(QueueDefinition entity, int count, TierLimits limits)
+        {
+            var name = entity.Bus?.TopicPath is { } topic ? BusEntity.NameOf(topic) : entity.Name;
+            limits.CheckTransaction(sentCount + count, name != (root ??= name) && !Coordinator.MaySpanEntities);
+            sentCount += count;
+        }
     }
 }

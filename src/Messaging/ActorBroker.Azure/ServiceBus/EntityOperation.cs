@@ -1,6 +1,7 @@
 using ActorBroker.Azure.Messages;
 using ActorBroker.Azure.Nodes;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Model.Security;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Entities;
@@ -22,6 +23,8 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
     private const long LatestTimeMs = 253_370_764_800_000;
 
     private readonly RequestFields fields = new(request.Body as Map);
+
+    private int PeekCount => Math.Min(fields.Count(MessageCount), user.Tier is null ? int.MaxValue : TierLimits.MaxPeeked);
 
     private string? LinkName => request.Text("associated-link-name");
 
@@ -48,7 +51,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
             "com.microsoft:peek-message" => PeekAsync(),
             "com.microsoft:get-session-state" => GetSessionStateAsync(),
             "com.microsoft:get-message-sessions" => ListSessionsAsync(),
-            "com.microsoft:enumerate-rules" => Task.FromResult(new RuleOperations(user, settings).List(fields)),
+            "com.microsoft:enumerate-rules" => Task.FromResult(ListRules(settings)),
             "com.microsoft:receive-by-sequence-number" => ReceiveDeferredAsync(),
             _ when request.TransactionId is not null => throw NotTransactional(),
             "com.microsoft:batch-delete-messages" => DeleteAsync(),
@@ -60,13 +63,19 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
 
     private static DateTime TimeOf(long ms) => DateTimeOffset.FromUnixTimeMilliseconds(ms).UtcDateTime;
 
+    private NodeResponse ListRules(BusEntity subscription)
+    {
+        user.Caller.Admission?.Demand(KeyRights.Listen);
+        return new RuleOperations(user, subscription).List(fields);
+    }
+
     private ConditionException NotTransactional() =>
         ConditionException.Unsupported($"The management operation '{request.Operation}' cannot be part of a transaction.");
 
     /// <summary>Runs an operation now, or adds it to the request's transaction.</summary>
-    private async Task<NodeResponse> ChangeAsync(Func<Task> direct, Func<EntityTransaction, Task> enlisted)
+    private async Task<NodeResponse> ChangeAsync(Func<Task> direct, Func<EntityTransaction, Task> enlisted, int sentCount = 0)
     {
-        await (request.TransactionId is { } id ? bus.Transactions.RunAsync(id, isReported: true, enlisted) : direct());
+        await (request.TransactionId is { } id ? bus.Transactions.RunAsync(id, (entity, sentCount), isReported: true, enlisted) : direct());
         return new();
     }
 
@@ -75,12 +84,14 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
         var messages = Array.ConvertAll(fields.Maps("messages"), entry => SectionDecoder.Decode(
             entry.OptionalBytes("message") ?? throw RequestFields.Invalid("message", "binary"), entity.Queue.Name.Name));
         EntitySink.CheckIds(entity, messages);
+        user.Tier?.CheckMessages(entity.Queue.Bus, messages);
         user.ProduceQuota.Add(messages.Sum(static message => (long)message.Footprint - QueueMessage.OverheadBytes));
         long[] sequences = [];
         await (part == Subqueue.Main
             ? ChangeAsync(
                 async () => sequences = await entity.ScheduleAsync(messages),
-                async work => sequences = await work.ScheduleAsync(entity, messages))
+                async work => sequences = await work.ScheduleAsync(entity, messages),
+                messages.Length)
             : throw new QueueException(QueueError.NotAllowed, "Messages cannot be sent to a dead-letter queue."));
         return new(new() { [SequenceNumbers] = sequences });
     }
@@ -132,6 +143,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
     {
         // Go's SDK clears a state by sending an empty one.
         var (session, state) = (Session, fields.OptionalBytes("session-state") is { Length: > 0 } given ? given : null);
+        user.Tier?.CheckSize(entity.Queue.Bus, state?.Length ?? 0);
         user.ProduceQuota.Add(state?.Length ?? 0);
         return ChangeAsync(() => entity.SetSessionStateAsync(session, state), work =>
         {
@@ -153,7 +165,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
         new(new() { ["session-state"] = await entity.GetSessionStateAsync(Session) });
 
     private async Task<NodeResponse> PeekAsync() =>
-        await entity.PeekAsync(part, fields.Integer("from-sequence-number"), fields.Count(MessageCount), OptionalSessionId)
+        await entity.PeekAsync(part, fields.Integer("from-sequence-number"), PeekCount, OptionalSessionId)
             is { Length: > 0 } found
             ? MessagesOf(found)
             : NodeResponse.NoContent;
@@ -176,6 +188,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
 
     private async Task<NodeResponse> DeleteAsync()
     {
+        user.Tier?.CheckDeletion(fields.Count(MessageCount));
         var count = OptionalSessionId is not null
             ? throw ConditionException.Unsupported(
             "Messages cannot be deleted in batches from one session. Receive and delete them instead.")

@@ -2,7 +2,6 @@ using ActorBroker.Azure.Messages;
 using ActorBroker.Azure.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Queues;
-using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Entities;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
@@ -20,7 +19,8 @@ internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnecti
     private SessionPublisher? publisher;
     private long collectedBytes;
 
-    public override int MaxMessageBytes { get; } = entity.MaxMessageBytes;
+    public override int MaxMessageBytes { get; } =
+        Math.Min(entity.MaxMessageBytes, user.Tier?.MaxMessageBytes(entity.Queue.Bus) ?? int.MaxValue);
 
     protected override string DefaultKey => name;
 
@@ -39,6 +39,7 @@ internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnecti
     public override void Send(IReadOnlyList<QueueMessage> messages, IIncomingDelivery delivery)
     {
         CheckIds(entity, messages);
+        user.Tier?.CheckMessages(entity.Queue.Bus, messages);
         var bytes = 0L;
         for (var index = 0; index < messages.Count; index++)
         {
@@ -48,7 +49,7 @@ internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnecti
         user.ProduceQuota.Add(bytes - ((long)QueueMessage.OverheadBytes * messages.Count));
         if (delivery.TransactionId is { } transaction)
         {
-            _ = delivery.CompleteAfterAsync(bus.Transactions.RunAsync(transaction, !delivery.IsSettled, work =>
+            _ = delivery.CompleteAfterAsync(bus.Transactions.RunAsync(transaction, (entity, messages.Count), !delivery.IsSettled, work =>
             {
                 work.Send(Current(), messages);
                 return Task.CompletedTask;
@@ -142,34 +143,10 @@ internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnecti
                 // Dead letters are routed by this key, as if the default exchange had routed the message.
                 var message = messages[index];
                 publisher.Publish(
-                    route, message.RoutingKey is "" ? message with { RoutingKey = name } : message, new MessageResult(result));
+                    route, message.RoutingKey is "" ? message with { RoutingKey = name } : message, result.ForMessage());
             }
         }
 
         publisher.Flush();
-    }
-
-    private sealed class TransferResult : Publication
-    {
-        private readonly IIncomingDelivery delivery;
-
-        public TransferResult(IIncomingDelivery delivery, int messages)
-        {
-            this.delivery = delivery;
-            Expect(messages);
-        }
-
-        protected override void OnCompleted(PublishOutcome outcome, string? reason) => delivery.Complete(outcome switch
-        {
-            PublishOutcome.Stored => null,
-            PublishOutcome.Overflowed => new QueueException(QueueError.Full, reason!),
-            PublishOutcome.Failed => new QueueException(QueueError.NotAllowed, reason!),
-            _ => new QueueException(QueueError.Unavailable, reason!),
-        });
-    }
-
-    private sealed class MessageResult(Publication transfer) : Publication
-    {
-        protected override void OnCompleted(PublishOutcome outcome, string? reason) => transfer.Complete(outcome, reason);
     }
 }

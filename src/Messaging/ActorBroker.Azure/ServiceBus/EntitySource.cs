@@ -240,7 +240,7 @@ internal sealed class EntitySource(
         try
         {
             await bus.Transactions.RunAsync(
-                state.TxnId, !isSettled, work => work.SettleAsync(Entity, [SettlementOf(delivery, state.Outcome)], Session),
+                state.TxnId, (Entity, 0), !isSettled, work => work.SettleAsync(Entity, [SettlementOf(delivery, state.Outcome)], Session),
                 committed: () => delivery.Report(echo));
             delivery.Report(new TransactionalState { TxnId = state.TxnId, Outcome = echo }, isFinal: false);
         }

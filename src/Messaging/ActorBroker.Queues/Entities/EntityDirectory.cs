@@ -137,6 +137,7 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
         }
 
         BusEntityRules.Validate(settings, state);
+        TierLimits.Of(service.Context.Options)?.CheckEntity(settings, before, state);
         foreach (var rule in settings.Rules.Except(before?.Rules ?? []))
         {
             RuleEvaluator.Validate(BusEntityRules.FindNameProblem(rule.Name) is { } problem

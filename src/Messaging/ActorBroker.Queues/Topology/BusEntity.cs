@@ -77,6 +77,9 @@ internal sealed record BusEntity(BusKind Kind, string Path)
     /// </summary>
     public FieldTable Annotations { get; init; } = FieldTable.Empty;
 
+    /// <summary>Gets the authorization rules; null if there are none. They need <c>services.version</c> 1.</summary>
+    public IReadOnlyList<BusKey>? Keys { get; init; }
+
     /// <summary>Gets a subscription's rules, in the order of their creation.</summary>
     public IReadOnlyList<BusRule> Rules { get; init; } = [];
 

@@ -16,7 +16,7 @@ internal sealed class ServiceConnection(
 {
     private readonly CancellationTokenSource closing = CancellationTokenSource.CreateLinkedTokenSource(instance.Stopping);
     private readonly long openedMs = instance.Context.Time.NowMs();
-    private ConcurrentDictionary<string, Caller>? admitted;
+    private ConcurrentDictionary<AdmittedUser, Caller>? admitted;
     private volatile VerifiedCredential? credential;
     private volatile bool isHttp;
     private volatile bool isAdmitted;
@@ -83,13 +83,13 @@ internal sealed class ServiceConnection(
     /// <summary>Accepts a principal that the service has verified itself, and starts the service. A connection can have several.</summary>
     /// <remarks>The login timeout then does not apply. The service must stop acting for the principal when its credential ends.</remarks>
     /// <inheritdoc cref="AuthenticateAsync"/>
-    public async Task<Caller> AdmitAsync(string principal)
+    public async Task<Caller> AdmitAsync(AdmittedUser user)
     {
         DemandCertificate();
         isAdmitted = true;
         await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
         return LazyInitializer.EnsureInitialized(ref admitted, static () => [])
-            .GetOrAdd(principal, name => instance.Context.CreateCaller(name, PrincipalGroups.None, accepted.Address));
+            .GetOrAdd(user, _ => instance.Context.CreateCaller(user.Principal, user.Groups, accepted.Address, user));
     }
 
     /// <summary>Closes only the sending side. Closing a socket with unread input resets it, and the client would lose output.</summary>

@@ -119,9 +119,7 @@ public sealed class AdministrationTests(AzureClusters clusters)
             .IsRejectedAsync("five minutes");
         await admin.CreateQueueAsync(new CreateQueueOptions(name) { MaxMessageSizeInKilobytes = 102_400 })
             .IsRejectedAsync("queues.max-message-size");
-        await admin.CreateQueueAsync(
-            new CreateQueueOptions(name) { AuthorizationRules = { new SharedAccessAuthorizationRule("k", [AccessRights.Send]) } })
-            .IsRejectedAsync("azure.keys");
+        await admin.CreateQueueAsync("$reserved").IsRejectedAsync("start with $");
         await admin.CreateQueueAsync(new CreateQueueOptions(name) { ForwardTo = "missing" }).FailsAsync(MessagingEntityNotFound);
 
         await admin.CreateTopicAsync(name);
@@ -207,4 +205,8 @@ public sealed class AdministrationTests(AzureClusters clusters)
 
         Assert.True(await cluster.Administer().QueueExistsAsync(name));
     }
+
+    [Fact]
+    public async Task The_queue_with_which_NServiceBus_checks_its_rights_is_missing() =>
+        Assert.False(await clusters.Single.Administer().QueueExistsAsync("$nservicebus-verification-queue"));
 }

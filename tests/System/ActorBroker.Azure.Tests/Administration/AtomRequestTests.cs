@@ -55,7 +55,7 @@ public sealed class AtomRequestTests(AzureClusters clusters) : IDisposable
         var (own, forwarding) =
             (CreateToken(name, Hour), Entry("Queue", $"<ForwardTo>sb://host/{await clusters.Single.CreateAsync()}</ForwardTo>"));
 
-        await ExpectAsync(401, "MissingToken", $"GET /{name}", token: "Bearer x");
+        await ExpectAsync(401, "OAUTHBEARER", $"GET /{name}", token: "Bearer x");
         await ExpectAsync(401, "ExpiredToken", $"GET /{name}", token: CreateToken("", -Hour));
         await ExpectAsync(401, "InvalidAudience", $"GET /{name}x", token: own);
         await ExpectAsync(401, "InvalidAudience", "GET /$Resources/queues", token: own);

@@ -9,7 +9,8 @@ namespace ActorBroker.Server.Handlers;
 internal static class TokenRequests
 {
     /// <summary>A token is for who has proved their name by something better: otherwise a stolen one could be renewed for ever, or become many.</summary>
-    public static bool MayAskForTokens(this ConnectionInfo client) => client.Authentication is { IsByDelegationToken: false };
+    public static bool MayAskForTokens(this ConnectionInfo client) =>
+        client.Authentication is { IsByDelegationToken: false, KeyRights: null };
 
     /// <summary>None when the client may ask, and the cluster has tokens.</summary>
     public static ErrorCode ProblemOf(ConnectionInfo client, DelegationTokens tokens) =>

@@ -1,0 +1,66 @@
+using ActorBroker.Hocon;
+using ActorBroker.Model.Security;
+using ActorBroker.Model.Text;
+
+namespace ActorBroker.Configuration;
+
+/// <summary>The keys of azure.keys-file. A use reads the file again after a second. An invalid file leaves the keys unchanged.</summary>
+internal sealed class AzureKeyFile(string path, TimeProvider time) : IKeySource
+{
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
+
+    private readonly Lock gate = new();
+    private volatile Reading? last;
+
+    public string? Problem => Current.Problem;
+
+    private Reading Current => Recent ?? Reload();
+
+    private Reading? Recent => last is { } reading && time.GetElapsedTime(reading.Timestamp) < MaxAge ? reading : null;
+
+    public SharedAccessKey? Find(string name) => Current.Keys.GetValueOrDefault(name);
+
+    private Reading Reload()
+    {
+        lock (gate)
+        {
+            if (Recent is { } recent)
+            {
+                return recent;
+            }
+
+            string? problem = null;
+            var keys = Read(found => problem ??= $"{path}: {found}");
+            return last = new(problem is null ? keys : last?.Keys ?? [], problem, time.GetTimestamp());
+        }
+    }
+
+    private Dictionary<string, SharedAccessKey> Read(Action<string> report)
+    {
+        try
+        {
+            var text = TextInput.ReadText(path);
+            if (!string.IsNullOrWhiteSpace(text))
+            {
+                return AzureKeysBinder.Parse(HoconDocument.Parse(HoconSource.In(Path.GetDirectoryName(path)!, text, "")), report);
+            }
+
+            // An editor empties a file before it writes it.
+            report("the file is empty. Write {} for no keys.");
+        }
+        catch (HoconException error)
+        {
+            // The parser's message can quote a key.
+            var line = error.Message.Split(':').FirstOrDefault(static part => part is not "" && part.All(char.IsAsciiDigit));
+            report($"invalid HOCON{(line is null ? "" : $" in line {line}")}. Put each value in double quotes, as in app = \"KEY\".");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            report(error.Message);
+        }
+
+        return [];
+    }
+
+    private sealed record Reading(Dictionary<string, SharedAccessKey> Keys, string? Problem, long Timestamp);
+}

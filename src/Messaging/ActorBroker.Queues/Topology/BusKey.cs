@@ -1,0 +1,14 @@
+using ActorBroker.Model.Security;
+
+namespace ActorBroker.Queues.Topology;
+
+/// <summary>An authorization rule of a Service Bus queue or topic.</summary>
+/// <param name="Owner">The user who has last changed the key, and as whom it acts.</param>
+internal sealed record BusKey(SharedAccessKey Key, BindingOwner Owner, long CreatedMs, long UpdatedMs)
+{
+    /// <summary>Azure's limit for an entity.</summary>
+    public const int MaxCount = 12;
+
+    /// <summary>The length of 256 bits in Base64.</summary>
+    public const int ValueLength = 44;
+}
