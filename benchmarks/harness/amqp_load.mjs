@@ -1,6 +1,9 @@
 // A generic AMQP 1.0 client for benchmarks/services/azure. It uses the packages of tests/Suites/Azure.
 //   amqp_load.mjs rate PORT USER PASSWORD ADDRESS BYTES SECONDS   sends and accepts durable messages; prints the count each second
 //   amqp_load.mjs sessions PORT USER PASSWORD ADDRESS FIRST END   sends one message to each of these sessions
+//   amqp_load.mjs fill PORT USER PASSWORD ADDRESS FIRST END       sends messages with these ids, in Service Bus's batches
+//   amqp_load.mjs first PORT USER PASSWORD ADDRESS                waits for the port; reports the first delivery and the first confirmation
+import { connect as connectSocket } from "node:net";
 import { createRequire } from "node:module";
 
 const rhea = createRequire(new URL("../../tests/Suites/Azure/", import.meta.url))("rhea");
@@ -59,4 +62,35 @@ function createSessions(first, end) {
     sender.on("accepted", () => ++confirmed === end && process.exit(0));
 }
 
-({ rate: measureRate, sessions: createSessions })[mode](...numbers.map(Number));
+function fill(first, end) {
+    const [batchFormat, batchSize, maxBatches] = [0x80013700, 500, 16];
+    const template = rhea.message.encode({ message_id: "0".repeat(32), body: rhea.message.data_section(Buffer.alloc(100, "x")) });
+    const idPosition = template.indexOf("0".repeat(32));
+    const sender = connect().open_sender(address);
+    let [next, confirmed] = [first, first];
+    const send = () => {
+        while (sender.sendable() && next < end && next - confirmed < maxBatches * batchSize) {
+            const messages = Array.from({ length: batchSize }, () => Buffer.from(template));
+            messages.forEach((message) => message.write(String(next++).padStart(32, "0"), idPosition));
+            sender.send(rhea.message.encode({ body: rhea.message.data_sections(messages) }), undefined, batchFormat);
+        }
+    };
+    sender.on("sendable", send).on("accepted", () => ((confirmed += batchSize) >= end ? process.exit(0) : send()));
+}
+
+function awaitFirst() {
+    const probe = connectSocket(Number(port), "127.0.0.1").on("error", () => setTimeout(awaitFirst, 20));
+    probe.on("connect", () => {
+        probe.destroy();
+        const connection = connect();
+        const receiver = connection.open_receiver({ source: address, credit_window: 0 });
+        receiver.add_credit(1);
+        receiver.on("message", () => {
+            console.log("delivery");
+            const sender = connection.open_sender(address).once("sendable", () => sender.send({ body: "x" }));
+            sender.on("accepted", () => process.stdout.write("confirmed send\n", () => process.exit(0)));
+        });
+    });
+}
+
+({ rate: measureRate, sessions: createSessions, fill, first: awaitFirst })[mode](...numbers.map(Number));

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using ActorBroker.Queues.Bus;
+using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 
@@ -95,6 +96,23 @@ public sealed class BusRecordTests
 
         var entity = Assert.Single(editor.Build(1, 0).SubscriptionsOf(BusEntity.NameOf("T")));
         Assert.Equal(stored, JsonSerializer.Serialize(entity, DefinitionJson.Default.Definition));
+    }
+
+    [Fact]
+    public void A_stored_checkpoint_keeps_its_format()
+    {
+        const string Stored = "01" + "0000000000000001" + "000000000000000000"
+            + "AC020905" + "020703" + "14" + "01" + "00000007000000000000000000000000" + "04";
+        var checkpoint = new QueueCheckpoint
+        {
+            Sequence = 1,
+            Entity = new(300, 9, 5, [7, 3]) { CommonCursor = 20, Cursors = [new(Secret, 4)] },
+        };
+
+        var read = QueueCheckpoint.Decode(Convert.FromHexString(Stored));
+
+        Assert.Equal((Stored, Stored), (Convert.ToHexString(checkpoint.Encode()), Convert.ToHexString(read.Encode())));
+        Assert.True(read.Below(10).Entity is { NotesStart: 0, Totals: [], CommonCursor: 10, Cursors: [{ Value: 4 }] });
     }
 
     private static QueueMessage RoundTrip(QueueMessage message) =>

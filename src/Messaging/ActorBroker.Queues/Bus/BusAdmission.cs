@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Paging;
 using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.Bus;
@@ -12,7 +13,7 @@ internal sealed class BusAdmission(BusStore store, long nowMs)
     private const long MaxTtlMs = 315_360_000_000;
 
     private readonly Dictionary<Guid, int> origins = [];
-    private readonly HashSet<Guid> messageIds = [];
+    private readonly HashSet<PageKey> messageIds = [];
 
     public long NowMs => nowMs;
 
@@ -55,8 +56,7 @@ internal sealed class BusAdmission(BusStore store, long nowMs)
         : null;
 
     private bool IsDuplicate(QueueMessage message) =>
-        store.Settings.DetectsDuplicates && message.Properties.MessageId is { } text && BusRecords.Digest(text) is var id
-        && (store.IsDuplicate(id, nowMs) || !messageIds.Add(id));
+        BusRecords.IdentityOf(message, store.Settings) is { } id && (store.IsDuplicate(id, nowMs) || !messageIds.Add(id));
 
     /// <summary>Only a transfer has a note: a dead letter for a filter's error, or a scheduled message with its sequence number.</summary>
     private QueueMessage ToRecord(QueueMessage message)

@@ -20,8 +20,13 @@ internal interface IBusOutput
 /// <summary>The state machine of a Service Bus entity's consumers. It does no I/O and has no clock.</summary>
 internal sealed class BusCore
 {
+    /// <summary>The number of messages that go to another entity in one step.</summary>
+    public const int MaxTransferCount = 2048;
+
     /// <summary>The number of entries that wait for a write, at which the timers wait too.</summary>
-    private const int MaxMoving = 4096;
+    private const int MaxMoving = 512;
+
+    private const int MaxDueInTurn = 16_384;
 
     private readonly BusStore store;
     private readonly IBusOutput output;
@@ -46,11 +51,17 @@ internal sealed class BusCore
 
     /// <summary>Gets the time at which <see cref="Advance"/> has work, unless it waits for a write.</summary>
     public long NextDeadlineMs => Math.Min(
-        store.Index.MovingCount < MaxMoving ? store.Index.NextDue?.DeadlineMs ?? long.MaxValue : long.MaxValue,
-        store.Sessions.NextToExpire?.UntilMs ?? long.MaxValue);
+        MayMove ? store.Index.NextDue.AtMs : long.MaxValue,
+        Math.Min(store.Sessions.NextToExpire?.UntilMs ?? long.MaxValue, store.Reservation.NextChangeMs));
 
     /// <summary>Gets whether the last <see cref="Advance"/> has left something for after the next write of the progress.</summary>
     public bool IsWaiting { get; private set; }
+
+    /// <summary>Gets or sets the number of moving entries that wait for another entity, and must not hold up the timers.</summary>
+    public int TransferCount { get; set; }
+
+    /// <summary>Gets whether more entries may wait for a write.</summary>
+    public bool MayMove => store.Index.MovingCount - TransferCount < MaxMoving;
 
     public BusConsumer? Find(Guid id) => consumers.GetValueOrDefault(id);
 
@@ -89,7 +100,7 @@ internal sealed class BusCore
     {
         var consumer = new BusConsumer(id, traits);
         var sessionId = traits.Bus is { IsSession: true } access ? access.SessionId : null;
-        var isLost = sessionId is not null && (sessionEndMs <= nowMs || store.Sessions.Find(sessionId)?.Owner is not null);
+        var isLost = sessionId is not null && (sessionEndMs <= nowMs || store.Sessions.IsLocked(sessionId));
         if ((isLost ? SessionLost() : FindError(consumer)) is { } error)
         {
             return error;
@@ -104,7 +115,7 @@ internal sealed class BusCore
         }
         else
         {
-            store.Sessions.Lock(consumer, store.Sessions.Open(sessionId), sessionEndMs);
+            store.Sessions.Lock(consumer, sessionId, sessionEndMs);
         }
 
         return null;
@@ -127,9 +138,9 @@ internal sealed class BusCore
         }
 
         (holder.Credit, holder.ByteCredit) = (holder.Credit + messages, holder.ByteCredit + bytes);
-        if (consumer.Session is { } session)
+        if (consumer.Session is not null)
         {
-            store.Sessions.Update(session);
+            store.Sessions.Changed.Add(consumer);
         }
         else if (consumer.Access?.IsSession != true)
         {
@@ -189,16 +200,19 @@ internal sealed class BusCore
     public void Advance(long nowMs)
     {
         IsWaiting = false;
-        store.Strays.FindAll(static entry => !entry.IsFinished).ForEach(entry => Locks.DeadLetter(entry, BusRecords.MissingSession));
-        store.Strays.Clear();
+        while (store.Settings.RequiresSession && MayMove && store.Index.FirstIn(BusLanes.Strays) is { } stray)
+        {
+            Locks.DeadLetter(stray, BusRecords.MissingSession);
+        }
+
         while (store.Sessions.NextToExpire is { Session: not null } owner && owner.UntilMs <= nowMs)
         {
             Expire(owner);
         }
 
-        while (store.Index.MovingCount < MaxMoving && store.Index.NextDue is { } entry && entry.DeadlineMs <= nowMs)
+        for (var count = 0; count < MaxDueInTurn && MayMove && store.Index.NextDue is var due && due.AtMs <= nowMs; count++)
         {
-            Locks.OnDue(entry);
+            Locks.OnDue(store.Index.At(due.Offset)!);
         }
 
         GrantSessions(nowMs);
@@ -212,23 +226,37 @@ internal sealed class BusCore
             DeliverFrom(part, nowMs);
         }
 
-        while (store.Sessions.NextChanged is { } session && DeliverFrom(session, nowMs))
-        {
-            store.Sessions.MarkServed(session);
-        }
+        store.Sessions.Changed.RemoveWhere(consumer => DeliverSession(consumer, nowMs));
+        var next = store.Settings.RequiresSession ? 0
+            : Math.Min(store.Index.FirstIn(BusLanes.Of(Subqueue.Main))?.Sequence - 1 ?? long.MaxValue, store.Ledger.KnownEnd);
+        store.Reservation.Review(next, store.Forwards ? 2 * MaxTransferCount : CreditOf(Subqueue.Main), nowMs);
     }
 
     /// <summary>Returns whether a message may leave the entity now. If not, a write is requested that will allow it.</summary>
-    public bool MayHandOut(BusEntry entry)
+    /// <param name="count">The number of messages of its lane that the write should allow.</param>
+    public bool MayHandOut(BusEntry entry, long count = 1)
     {
-        var isAllowed = store.Progress.MayHandOut(entry.Offset, store.Ledger.End);
-        IsWaiting |= !isAllowed;
-        return isAllowed;
+        if (store.Reservation.TryUse(entry))
+        {
+            return true;
+        }
+
+        if (count > 1 && !store.Progress.IsWriting)
+        {
+            foreach (var next in store.Index.ReadyIn(entry.Lane, entry.Sequence).Take((int)Math.Min(count, BusReservation.MaxCount)))
+            {
+                store.Reservation.Request(next);
+            }
+        }
+
+        IsWaiting = true;
+        return false;
     }
 
     /// <summary>Returns the next message of a part if it can be delivered now.</summary>
-    public BusEntry? PeekReady(Subqueue part, long nowMs) =>
-        store.Index.ReadyIn(part).Min is { } entry && IsDeliverable(entry, nowMs) && MayHandOut(entry) ? entry : null;
+    /// <param name="count">The number of messages that the caller wants.</param>
+    public BusEntry? PeekReady(Subqueue part, long nowMs, long count = 1) =>
+        store.Index.FirstIn(BusLanes.Of(part)) is { } entry && IsDeliverable(entry, nowMs) && MayHandOut(entry, count) ? entry : null;
 
     /// <summary>Returns the holder of a client that gets messages on request.</summary>
     public BusConsumer OpenHolder(Guid id) => Find(id) ?? (consumers[id] = new(id, new()));
@@ -245,7 +273,7 @@ internal sealed class BusCore
         var bytes = deliver(entry);
         Counters.Delivered++;
         Counters.Redelivered += entry.IsRedelivered ? 1 : 0;
-        store.Index.Evict(entry);
+        store.Messages.Evict(entry);
         if (finishes)
         {
             store.Finish(entry);
@@ -266,8 +294,9 @@ internal sealed class BusCore
                 : null);
     }
 
-    /// <summary>An expired message can be first while the timers wait.</summary>
-    private bool IsDeliverable(BusEntry entry, long nowMs) => entry.DeadlineMs > nowMs && store.Index.LockedCount < maxLocks;
+    private long CreditOf(Subqueue part) => rotations[(int)part].SumCredit(BusReservation.MaxCount);
+
+    private bool IsDeliverable(BusEntry entry, long nowMs) => store.Index.MayLeave(entry, nowMs) && store.Index.LockedCount < maxLocks;
 
     private void Expire(BusConsumer consumer)
     {
@@ -299,9 +328,9 @@ internal sealed class BusCore
 
         for (; claims is [var consumer, ..]; claims.Remove(consumer))
         {
-            if (store.Sessions.Open(consumer.Access!.SessionId!) is { Owner: null } session)
+            if (!store.Sessions.IsLocked(consumer.Access!.SessionId!))
             {
-                Accept(consumer, session, nowMs);
+                Accept(consumer, consumer.Access.SessionId!, nowMs);
             }
             else
             {
@@ -313,11 +342,11 @@ internal sealed class BusCore
 
         while (store.Sessions.NextMatch is var (waiter, next))
         {
-            Accept(waiter, next, nowMs);
+            Accept(waiter, store.Sessions.Names.IdOf(next), nowMs);
         }
     }
 
-    private void Accept(BusConsumer consumer, MessageSession session, long nowMs)
+    private void Accept(BusConsumer consumer, string session, long nowMs)
     {
         store.Sessions.Lock(consumer, session, nowMs + store.Settings.LockDurationMs);
         output.OnAccepted(consumer);
@@ -326,12 +355,7 @@ internal sealed class BusCore
     private void DeliverFrom(Subqueue part, long nowMs)
     {
         var rotation = rotations[(int)part];
-        if (rotation.Count > 0)
-        {
-            store.Progress.Reserve(store.Ledger.End);
-        }
-
-        while (rotation.Peek() is { } holder && PeekReady(part, nowMs) is { } entry)
+        for (var credit = CreditOf(part); rotation.Peek() is { } holder && PeekReady(part, nowMs, credit) is { } entry; credit--)
         {
             var consumer = consumers[holder.Id];
             rotation.Charge(holder, Deliver(consumer, entry, consumer.Access is null ? consumer : null, nowMs));
@@ -339,11 +363,12 @@ internal sealed class BusCore
     }
 
     /// <returns>False if the deliveries must continue later, without another change of the session.</returns>
-    private bool DeliverFrom(MessageSession session, long nowMs)
+    private bool DeliverSession(BusConsumer consumer, long nowMs)
     {
-        while (session is { Owner: { Holder.HasCredit: true } consumer, Returning: 0, Ready.Min: { } entry })
+        var session = consumer.Session!.Number;
+        while (consumer.Holder.HasCredit && store.Sessions.Get(session).Returning == 0 && store.Index.FirstIn(session) is { } entry)
         {
-            if (!IsDeliverable(entry, nowMs) || !MayHandOut(entry))
+            if (!IsDeliverable(entry, nowMs) || !MayHandOut(entry, consumer.Holder.Credit))
             {
                 return false;
             }

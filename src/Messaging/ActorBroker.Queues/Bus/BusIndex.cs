@@ -1,33 +1,49 @@
 using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Paging;
 
 namespace ActorBroker.Queues.Bus;
 
-/// <summary>Finds an entity's entries by sequence number, readiness and deadline, and counts them. It does no I/O.</summary>
-/// <remarks>Call <see cref="Unlist"/> before changing an entry's lock or movement, and <see cref="List"/> afterwards.</remarks>
-internal sealed class BusIndex(BusLedger ledger, BusSessions sessions)
+/// <summary>Finds an entity's entries by sequence number, readiness and deadline.</summary>
+/// <remarks>Call <see cref="Unlist"/> before changing an entry's lock or movement, and <see cref="Relist"/> afterwards.</remarks>
+/// <param name="expires">False for a topic, whose messages expire only in its subscriptions.</param>
+internal sealed class BusIndex(PageSpace pages, BusLedger ledger, BusSessions sessions, bool expires)
 {
-    private const int Parts = 3;
-    private const int States = 6;
+    /// <summary>The group of the entries that are not messages. Each subqueue and each session is a group too.</summary>
+    private const long OtherRecords = -1;
 
-    private readonly SortedSet<BusEntry>[] all = CreateSets();
-    private readonly SortedSet<BusEntry>[] ready = CreateSets();
-    private readonly SortedSet<BusEntry> deadlines = new(Comparer<BusEntry>.Create(static (one, other) =>
-        one.DeadlineMs != other.DeadlineMs ? one.DeadlineMs.CompareTo(other.DeadlineMs) : one.Offset.CompareTo(other.Offset)));
+    /// <summary>The offsets, by group and sequence number.</summary>
+    private readonly PagedMap<long> all = new(pages);
 
-    private readonly int[] counts = new int[Parts * States];
-    private readonly BusEntry probe = new();
-    private bool isExpirySuspended;
+    /// <summary>The offsets of the messages that can leave, by lane and sequence number.</summary>
+    private readonly PagedMap<long> ready = new(pages);
 
-    /// <summary>Gets the messages of transactions that are not being transferred yet.</summary>
-    public SortedSet<BusEntry> Outgoing { get; } = new(BusEntry.BySequence);
+    /// <summary>The keys of both are a time and an offset.</summary>
+    private readonly PagedMap<bool> expiries = new(pages);
+    private readonly PagedMap<bool> schedules = new(pages);
 
-    /// <summary>Gets the entry whose lock ends, whose TTL ends or that becomes active first.</summary>
-    public BusEntry? NextDue => deadlines.Min;
+    private readonly SortedSet<(long UntilMs, long Offset)> lockEnds = [];
 
-    public long Bytes { get; private set; }
+    /// <summary>The locked and the moving entries, by offset.</summary>
+    private readonly Dictionary<long, BusEntry> busy = [];
+
+    /// <summary>Gets or sets whether TTLs and schedules wait, because the clock may be wrong. Locks still end.</summary>
+    public bool IsExpirySuspended { get; set; }
+
+    /// <summary>Gets the first end of a lock, a TTL or a schedule. Schedules keep their order by waiting for the whole backlog.</summary>
+    public (long AtMs, long Offset) NextDue
+    {
+        get
+        {
+            var next = lockEnds.Count > 0 ? lockEnds.Min : (long.MaxValue, -1);
+            return IsExpirySuspended ? next : Earlier(ledger.IsLoaded ? Earlier(next, schedules) : next, expiries);
+
+            static (long, long) Earlier((long AtMs, long Offset) one, PagedMap<bool> others) =>
+                others.First?.Key is var (atMs, offset) && atMs < one.AtMs ? (atMs, offset) : one;
+        }
+    }
 
     /// <summary>Gets the number of active messages that can be delivered, including those of sessions.</summary>
-    public int ReadyCount { get; private set; }
+    public long ReadyCount { get; private set; }
 
     public long ReadyBytes { get; private set; }
 
@@ -35,129 +51,160 @@ internal sealed class BusIndex(BusLedger ledger, BusSessions sessions)
 
     public int MovingCount { get; private set; }
 
-    /// <summary>Gets the size of the entries that have their message in memory.</summary>
-    public long CachedBytes { get; private set; }
-
-    public int CountOf(Subqueue part) => all[(int)part].Count;
-
-    public int CountOf(BusState state) => counts[(int)state];
-
-    /// <summary>Returns a part's deliverable messages, other than those of sessions.</summary>
-    public SortedSet<BusEntry> ReadyIn(Subqueue part) => ready[(int)part];
+    public BusEntry? At(long offset) => busy.GetValueOrDefault(offset) ?? (ledger.Find(offset) is { } row ? new(offset, row) : null);
 
     public BusEntry? Find(long sequence)
     {
-        probe.Sequence = sequence;
-        foreach (var entries in all)
+        if (At(sequence - 1) is { } original && original.Sequence == sequence)
         {
-            if (entries.TryGetValue(probe, out var entry))
+            return original;
+        }
+
+        for (var group = OtherRecords; group <= BusLanes.Of(Subqueue.TransferDeadLetters); group++)
+        {
+            if (all.Find(new(group, sequence)) is { } offset)
             {
-                return entry;
+                return At(offset);
             }
         }
 
         return null;
     }
 
-    public IEnumerable<BusEntry> From(Subqueue part, long sequence) =>
-        all[(int)part].GetViewBetween(new() { Sequence = sequence }, new() { Sequence = long.MaxValue });
+    /// <summary>Returns the messages of a subqueue or a session in any state, from a sequence number on.</summary>
+    public IEnumerable<BusEntry> From(long lane, long sequence) => all.From(new(lane, sequence)).Select(offset => At(offset)!);
+
+    /// <summary>Returns the entries in the order of their offsets.</summary>
+    public IEnumerable<BusEntry> InLogOrder()
+    {
+        for (var next = ledger.NextFrom(0); next is { } offset; next = ledger.NextFrom(offset + 1))
+        {
+            yield return At(offset)!;
+        }
+    }
+
+    public IEnumerable<BusEntry> ReadyIn(long lane, long sequence = 0) => ready.From(new(lane, sequence)).Select(offset => At(offset)!);
+
+    public BusEntry? FirstIn(long lane) => ready.Ceiling(new(lane)) is var (key, offset) && key.High == lane ? At(offset) : null;
+
+    /// <summary>Returns the lanes in which messages of transactions wait.</summary>
+    public IEnumerable<long> ListOutgoingLanes()
+    {
+        for (var next = ready.First; next?.Key.High is < 0 and var lane; next = ready.Ceiling(new(lane + 1)))
+        {
+            yield return lane;
+        }
+    }
+
+    /// <summary>Returns whether the unread backlog may have a message that must leave before an entry.</summary>
+    public bool FollowsUnread(BusEntry entry) => (entry.IsActiveInMain ? entry.Sequence - 1 : entry.Offset) >= ledger.KnownEnd;
+
+    /// <summary>Returns whether a ready entry may leave. An expired one can be first while the timers wait.</summary>
+    public bool MayLeave(BusEntry entry, long nowMs) =>
+        !FollowsUnread(entry) && (entry.DueMs > nowMs || IsExpirySuspended || TimersOf(entry) is null);
 
     public void Add(BusEntry entry)
     {
         ledger.Add(entry);
-        all[(int)entry.Part].Add(entry);
-        CachedBytes += entry.Message is null ? 0 : entry.Size + QueueMessage.OverheadBytes;
-        Count(entry, +1);
-        List(entry);
+        all.Set(KeyOf(entry), entry.Offset);
+        if (entry is { IsMessage: true, Session: { } session })
+        {
+            all.Set(new(session, entry.Sequence), entry.Offset);
+        }
+
+        List(entry, added: 1);
     }
 
     /// <inheritdoc cref="BusLedger.Remove"/>
-    public void Remove(BusEntry entry, bool isReplaced)
+    public void Remove(BusEntry entry, long? noteOffset)
     {
-        Unlist(entry);
-        ledger.Remove(entry, isReplaced);
-        all[(int)entry.Part].Remove(entry);
-        Evict(entry);
-        Count(entry, -1);
+        ledger.Remove(entry, noteOffset);
+        all.Remove(KeyOf(entry));
+        if (entry is { IsMessage: true, Session: { } session })
+        {
+            all.Remove(new(session, entry.Sequence));
+        }
+
+        Unlist(entry, removed: 1);
         entry.IsFinished = true;
-        if (entry.Session is { } session)
-        {
-            session.State = session.State == entry ? null : session.State;
-            sessions.Update(session);
-        }
     }
 
-    /// <summary>Sets whether TTLs and schedules wait, because the clock may be wrong. Locks still end.</summary>
-    public void SuspendExpiry(bool isSuspended)
+    public void Relist(BusEntry entry)
     {
-        if (isSuspended == isExpirySuspended)
+        if (entry.IsFree)
         {
-            return;
+            ledger.Update(entry);
         }
 
-        isExpirySuspended = isSuspended;
-        foreach (var entry in all[(int)Subqueue.Main])
+        List(entry, added: 0);
+    }
+
+    public void Unlist(BusEntry entry, int removed = 0)
+    {
+        if (entry.IsFree)
         {
-            Unlist(entry);
-            List(entry);
+            TimersOf(entry)?.Remove(new(entry.DueMs, entry.Offset));
+            ready.Remove(new(entry.Lane, entry.Sequence));
         }
-    }
-
-    public void Evict(BusEntry entry)
-    {
-        CachedBytes -= entry.Message is null ? 0 : entry.Size + QueueMessage.OverheadBytes;
-        entry.Message = null;
-    }
-
-    public void List(BusEntry entry)
-    {
-        entry.DeadlineMs = entry switch
+        else
         {
-            { IsMoving: true } => long.MaxValue,
-            { Lock: { } held } => held.UntilMs,
-            { State: BusState.Active or BusState.Scheduled, Part: Subqueue.Main } when !isExpirySuspended => entry.DueMs,
-            _ => long.MaxValue,
-        };
-        _ = entry.DeadlineMs != long.MaxValue && deadlines.Add(entry);
-        SetOf(entry)?.Add(entry);
-        Tally(entry, +1);
-        if (entry.Session is { } session)
-        {
-            sessions.Update(session);
+            busy.Remove(entry.Offset);
+            if (entry.Lock is { UntilMs: < long.MaxValue } held)
+            {
+                lockEnds.Remove((held.UntilMs, entry.Offset));
+            }
         }
+
+        Tally(entry, -1, -removed);
     }
 
-    public void Unlist(BusEntry entry)
-    {
-        _ = entry.DeadlineMs != long.MaxValue && deadlines.Remove(entry);
-        SetOf(entry)?.Remove(entry);
-        Tally(entry, -1);
-    }
+    public void TrimExcess() => busy.TrimExcess();
 
-    private static SortedSet<BusEntry>[] CreateSets() => [new(BusEntry.BySequence), new(BusEntry.BySequence), new(BusEntry.BySequence)];
+    private static PageKey KeyOf(BusEntry entry) => new(entry.IsMessage ? BusLanes.Of(entry.Part) : OtherRecords, entry.Sequence);
 
-    private SortedSet<BusEntry>? SetOf(BusEntry entry) => entry switch
+    private PagedMap<bool>? TimersOf(BusEntry entry) => entry switch
     {
-        { IsFree: true, State: BusState.Active } => entry.Session?.Ready ?? ready[(int)entry.Part],
-        { IsFree: true, State: BusState.Outgoing } => Outgoing,
+        { DueMs: long.MaxValue } or { Part: not Subqueue.Main } => null,
+        { State: BusState.Scheduled } => schedules,
+        { State: BusState.Active } when expires => expiries,
         _ => null,
     };
 
-    private void Count(BusEntry entry, int sign)
+    private void List(BusEntry entry, int added)
     {
-        counts[((int)entry.Part * States) + (int)entry.State] += sign;
-        Bytes += sign * entry.Size;
-        entry.Session?.Count += sign;
+        if (entry.IsFree)
+        {
+            TimersOf(entry)?.Set(new(entry.DueMs, entry.Offset), true);
+            if (entry.State is BusState.Active or BusState.Outgoing)
+            {
+                ready.Set(new(entry.Lane, entry.Sequence), entry.Offset);
+            }
+        }
+        else
+        {
+            busy.Add(entry.Offset, entry);
+            if (entry.Lock is { UntilMs: < long.MaxValue } held)
+            {
+                lockEnds.Add((held.UntilMs, entry.Offset));
+            }
+        }
+
+        Tally(entry, +1, added);
     }
 
-    private void Tally(BusEntry entry, int sign)
+    private void Tally(BusEntry entry, int sign, int added)
     {
         LockedCount += entry.Lock is null ? 0 : sign;
         MovingCount += entry.IsMoving ? sign : 0;
-        entry.Session?.Returning += entry is { IsMoving: true, State: BusState.Active } ? sign : 0;
-        if (entry is { IsFree: true, State: BusState.Active, Part: Subqueue.Main })
+        if (entry is { IsFree: true, IsActiveInMain: true })
         {
-            (ReadyCount, ReadyBytes) = (ReadyCount + sign, ReadyBytes + (sign * entry.Size));
+            ReadyCount += sign;
+            ReadyBytes += sign * entry.Size;
+        }
+
+        if (entry.Session is not null)
+        {
+            sessions.Tally(entry, sign, added);
         }
     }
 }

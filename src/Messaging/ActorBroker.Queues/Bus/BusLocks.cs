@@ -30,6 +30,10 @@ internal sealed class BusLocks(BusStore store, QueueCounters counters, Random ra
             : null;
     }
 
+    /// <summary>Returns whether a token of an earlier leader may still lock a message that has not been read yet.</summary>
+    public bool MayBeUnread(Guid token, long nowMs) =>
+        LockTokens.Read(token) is var (sequence, _, untilMs) && untilMs > nowMs && store.MayBeUnread(sequence);
+
     /// <summary>Extends a timed lock, and returns its end. The lock of a session's message ends with the session's.</summary>
     public long Renew(BusEntry entry, long nowMs)
     {

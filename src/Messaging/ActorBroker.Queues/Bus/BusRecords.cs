@@ -2,6 +2,8 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Paging;
+using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.Bus;
 
@@ -31,7 +33,7 @@ internal static class BusRecords
 
     /// <summary>Returns the records that store a move.</summary>
     /// <param name="read">Returns the entry's message. It is not called if the records do not need it.</param>
-    public static QueueMessage[] Of(BusMove move, Func<BusEntry, QueueMessage> read)
+    public static QueueMessage[] Of(BusMove move, Func<BusEntry, QueueMessage> read, long nowMs)
     {
         var entry = move.Entry;
         if (move.State == BusState.Finished)
@@ -48,7 +50,8 @@ internal static class BusRecords
 
         if (move.IsActivation || move.IsReplay)
         {
-            return [message with { Note = null }, Finish([entry.Sequence])];
+            // The note keeps the message from restarting its window of duplicate detection.
+            return [message with { Note = new() { EnqueuedMs = nowMs } }, Finish([entry.Sequence])];
         }
 
         var note = new BusNote(move.State, move.Part)
@@ -90,8 +93,21 @@ internal static class BusRecords
         return message with { Properties = message.Properties with { Headers = new([.. kept, .. changes.Fields]) } };
     }
 
-    /// <summary>Returns the id under which a message id is remembered.</summary>
-    public static Guid Digest(string text) => new(SHA256.HashData(RawText.Encode(text)).AsSpan(0, 16));
+    /// <summary>Returns the id under which a text is indexed.</summary>
+    public static PageKey Digest(string text) => PageKey.Of(new(SHA256.HashData(RawText.Encode(text)).AsSpan(0, 16)));
+
+    /// <summary>Returns what a message shares with its duplicates; null if it cannot have any.</summary>
+    public static PageKey? IdentityOf(QueueMessage message, BusEntity settings)
+    {
+        if (!settings.DetectsDuplicates || message.Properties.MessageId is not { Length: > 0 } id)
+        {
+            return null;
+        }
+
+        // A session id is also the partition key.
+        var key = settings.Annotations["EnablePartitioning"] is true ? message.Properties.GroupId ?? message.RoutingKey : "";
+        return Digest($"{key.Length} {key}{id}");
+    }
 
     public static QueueMessage Sign(QueueMessage message, Guid secret) =>
         message.Note is { } note ? message with { Note = note with { Signature = SignatureOf(message, secret) } } : message;

@@ -1,36 +1,53 @@
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Paging;
+
 namespace ActorBroker.Queues.Bus;
 
-/// <summary>The sessions of an entity, with their locks and the consumers that wait for one. It does no I/O.</summary>
-internal sealed class BusSessions
+/// <summary>A session that has messages, a state or a consumer.</summary>
+/// <param name="Count">The number of entries, including the state.</param>
+/// <param name="Returning">The number of messages that will be ready again. No later one may overtake them.</param>
+/// <param name="StateOffset">The offset of the state, or -1.</param>
+/// <param name="Place">The session's key among those that have messages, but no consumer; otherwise the default.</param>
+internal readonly record struct SessionRow(long Number, int Count, int Ready, int Returning, long StateOffset, PageKey Place);
+
+/// <summary>The sessions of an entity, with their locks and the consumers that wait for one. Only locks stay in memory.</summary>
+internal sealed class BusSessions(PageSpace pages, BusLedger ledger)
 {
-    private readonly Dictionary<string, MessageSession> sessions = [];
+    private readonly PagedMap<SessionRow> rows = new(pages);
 
-    /// <summary>A session that is released with messages goes to the end, so that it cannot starve the others.</summary>
-    private readonly LinkedList<MessageSession> available = [];
+    /// <summary>Ordered by arrival. A session that is released with messages goes to the end, so that it cannot starve others.</summary>
+    private readonly PagedMap<long> available = new(pages);
 
+    private readonly Dictionary<long, BusConsumer> owners = [];
     private readonly LinkedList<BusConsumer> waiting = [];
-    private readonly HashSet<MessageSession> changed = [];
     private readonly SortedSet<BusConsumer> deadlines = new(Comparer<BusConsumer>.Create(
         static (one, other) => one.UntilMs != other.UntilMs ? one.UntilMs.CompareTo(other.UntilMs) : one.Id.CompareTo(other.Id)));
 
-    public int Count => sessions.Count;
+    private long places;
 
-    public IEnumerable<MessageSession> All => sessions.Values;
+    public SessionNames Names { get; } = new(pages);
+
+    public long Count => rows.Count;
+
+    public IEnumerable<SessionRow> All => rows.From(new(0));
 
     /// <summary>Gets the consumer whose lock or wait ends first.</summary>
     public BusConsumer? NextToExpire => deadlines.Min;
 
     /// <summary>Gets a consumer and the session that it gets next; null unless there are both.</summary>
-    public (BusConsumer Consumer, MessageSession Session)? NextMatch =>
-        waiting.First is { } consumer && available.First is { } session ? (consumer.Value, session.Value) : null;
+    public (BusConsumer Consumer, long Session)? NextMatch =>
+        waiting.First is { } consumer && available.First is var (place, session) && place.High <= ledger.KnownEnd
+            ? (consumer.Value, session)
+            : null;
 
-    /// <summary>Gets a locked session that may have something to deliver.</summary>
-    public MessageSession? NextChanged => changed.Count == 0 ? null : changed.First();
+    /// <summary>Gets the consumers whose sessions may have something to deliver.</summary>
+    public HashSet<BusConsumer> Changed { get; } = [];
 
-    public MessageSession? Find(string id) => sessions.GetValueOrDefault(id);
+    public SessionRow Get(long session) => rows.Find(new(0, session)) ?? new(session, 0, 0, 0, -1, default);
 
-    /// <summary>Returns a session, which must then get an entry or a lock.</summary>
-    public MessageSession Open(string id) => Find(id) ?? (sessions[id] = new(id));
+    public BusConsumer? OwnerOf(long session) => owners.GetValueOrDefault(session);
+
+    public bool IsLocked(string id) => Names.Find(id) is { } session && owners.ContainsKey(session);
 
     public void Wait(BusConsumer consumer, long untilMs)
     {
@@ -38,30 +55,33 @@ internal sealed class BusSessions
         SetDeadline(consumer, untilMs);
     }
 
-    public void Lock(BusConsumer consumer, MessageSession session, long untilMs)
+    public void Lock(BusConsumer consumer, string id, long untilMs)
     {
         Release(consumer);
-        (consumer.Session, session.Owner) = (session, consumer);
+        consumer.Session = new(id, Names.GetOrAdd(id));
+        owners.Add(consumer.Session.Number, consumer);
         SetDeadline(consumer, untilMs);
-        Update(session);
+        Store(Get(consumer.Session.Number), ledger.KnownEnd);
     }
 
     /// <summary>Ends a consumer's lock or wait.</summary>
     public void Release(BusConsumer consumer)
     {
         deadlines.Remove(consumer);
+        Changed.Remove(consumer);
         if (consumer.Waiting is { } place)
         {
             waiting.Remove(place);
         }
 
-        var session = consumer.Session;
-        (consumer.Waiting, consumer.Session) = (null, null);
-        if (session is not null)
+        if (consumer.Session is { } session)
         {
-            session.Owner = null;
-            Update(session);
+            owners.Remove(session.Number);
+            Store(Get(session.Number), ledger.KnownEnd);
         }
+
+        consumer.Waiting = null;
+        consumer.Session = null;
     }
 
     public void SetDeadline(BusConsumer consumer, long untilMs)
@@ -71,26 +91,53 @@ internal sealed class BusSessions
         deadlines.Add(consumer);
     }
 
-    public void MarkServed(MessageSession session) => changed.Remove(session);
-
-    /// <summary>Must be called after each change of a session's entries, its lock or its consumer's credit.</summary>
-    public void Update(MessageSession session)
+    /// <summary>Counts an entry of a session.</summary>
+    /// <param name="sign">1 if the entry is listed, and -1 if it is unlisted.</param>
+    /// <param name="added">1 if it is new, -1 if it is removed, and otherwise 0.</param>
+    public void Tally(BusEntry entry, int sign, int added)
     {
-        var isAvailable = session is { Owner: null, Ready.Count: > 0 };
-        if (isAvailable && session.Available is null)
+        var row = Get(entry.Lane);
+        var ready = entry is { State: BusState.Active, IsFree: true } ? sign : 0;
+        row = row with
         {
-            session.Available = available.AddLast(session);
-        }
-        else if (!isAvailable && session.Available is { } place)
+            Count = row.Count + added,
+            Ready = row.Ready + ready,
+            Returning = row.Returning + (entry is { State: BusState.Active, IsMoving: true } ? sign : 0),
+            StateOffset = entry.State != BusState.SessionState ? row.StateOffset : added < 0 ? -1 : entry.Offset,
+        };
+        Store(row, ready > 0 ? entry.Offset + 1 : ledger.End);
+    }
+
+    /// <param name="position">The position in the log from which the session is available, unless it has an earlier one.</param>
+    private void Store(SessionRow row, long position)
+    {
+        var owner = OwnerOf(row.Number);
+        var isAvailable = owner is null && row.Ready > 0;
+        if (row.Place != default && (!isAvailable || position < row.Place.High))
         {
-            available.Remove(place);
-            session.Available = null;
+            available.Remove(row.Place);
+            row = row with { Place = default };
         }
 
-        _ = session is { Owner.Holder.HasCredit: true, Ready.Count: > 0 } ? changed.Add(session) : changed.Remove(session);
-        if (session is { Owner: null, Count: 0 })
+        if (isAvailable && row.Place == default)
         {
-            sessions.Remove(session.Id);
+            row = row with { Place = new(position, ++places) };
+            available.Set(row.Place, row.Number);
+        }
+
+        if (owner is { Holder.HasCredit: true } && row.Ready > 0)
+        {
+            Changed.Add(owner);
+        }
+
+        if (owner is null && row.Count == 0)
+        {
+            rows.Remove(new(0, row.Number));
+            Names.Remove(row.Number);
+        }
+        else
+        {
+            rows.Set(new(0, row.Number), row);
         }
     }
 }

@@ -20,6 +20,12 @@ internal sealed class ActiveEntity : IActiveQueue
     private const int MinFinishedToRelocate = 10_000;
     private const int MaxRelocationsInTurn = 1024;
 
+    /// <summary>The number of entries that an entity loads although the index cannot be written, so that it can be emptied.</summary>
+    private const int MinEntries = 10_000;
+
+    private const int IndexRetryMs = 1000;
+    private const int TopologyRetryMs = 10;
+
     private readonly HostServices services;
     private readonly QueueMailbox mailbox;
     private readonly ILeaderLog log;
@@ -32,67 +38,75 @@ internal sealed class ActiveEntity : IActiveQueue
     private readonly ExpiryGate expiry;
     private readonly Action wake;
     private readonly ClaimGate claims;
-    private readonly List<(HostChannel Channel, PeerMessage Request, long End)> waiting = [];
+    private readonly List<WaitingRequest> waiting = [];
+
+    /// <summary>The sends and transactions that wait for the ids or for the topic's size. Flow control bounds them.</summary>
+    private readonly Queue<WaitingRequest> sends = [];
+
     private QueueDefinition queue;
     private long usedMs;
     private long turnMs;
-    private bool isServing;
+    private bool isForgetting;
+    private string? indexBlocker;
 
     public ActiveEntity(HostServices services, QueueMailbox mailbox, QueueDefinition queue, ILeaderLog log, ShareProgressState stored)
     {
         expiry = new(services.Context.Time, mailbox);
         (this.services, this.mailbox, this.queue, this.log, usedMs, wake) =
             (services, mailbox, queue, log, services.NowMs, () => mailbox.Post());
-        var (progress, limits) =
-            (ProgressWriter.Resume(services, queue, log, stored), new BusLimits(MaxMessages, services.Options.MaxUnacknowledged));
-        store = new(queue.Bus!, Math.Max(stored.StartOffset, log.StartOffset), progress, limits, usedMs);
-        core = new(store, consumers, limits.MaxLocks, Random.Shared);
+        var progress = ProgressWriter.Resume(services, queue, log, stored);
+        store = new(queue.Bus!, new(stored, progress, log.StartOffset, usedMs), services.Pages);
+        store.Reservation.ReservesAhead = services.Options.ReserveAhead;
+        core = new(store, consumers, services.Options.MaxUnacknowledged, Random.Shared);
         var reader = new EntityLog(queue, log, store);
-        parts = new(store, core, reader, new(services.Appends, mailbox, log, reader, store),
-            new(services, mailbox, log, store, progress), new(services, mailbox, queue.Id, store, core, reader));
-        (changes, queries) = (new(services, mailbox, parts), new(parts));
+        var writer = new EntityWriter(services.Appends, mailbox, log, reader, store);
+        var source = new TransferSource(services, mailbox, queue.Id, store, core, reader);
+        var fanOut = store.Settings.Kind == BusKind.Topic ? new TopicFanOut(source, writer) : null;
+        parts = new(store, core, reader, writer, new(services, mailbox, log, store, progress), new(source), fanOut);
+        changes = new(services, mailbox, parts, () => Stats);
+        queries = new(mailbox, parts);
         (consumers.Core, consumers.Queries, consumers.Changes) = (core, queries, changes);
         claims = new(services, mailbox, queue.Id, log, progress, new EntityClaims(services, store, consumers, Receive));
     }
 
     public bool IsRetired { get; private set; }
 
-    public bool HasRecordsToFree => log.StartOffset < store.StartOffset;
+    public bool HasRecordsToFree => log.StartOffset < store.StartOffset || store.RetainedOffset < store.Ledger.End;
 
     public QueueStats Stats
     {
         get
         {
-            var (index, blocker) =
-                (store.Index, parts.Writer.Blocker ?? (IsPaused ? $"it has more than {MaxMessages} messages (azure.max-messages)" : null));
-            var problem = blocker ?? changes.Problem ?? parts.Forwarder.Problem
-                ?? (services.NowMs - store.IdsOverflowedMs < DeadLetterLoss.ReportedMs
-                    ? $"it can miss duplicates, because their window has more than {MaxMessages} message ids (azure.max-messages)"
-                    : log.UnsafeSettings is { } found ? $"in its topic {queue.Topic}, {found}" : null);
+            var (index, totals) = (store.Index, store.Totals);
+            var blocker = parts.Writer.Blocker ?? indexBlocker;
+            var problem = blocker ?? changes.Problem ?? parts.Forwarder.Problem ?? parts.FanOut?.Problem
+                ?? (log.UnsafeSettings is { } found ? $"in its topic {queue.Topic}, {found}" : null);
             return new(
-                queue.Id, services.Context.NodeId, index.ReadyCount, index.ReadyBytes, index.LockedCount, index.MovingCount,
-                core.ConsumerCount, index.ReadyIn(Subqueue.Main)
-                    .Min?.EnqueuedMs, core.Counters with { Published = parts.Writer.Admitted }, problem)
+                queue.Id, services.Context.NodeId, store.ReadyCount, index.ReadyBytes + totals.UnreadActiveBytes, index.LockedCount,
+                index.MovingCount, core.ConsumerCount, index.FirstIn(BusLanes.Of(Subqueue.Main))?.EnqueuedMs,
+                core.Counters with { Published = parts.Writer.Admitted }, problem)
             {
                 IsBlocked = blocker is not null,
-                LastLoss = parts.Forwarder.LastLoss,
+                LastLoss = parts.FanOut?.LastLoss,
                 Bus = new(
-                    index.CountOf(BusState.Active), index.CountOf(BusState.Deferred), index.CountOf(BusState.Scheduled),
-                    index.CountOf(Subqueue.DeadLetters), index.CountOf(BusState.Outgoing), index.CountOf(Subqueue.TransferDeadLetters),
-                    store.Sessions.Count, index.Bytes, usedMs),
+                    Narrow(totals.CountOf(BusState.Active)), Narrow(totals.CountOf(BusState.Deferred)),
+                    Narrow(totals.CountOf(BusState.Scheduled)), Narrow(totals.CountOf(Subqueue.DeadLetters)),
+                    Narrow(totals.CountOf(BusState.Outgoing)), Narrow(totals.CountOf(Subqueue.TransferDeadLetters)),
+                    Narrow(store.Sessions.Count), totals.Bytes + (parts.FanOut?.Usage.Bytes ?? 0), usedMs),
             };
+
+            static int Narrow(long count) => int.CreateSaturating(count);
         }
     }
 
-    private int MaxMessages => services.Context.Options.Azure.MaxMessages;
+    /// <summary>Gets whether the log is not read, because the index can grow neither in memory nor on disk.</summary>
+    private bool IsPaused => indexBlocker is not null
+        && store.Ledger.Count >= MinEntries + (store.Ledger.IsLoaded ? 0 : store.Ledger.End - store.Ledger.TailStart);
 
-    /// <summary>
-    /// Gets whether Kafka's producers have written more than fits into memory. The rest is read as messages are
-    /// finished.
-    /// </summary>
-    /// <remarks>A new leader reads further than its predecessor could, so that it sees all that one's changes.</remarks>
-    private bool IsPaused => parts.Log.IsBehind && !parts.Writer.AwaitsReader && !parts.Writer.IsInFlight
-        && store.Ledger.Count >= (isServing ? MaxMessages : (2L * MaxMessages) + 1_000_000);
+    private bool MustReadTail => !parts.Writer.IsInFlight && parts.Log.IsBehind
+        && (parts.Writer.AwaitsReader || indexBlocker is null || (store.Ledger.IsLoaded ? !IsPaused : !parts.Log.HasTail));
+
+    private bool MustLoad => parts.Log is { HasTail: true, IsLoading: true } && (!IsPaused || claims.IsRecovering);
 
     public void Handle(HostChannel channel, PeerMessage message) => claims.Receive(channel, message);
 
@@ -100,69 +114,102 @@ internal sealed class ActiveEntity : IActiveQueue
 
     public void EndTurn()
     {
-        if (log.StartOffset > Math.Min(store.StartOffset, parts.Log.Position))
+        if (log.StartOffset > store.StartOffset)
         {
             throw new IOException($"records were deleted from topic {queue.Topic}");
         }
 
         if (expiry.Refresh())
         {
-            store.Index.SuspendExpiry(expiry.IsSuspended);
+            store.Index.IsExpirySuspended = expiry.IsSuspended;
             usedMs = services.NowMs;
         }
 
         var nowMs = services.NowMs;
         FollowSettings(nowMs);
         parts.Progress.BeginTurn();
-        store.Caches = isServing && (core.ConsumerCount > 0 || EntityForwarder.Forwards(store.Settings));
-        for (var reads = 0; reads < MaxReadsInTurn && Collect(nowMs); reads++)
+        indexBlocker = store.Pages.Cache.FindBlocker();
+        store.Messages.IsEnabled = parts.Log.HasTail && (core.ConsumerCount > 0 || store.Forwards);
+        ReadLog(nowMs);
+        if (isForgetting)
         {
-            parts.Log.Advance();
+            isForgetting = !store.Forget(services.Context.Time.ExpiryNowMs());
         }
 
-        if (isServing = isServing || parts.Log.IsLoaded || IsPaused)
+        if (parts.Log.HasTail)
         {
             Serve(nowMs);
         }
 
+        parts.Log.EndTurn();
         if (!parts.Writer.IsInFlight)
         {
             // Kafka's producers append without the entity's knowledge. Its own appends bring their own turns.
             log.Watch(wake);
-            if (parts.Log.IsBehind && !IsPaused)
-            {
-                mailbox.Post();
-            }
+        }
+
+        if (isForgetting || MustReadTail || MustLoad)
+        {
+            mailbox.Post();
+        }
+        else if (indexBlocker is not null)
+        {
+            mailbox.WakeAt(nowMs + IndexRetryMs, nowMs);
         }
     }
 
     public void Maintain(bool isIdle)
     {
-        store.Forget(services.Context.Time.ExpiryNowMs());
-        if (isServing && parts.Writer.IsIdle && claims.IsIdle)
+        isForgetting = !store.Forget(services.Context.Time.ExpiryNowMs());
+        if (parts.Log.HasTail)
         {
-            store.Relocate(MinFinishedToRelocate, MaxRelocationsInTurn);
+            store.RefreshCheckpoint();
+            parts.Progress.Trim(services.NowMs);
         }
 
-        if (isServing)
+        if (parts.Writer.IsIdle && claims.IsIdle)
         {
-            parts.Progress.Trim(services.NowMs);
+            store.Relocate(MinFinishedToRelocate, MaxRelocationsInTurn);
         }
 
         if (isIdle)
         {
             store.TrimExcess();
-            parts.Log.TrimExcess();
         }
     }
 
-    public Task CloseAsync() => IsRetired || claims.IsRecovering ? Task.CompletedTask : parts.Progress.CloseAsync();
+    public Task CloseAsync()
+    {
+        try
+        {
+            if (IsRetired || claims.IsRecovering || store.Pages.HasFailed)
+            {
+                return Task.CompletedTask;
+            }
 
-    /// <summary>Completes a stored batch, and returns whether the log must be read.</summary>
-    private bool Collect(long nowMs)
+            // The last write has its content before the call returns.
+            store.Reservation.Close();
+            return parts.Progress.CloseAsync();
+        }
+        finally
+        {
+            store.Pages.Close();
+        }
+    }
+
+    private void ReadLog(long nowMs)
     {
         parts.Writer.Collect(nowMs);
-        return !parts.Writer.IsInFlight && parts.Log.IsBehind && !IsPaused;
+        for (var reads = 0; reads < MaxReadsInTurn && MustReadTail; reads++)
+        {
+            parts.Log.Advance();
+            parts.Writer.Collect(nowMs);
+        }
+
+        if (MustLoad)
+        {
+            parts.Log.Load();
+        }
     }
 
     private void FollowSettings(long nowMs)
@@ -177,7 +224,6 @@ internal sealed class ActiveEntity : IActiveQueue
 
     private void Serve(long nowMs)
     {
-        parts.Writer.Collect(nowMs);
         turnMs = nowMs;
         claims.Advance(nowMs);
         if (claims.IsRecovering)
@@ -185,21 +231,18 @@ internal sealed class ActiveEntity : IActiveQueue
             return;
         }
 
+        AdmitSends();
         Advance(nowMs);
         if (waiting.Count > 0)
         {
             waiting.RemoveAll(one => one.Channel.IsEnded || IsRetired
-                || ((parts.Log.Position >= one.End || IsPaused) && Run(one.Channel, one.Request, nowMs, TryServe)));
+                || ((parts.Log.Position >= one.End || indexBlocker is not null) && Run(one, TryServe)));
             Advance(nowMs);
         }
 
-        parts.Forwarder.Advance(nowMs);
+        Forward(nowMs);
         changes.EndTurn(nowMs);
-        if (!IsPaused)
-        {
-            parts.Writer.Flush(nowMs);
-        }
-
+        parts.Writer.Flush(nowMs);
         var idleMs = FindIdleEnd(nowMs);
         if (idleMs <= nowMs && store.Progress.NeedsConfirmation)
         {
@@ -212,7 +255,40 @@ internal sealed class ActiveEntity : IActiveQueue
         mailbox.WakeAt(Math.Min(idleMs, core.NextDeadlineMs), nowMs);
     }
 
-    private void Receive(HostChannel channel, PeerMessage request) => Run(channel, request, turnMs, Accept);
+    private void Receive(HostChannel channel, PeerMessage request) =>
+        Run(new(channel, request, log.StableOffset, parts.FanOut?.Usage.NextPoll ?? 0), Accept);
+
+    private void AdmitSends()
+    {
+        while (sends.TryPeek(out var next) && (next.Channel.IsEnded || changes.CanDecide(next.Request, next.Poll)))
+        {
+            sends.Dequeue();
+            if (!next.Channel.IsEnded && !Run(next, TryServe))
+            {
+                waiting.Add(next);
+            }
+        }
+    }
+
+    private void Forward(long nowMs)
+    {
+        if (parts.FanOut is null && !parts.Forwarder.HasWork)
+        {
+            return;
+        }
+
+        if (services.Topology.IsCurrent)
+        {
+            parts.Forwarder.Advance(services.Topology.State, nowMs);
+            parts.FanOut?.Advance(services.Topology.State, nowMs);
+        }
+        else if (store.Ledger.Count + sends.Count + waiting.Count > 0)
+        {
+            mailbox.WakeAt(nowMs + TopologyRetryMs, nowMs);
+        }
+
+        parts.FanOut?.Usage.EndTurn(nowMs);
+    }
 
     private void Advance(long nowMs)
     {
@@ -229,18 +305,19 @@ internal sealed class ActiveEntity : IActiveQueue
         }
 
         var state = services.Topology.State;
-        var isInUse = core.ConsumerCount + store.Index.LockedCount + store.Index.MovingCount + store.Index.CountOf(BusState.Scheduled) > 0
-            || !parts.Writer.IsIdle || store.Index.Outgoing.Count > 0 || state.SubscriptionsOf(queue.Name).Any()
-            || (settings.ForwardTo is { } target && state.FindEntity(target) is not null);
+        var isInUse = core.ConsumerCount + store.Index.LockedCount + store.Index.MovingCount + store.Totals.CountOf(BusState.Scheduled) > 0
+            || !parts.Writer.IsIdle || parts.Log.IsLoading || store.Totals.CountOf(BusState.Outgoing) > 0
+            || state.SubscriptionsOf(queue.Name).Any() || (settings.ForwardTo is { } target && state.FindEntity(target) is not null);
         usedMs = isInUse ? nowMs : usedMs;
         return usedMs + Math.Min(timeoutMs, long.MaxValue - usedMs);
     }
 
-    private static bool Run(HostChannel channel, PeerMessage request, long nowMs, Func<HostChannel, PeerMessage, long, bool> serve)
+    private bool Run(WaitingRequest call, Func<WaitingRequest, long, bool> serve)
     {
+        var (channel, request, _, _) = call;
         try
         {
-            return serve(channel, request, nowMs);
+            return serve(call, turnMs);
         }
         catch (QueueException error)
         {
@@ -253,8 +330,9 @@ internal sealed class ActiveEntity : IActiveQueue
         }
     }
 
-    private bool Accept(HostChannel channel, PeerMessage message, long nowMs)
+    private bool Accept(WaitingRequest call, long nowMs)
     {
+        var (channel, message, _, _) = call;
         var isUse = message is not (DescribeQueue { IsUse: false } or PeekMessages or ChannelEnded)
             && !(message is SendToEntity && store.Settings.Kind == BusKind.Subscription);
         usedMs = isUse || core.ConsumerCount > 0 ? nowMs : usedMs;
@@ -263,8 +341,9 @@ internal sealed class ActiveEntity : IActiveQueue
             case ChannelEnded:
                 consumers.Detach(channel);
                 break;
-            case PublishMessages or SendToEntity:
-                changes.Send(channel, message, queue);
+            case PublishMessages or SendToEntity or ChangeEntity { Transaction: not null }:
+                sends.Enqueue(call);
+                AdmitSends();
                 break;
             case ReserveSequences reserve:
                 changes.Reserve(channel, reserve);
@@ -286,7 +365,7 @@ internal sealed class ActiveEntity : IActiveQueue
                 ReplyWhenStored(channel, cancel, new());
                 break;
             default:
-                waiting.Add((channel, message, log.StableOffset));
+                waiting.Add(call);
                 break;
         }
 
@@ -310,12 +389,21 @@ internal sealed class ActiveEntity : IActiveQueue
     }
 
     /// <returns>False if the request must wait.</returns>
-    private bool TryServe(HostChannel channel, PeerMessage request, long nowMs)
+    private bool TryServe(WaitingRequest call, long nowMs)
     {
+        var (channel, request, _, poll) = call;
         switch (request)
         {
+            case PublishMessages or SendToEntity:
+                changes.Send(channel, request, queue);
+                return true;
             case ChangeEntity change:
                 return changes.TryChange(channel, change, nowMs);
+            case DescribeQueue { MayEstimate: true }:
+                break;
+            case DescribeQueue or RetireQueue { IfEmpty: true } when !store.KnowsTotals:
+            case DescribeQueue when store.Settings.RequiresSession && !store.Ledger.IsLoaded:
+            case DescribeQueue when parts.FanOut?.Usage.TryAwait(poll) == false:
             case DescribeQueue or RetireQueue when !store.Progress.TryConfirm():
             case DrainConsumer when core.IsWaiting:
             case AwaitMessages when core.PeekReady(Subqueue.Main, nowMs) is null:
@@ -330,7 +418,7 @@ internal sealed class ActiveEntity : IActiveQueue
                 break;
         }
 
-        if (Query(request, nowMs) is not { } reply)
+        if (Query(call, nowMs) is not { } reply)
         {
             return false;
         }
@@ -348,16 +436,16 @@ internal sealed class ActiveEntity : IActiveQueue
         return true;
     }
 
-    private PeerReply? Query(PeerMessage request, long nowMs) => request switch
+    private PeerReply? Query(WaitingRequest call, long nowMs) => call.Request switch
     {
         GetMessages get => queries.Get(get, nowMs),
         PeekMessages peek => queries.Peek(peek.MaxCount),
-        PurgeQueue => queries.Delete(new(Subqueue.Main, int.MaxValue, long.MaxValue)),
+        PurgeQueue => queries.Delete(new(Subqueue.Main, int.MaxValue, long.MaxValue), call),
         RetireQueue retire => Retire(retire),
         BrowseEntity browse => queries.Browse(browse),
         ReceiveDeferred deferred => queries.ReceiveDeferred(deferred, nowMs),
         RenewLocks renew => queries.Renew(renew, nowMs),
-        DeleteOldMessages delete => queries.Delete(delete),
+        DeleteOldMessages delete => queries.Delete(delete, call),
         ReplayDeadLetters replay => queries.Replay(replay.MaxCount),
         RenewSession renew => new() { LockedUntilMs = core.RenewSession(core.RequireSession(renew.Session, nowMs), nowMs) },
         GetSessionState state => queries.GetState(state.Session, nowMs),
@@ -367,12 +455,12 @@ internal sealed class ActiveEntity : IActiveQueue
 
     private PeerReply Retire(RetireQueue request)
     {
-        var objection = request.IfEmpty && store.Ledger.Count > 0 ? "not empty" : request.IfUnused && core.ConsumerCount > 0
+        var objection = request.IfEmpty && store.Totals.Count > 0 ? "not empty" : request.IfUnused && core.ConsumerCount > 0
             ? "in use"
             : null;
         IsRetired = objection is null;
         return IsRetired
-            ? new() { Count = store.Index.ReadyCount }
+            ? new() { Count = store.ReadyCount }
             : PeerReply.Failed(QueueError.PreconditionFailed, $"{queue.Name.AsQueue} {objection}");
     }
 }

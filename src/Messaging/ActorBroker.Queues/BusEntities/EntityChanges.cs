@@ -1,3 +1,4 @@
+using ActorBroker.Model.Options;
 using ActorBroker.Queues.Bus;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Hosting;
@@ -8,15 +9,15 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>Serves the requests that write to a Service Bus entity, and replies when their effects are stored.</summary>
-internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox, EntityParts parts)
+internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox, EntityParts parts, Func<QueueStats> describe)
 {
-    /// <summary>How long the reply to a stored send waits for its messages to reach the next entities.</summary>
-    private const int TransferWaitMs = 5000;
-
     /// <summary>The sends that an entity holds while its topic rejects writes.</summary>
     private const long MaxBlockedBytes = 64 << 20;
 
     private const int MaxSequencesInRecord = 32_768;
+
+    /// <summary>The default limit while a rollback is possible, because 0.5.0 keeps an entry for each message in memory.</summary>
+    private const int MaxMessagesBeforeUpgrade = 1_000_000;
 
     private readonly Queue<(long End, long UntilMs, Action Reply)> transferring = [];
     private readonly Dictionary<Guid, List<Action<PeerReply>>> committing = [];
@@ -27,6 +28,15 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
     public string? Problem { get; private set; }
 
     private BusStore Store => parts.Store;
+
+    private int MaxMessages => services.Context is { ServicesVersion: 0, Options.Azure.MaxMessages: AzureOptions.DefaultMaxMessages }
+        ? MaxMessagesBeforeUpgrade
+        : services.Context.Options.Azure.MaxMessages;
+
+    /// <summary>Returns whether a send or a transaction can be decided now. A topic rejects one only by its latest size.</summary>
+    /// <param name="poll">The first poll of the subscriptions after the request's arrival.</param>
+    public bool CanDecide(PeerMessage request, long poll) => Store.KnowsIds && (parts.FanOut?.Usage is not { } usage
+        || (usage.IsKnown && (FindQuotaError(request.Messages.Count, SizeOf(request.Messages)) is null || usage.TryAwait(poll))));
 
     /// <summary>Runs an action once all settlements so far are stored. Actions run in the order of the calls.</summary>
     public void WhenStored(Action action)
@@ -46,7 +56,8 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
     public void EndTurn(long nowMs)
     {
         WriteMoves();
-        while (transferring.TryPeek(out var next) && (next.UntilMs <= nowMs || parts.Forwarder.HasSent(next.End)))
+        var sentEnd = transferring.Count == 0 ? 0 : Math.Min(parts.Forwarder.FindSentEnd(), parts.FanOut?.FindSentEnd() ?? long.MaxValue);
+        while (transferring.TryPeek(out var next) && (next.UntilMs <= nowMs || next.End <= sentEnd))
         {
             transferring.Dequeue().Reply();
         }
@@ -62,7 +73,7 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
             : [.. request.Messages.Select(message => message is { Note: null, Hops: 0 } && request is SendToEntity
                 ? message
                 : message with { Note = null, Hops = 0, Origin = request is SendToEntity ? message.Origin : null })];
-        var bytes = messages.Sum(static message => (long)message.Footprint);
+        var bytes = SizeOf(messages);
 
         // A repeated send must get the same result, even if the entity is full or disabled by now.
         if (!messages.All(message => message.Origin is null || Store.FindOrigin(message.Origin.Value) is not null)
@@ -71,7 +82,10 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
             var error = isTransfer ? BusEntityRules.FindTransferError(settings) : BusEntityRules.FindSendError(settings)
                 ?? messages.Select(message => BusEntityRules.FindMessageError(queue, message, services.Options))
                     .FirstOrDefault(static found => found is not null);
-            if ((error ?? FindSpaceError(messages.Count, bytes)) is { } rejection)
+
+            // The topic has accepted a subscription's copies, and limits them.
+            var isCounted = settings.Kind == BusKind.Subscription || request is SendToEntity { IsCounted: true };
+            if ((error ?? FindStorageError() ?? (isCounted ? null : FindQuotaError(messages.Count, bytes))) is { } rejection)
             {
                 throw rejection;
             }
@@ -83,7 +97,8 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
         {
             pendingMessages -= messages.Count;
             var reply = failure is null ? new() { Sequences = Array.ConvertAll(sequences, sequence => sequence(first)) } : Failed(failure);
-            ReplyAfterTransfers(!isTransfer && EntityForwarder.Forwards(Store.Settings), () => channel.Reply(request, reply));
+            reply = settings.Kind == BusKind.Subscription ? reply with { Stats = [describe()] } : reply;
+            ReplyAfterTransfers(!isTransfer && Store.Forwards, () => channel.Reply(request, reply));
         }));
     }
 
@@ -101,7 +116,7 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
         }
     }
 
-    /// <returns>False if the request must wait for a write.</returns>
+    /// <returns>False if the request must wait for a write, or for the backlog to be read.</returns>
     /// <exception cref="QueueException">Nothing was changed.</exception>
     public bool TryChange(HostChannel channel, ChangeEntity request, long nowMs)
     {
@@ -117,6 +132,11 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
             }
 
             return true;
+        }
+
+        if (request.Cancellations.Any(Store.MayBeUnread) || request.Settlements.Any(one => parts.Core.Locks.MayBeUnread(one.Token, nowMs)))
+        {
+            return false;
         }
 
         var canceled = request.Cancellations.Distinct()
@@ -183,6 +203,8 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
     private static PeerReply Failed(string failure) =>
         PeerReply.Failed(QueueError.NotAllowed, $"The entity's topic rejects the write: {failure}");
 
+    private static long SizeOf(IReadOnlyList<QueueMessage> messages) => messages.Sum(static message => (long)message.Footprint);
+
     private static long SizeOf(BusMove move) => QueueMessage.OverheadBytes + (move.State == BusState.Finished ? 0 : move.Entry.Size)
         + new MessageProperties { Headers = move.Properties }.Footprint;
 
@@ -190,7 +212,7 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
     {
         var error = locked.Select((entry, index) => entry is null ? null : BusLocks.FindError(entry, request.Settlements[index].Outcome))
             .FirstOrDefault(static found => found is not null);
-        var bytes = request.Messages.Sum(static message => (long)message.Footprint) + (request.SessionState?.Length ?? 0);
+        var bytes = SizeOf(request.Messages) + (request.SessionState?.Length ?? 0);
         if (request.Transaction is not null)
         {
             bytes += locked.Where((_, index) => request.Settlements[index].Outcome != BusOutcome.Complete)
@@ -202,22 +224,46 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
         error ??= bytes > limit ? new(QueueError.TooLarge, $"A transaction or a session state can have at most {limit} bytes.") : null;
 
         // Settling frees space, so it must remain possible in a full entity.
-        var isNewState = request.SessionState is not null && parts.Core.Find(request.Session!.Value)!.Session!.State is null;
-        if ((error ?? (locked is [] && (isNewState || request.Messages.Count > 0) ? FindSpaceError(1, bytes) : null)) is { } rejection)
+        var isNewState = request.SessionState is not null && Store.Ledger.IsLoaded
+            && Store.StateOf(parts.Core.Find(request.Session!.Value)!.Session!.Number) is null;
+        if (locked is [] && (isNewState || request.Messages.Count > 0))
         {
-            throw rejection;
+            error ??= FindStorageError() ?? FindQuotaError(Math.Max(1, request.Messages.Count), bytes);
+        }
+
+        if (error is not null)
+        {
+            throw error;
         }
     }
 
-    private QueueException? FindSpaceError(int count, long bytes)
-    {
-        var (settings, maxCount) = (Store.Settings, services.Context.Options.Azure.MaxMessages);
-        return parts.Writer is { Blocker: { } blocker, PendingBytes: > MaxBlockedBytes } ? new(QueueError.Unavailable, blocker)
-            : Store.Ledger.Count + pendingMessages + count > maxCount && Store.Ledger.Count + pendingMessages > 0
-                ? new(QueueError.Full, $"the {settings.Description} has reached the limit of {maxCount} messages (azure.max-messages)")
-            : Store.Index.Bytes + parts.Writer.PendingBytes + bytes > settings.MaxSizeMegabytes << 20 && Store.Ledger.Count > 0
-                ? new(QueueError.Full, $"the {settings.Description} has reached its MaxSizeInMegabytes of {settings.MaxSizeMegabytes}")
+    private QueueException? FindStorageError() =>
+        ((parts.Writer.PendingBytes > MaxBlockedBytes ? parts.Writer.Blocker : null) ?? Store.Pages.Cache.FindBlocker()) is { } blocker
+            ? new(QueueError.Unavailable, blocker)
             : null;
+
+    /// <summary>An empty entity accepts any request, so that a large one is not rejected forever.</summary>
+    private QueueException? FindQuotaError(int count, long bytes)
+    {
+        var settings = Store.Settings;
+        var usage = parts.FanOut?.Usage;
+        var held = Store.Totals.Count + pendingMessages + (usage?.Fullest.Count ?? 0);
+        var heldBytes = Store.Totals.Bytes + parts.Writer.PendingBytes + (usage?.Bytes ?? 0);
+        var megabytes = ((settings.TopicPath is { } topic ? services.Topology.State.FindEntity(topic)?.Bus : null) ?? settings)
+            .MaxSizeMegabytes;
+        var limit = held == 0 ? null
+            : held + count > MaxMessages ? $"the limit of {MaxMessages} messages (azure.max-messages)"
+            : heldBytes + bytes > megabytes << 20 ? $"its MaxSizeInMegabytes of {megabytes}"
+            : null;
+        if (limit is null)
+        {
+            return null;
+        }
+
+        var advice = usage?.Fullest is (var path, > 0 and var most)
+            ? $". Its subscriptions count too, and '{path}' has {most} messages. Receive or purge them, or raise the limit"
+            : "";
+        return new(QueueError.Full, $"the {settings.Description} has reached {limit}{advice}");
     }
 
     private void ReplyWhenStored(HostChannel channel, ChangeEntity request, QueueMessage[] records, PeerReply reply)
@@ -237,7 +283,7 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
         BusMove[] moves = [.. Store.Moves];
         Store.Moves.Clear();
         committing[id] = [reply];
-        Write(moves.Sum(SizeOf) + records.Sum(static record => (long)record.Footprint), Plan, failure =>
+        Write(moves.Sum(SizeOf) + SizeOf(records), Plan, failure =>
         {
             Report(failure);
             committing.Remove(id, out var waiters);
@@ -245,7 +291,7 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
         });
 
         void Plan(BusAdmission batch) => batch.Records.AddRange(
-            moves.SelectMany(move => BusRecords.Of(move, parts.Log.Read)).Concat(records).DefaultIfEmpty(BusRecords.Finish([]))
+            moves.SelectMany(move => BusRecords.Of(move, parts.Log.Read, batch.NowMs)).Concat(records).DefaultIfEmpty(BusRecords.Finish([]))
                 .Select((record, index) => record with { Origin = index == 0 ? id : null }));
     }
 
@@ -253,7 +299,7 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
     {
         if (waits)
         {
-            transferring.Enqueue((parts.Log.Position, services.NowMs + TransferWaitMs, reply));
+            transferring.Enqueue((parts.Log.Position, services.NowMs + EntityTransfer.WaitMs, reply));
         }
         else
         {
@@ -273,7 +319,8 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
             Write(sequences.Length * sizeof(long), batch => batch.Records.Add(BusRecords.Finish(sequences)), Complete);
         }
 
-        Store.Moves.ForEach(move => Write(SizeOf(move), batch => batch.Records.AddRange(BusRecords.Of(move, parts.Log.Read)), Complete));
+        Store.Moves.ForEach(
+            move => Write(SizeOf(move), batch => batch.Records.AddRange(BusRecords.Of(move, parts.Log.Read, batch.NowMs)), Complete));
         Store.Moves.Clear();
         Store.Ledger.Unstored.Clear();
 
@@ -299,5 +346,7 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
 }
 
 /// <summary>The parts of a loaded Service Bus entity.</summary>
+/// <param name="FanOut">Null unless the entity is a topic.</param>
 internal sealed record EntityParts(
-    BusStore Store, BusCore Core, EntityLog Log, EntityWriter Writer, ProgressWriter Progress, EntityForwarder Forwarder);
+    BusStore Store, BusCore Core, EntityLog Log, EntityWriter Writer, ProgressWriter Progress, EntityForwarder Forwarder,
+    TopicFanOut? FanOut);

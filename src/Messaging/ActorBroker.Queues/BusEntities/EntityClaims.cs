@@ -8,8 +8,7 @@ namespace ActorBroker.Queues.BusEntities;
 internal sealed class EntityClaims(
     HostServices services, BusStore store, EntityConsumers consumers, Action<HostChannel, PeerMessage> accept) : IClaimTarget
 {
-    /// <summary>An entity reads its whole log before it serves a request.</summary>
-    public bool Prepare(long end) => true;
+    public bool Prepare(long end) => store.Ledger.IsLoaded || end <= store.Ledger.KnownEnd;
 
     public void Accept(HostChannel channel, PeerMessage message) => accept(channel, message);
 
@@ -21,7 +20,6 @@ internal sealed class EntityClaims(
     {
         var nowMs = services.NowMs;
         claimed.ForEach(claim => consumers.Restore(claim, nowMs));
-        var entries = FindEntries([.. claimed.SelectMany(static claim => claim.Request.Offsets)]);
         var locks = from claim in claimed
                     from held in claim.Request.Locks
                     where !claim.Result.Lost.Contains(held.Offset)
@@ -29,28 +27,13 @@ internal sealed class EntityClaims(
                     select (claim, held);
         foreach (var (claim, held) in locks)
         {
-            RestoreLock(claim, held, entries.GetValueOrDefault(held.Offset), nowMs);
+            RestoreLock(claim, held, store.Index.At(held.Offset), nowMs);
         }
 
         foreach (var (offset, claim) in MessageClaim.Merge(claimed))
         {
-            RestoreMessage(claim, entries.GetValueOrDefault(offset), nowMs);
+            RestoreMessage(claim, store.Index.At(offset), nowMs);
         }
-    }
-
-    private Dictionary<long, BusEntry> FindEntries(HashSet<long> offsets)
-    {
-        Dictionary<long, BusEntry> entries = [];
-        var last = offsets.DefaultIfEmpty(-1).Max();
-        for (var entry = store.Ledger.First; entry?.Offset <= last; entry = entry.Next)
-        {
-            if (offsets.Contains(entry.Offset))
-            {
-                entries.Add(entry.Offset, entry);
-            }
-        }
-
-        return entries;
     }
 
     private void RestoreLock(ClientClaim claim, LockClaim held, BusEntry? entry, long nowMs)

@@ -1,245 +1,142 @@
-using System.Buffers.Binary;
 using ActorBroker.Queues.Bus;
-using ActorBroker.Queues.Filters;
-using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
-using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.BusEntities;
 
-/// <summary>Moves messages to other entities: from a topic to its subscriptions, by forwarding, and out of a transaction.</summary>
-/// <remarks>A message stays until all its destinations have stored it. Its origin lets them recognize a repetition.</remarks>
-internal sealed class EntityForwarder(HostServices services, QueueMailbox mailbox, Guid entity, BusStore store, BusCore core, EntityLog log)
+/// <summary>Moves messages that have one destination: forwarded ones, forwarded dead letters, and those of transactions.</summary>
+/// <remarks>Each lane has its own transfer, so a destination that is unavailable holds back only its own messages.</remarks>
+internal sealed class EntityForwarder(TransferSource source)
 {
     private const int MaxHops = 4;
-    private const int MaxBytesInFlight = 8 << 20;
-    private const int MaxCopiesInFlight = 16_384;
-    private const int MaxEntriesInFlight = 2048;
-    private const int MaxRequestBytes = 1 << 20;
-    private const int RetryMs = 500;
 
-    private readonly Dictionary<Guid, Destination> destinations = [];
-    private readonly SortedSet<long> offsets = [];
-    private long bytesInFlight;
-    private int copiesInFlight;
+    private readonly BusStore store = source.Store;
+    private readonly BusCore core = source.Core;
+    private readonly Dictionary<long, EntityTransfer> transfers = [];
 
     /// <summary>Gets why messages are being retried; null if none is.</summary>
-    public string? Problem => destinations.Values.Select(static one => one.Problem).FirstOrDefault(static problem => problem is not null);
+    public string? Problem => transfers.Values.FirstOrDefault(static one => one.IsOverdue)?.Problem;
 
-    public DeadLetterLoss? LastLoss { get; private set; }
+    public bool HasWork => transfers.Count > 0 || ListLanes().Any(lane => store.Index.FirstIn(lane) is not null);
 
-    /// <summary>Returns whether all messages below an offset that leave by themselves have done so.</summary>
-    public bool HasSent(long end) => !(offsets.Count > 0 && offsets.Min < end) && !(store.Index.Outgoing.Min?.Offset < end)
-        && !(Forwards(store.Settings) && store.Index.ReadyIn(Subqueue.Main).Min?.Offset < end);
+    /// <summary>Returns the offset below which all new messages have left, apart from those for an overdue destination.</summary>
+    public long FindSentEnd() => ListLanes().Union(transfers.Keys).Where(static lane => lane != BusLanes.Of(Subqueue.DeadLetters))
+        .Min(lane => transfers.GetValueOrDefault(lane) switch
+        {
+            null => store.Index.FirstIn(lane)?.Offset,
+            { IsOverdue: true } => null,
+            var transfer => transfer.Copies[0].Entry.Offset,
+        }) ?? long.MaxValue;
 
-    public static bool Forwards(BusEntity settings) => settings.Kind == BusKind.Topic || settings.ForwardTo is not null;
-
-    public void Advance(long nowMs)
+    /// <param name="state">The current definitions.</param>
+    public void Advance(TopologyState state, long nowMs)
     {
-        if (Next() is not null && !services.Topology.IsCurrent)
+        foreach (var (lane, transfer) in transfers)
         {
-            mailbox.WakeAt(nowMs + 10, nowMs);
-            return;
-        }
-
-        while (bytesInFlight < MaxBytesInFlight && copiesInFlight < MaxCopiesInFlight && offsets.Count < MaxEntriesInFlight
-            && Next() is { } entry && core.MayHandOut(entry))
-        {
-            Start(entry, nowMs);
-        }
-
-        foreach (var destination in destinations.Values.Where(static one => one.InFlight == 0))
-        {
-            if (destination.RetryMs > nowMs)
+            if (transfer.Advance(nowMs))
             {
-                mailbox.WakeAt(destination.RetryMs, nowMs);
+                transfers.Remove(lane);
+                Complete(transfer);
             }
-            else
+        }
+
+        foreach (var lane in ListLanes().Where(lane => !transfers.ContainsKey(lane)))
+        {
+            if (Gather(lane, state, nowMs) is { } transfer)
             {
-                Send(destination);
+                transfers.Add(lane, transfer);
+                transfer.Advance(nowMs);
             }
         }
     }
 
-    private BusEntry? Next() => store.Index.Outgoing.Min
-        ?? (Forwards(store.Settings) ? store.Index.ReadyIn(Subqueue.Main).Min : null)
-        ?? (store.Settings.ForwardDeadLettersTo is null ? null : store.Index.ReadyIn(Subqueue.DeadLetters).Min);
-
-    private void Start(BusEntry entry, long nowMs)
+    private IEnumerable<long> ListLanes()
     {
-        var (message, settings, state) = (log.Read(entry), store.Settings, services.Topology.State);
-        var (note, transfer) = (message.Note, new Transfer(entry));
-        message = message with { Note = null, IsResent = message.IsResent || entry.IsRedelivered };
-        store.Hold(entry);
-        store.Index.Evict(entry);
-        offsets.Add(entry.Offset);
-        core.Counters.Delivered++;
-        if (entry.State == BusState.Outgoing)
-        {
-            var scheduled = note!.TargetSequence is { } sequence ? new BusNote(BusState.Scheduled) { Sequence = sequence } : null;
-            AddTo(state, note.Target!, transfer, message with { Note = scheduled });
-        }
-        else if (settings.Kind == BusKind.Topic)
-        {
-            foreach (var subscription in state.SubscriptionsOf(BusEntity.NameOf(settings.Path)))
-            {
-                AddCopies(subscription, transfer, message, nowMs);
-            }
-        }
-        else if (message.Hops >= MaxHops)
-        {
-            transfer.Failure = BusRecords.Reason("MaxTransferHopCountExceeded", $"The message has been forwarded {MaxHops} times.");
-        }
-        else
-        {
-            // A dead letter does not expire, and starts a new life at its destination.
-            var isDead = entry.Part != Subqueue.Main;
-            var properties = isDead ? message.Properties with { DeadLetterSource = settings.Path, Expiration = null } : message.Properties;
-            AddTo(state, (isDead ? settings.ForwardDeadLettersTo : settings.ForwardTo)!, transfer,
-                message with { Hops = (byte)(message.Hops + 1), Properties = properties });
-        }
-
-        Complete(transfer);
+        var lanes = store.Totals.CountOf(BusState.Outgoing) > 0 ? store.Index.ListOutgoingLanes() : [];
+        lanes = store.Settings.ForwardTo is null ? lanes : lanes.Append(BusLanes.Of(Subqueue.Main));
+        return store.Settings.ForwardDeadLettersTo is null ? lanes : lanes.Append(BusLanes.Of(Subqueue.DeadLetters));
     }
 
-    private void AddCopies(QueueDefinition subscription, Transfer transfer, QueueMessage message, long nowMs)
+    private EntityTransfer? Gather(long lane, TopologyState state, long nowMs)
     {
-        var (settings, entry) = (subscription.Bus!, transfer.Entry);
-        var context = new RuleContext(entry.Sequence, entry.EnqueuedMs, BusEntity.NameOf(store.Settings.Path).Name);
-        var copies = RuleEvaluator.Apply(settings.Rules, message, context, out var failures);
-        var count = 0;
-        for (; count < copies.Count; count++)
+        EntityTransfer? transfer = null;
+        string? lanePath = null;
+        var bytes = 0L;
+        foreach (var entry in store.Index.ReadyIn(lane).Take(BusCore.MaxTransferCount))
         {
-            Add(subscription, transfer, copies[count], count);
-        }
-
-        for (var index = 0; index < failures.Count; index++)
-        {
-            var (failed, reason, description) = failures[index];
-            if (settings.DeadLettersOnFilterError)
-            {
-                var letter = BusRecords.WithProperties(failed, BusRecords.Reason(reason, description));
-                Add(subscription, transfer, letter with { Note = new(Part: Subqueue.DeadLetters) }, count++);
-            }
-            else
-            {
-                core.Counters.Dropped++;
-                LastLoss = new(nowMs, $"a rule of the {settings.Description} has failed: {description}");
-            }
-        }
-    }
-
-    private void AddTo(TopologyState state, string path, Transfer transfer, QueueMessage message)
-    {
-        if (state.FindEntity(path) is { } queue)
-        {
-            Add(queue, transfer, message, 0);
-        }
-        else
-        {
-            transfer.Failure = BusRecords.Reason("MessagingEntityNotFound", QueueException.NoEntity(path).Message);
-        }
-    }
-
-    private void Add(QueueDefinition queue, Transfer transfer, QueueMessage message, int copy)
-    {
-        Span<byte> origin = stackalloc byte[16];
-        entity.TryWriteBytes(origin);
-        BinaryPrimitives.WriteInt64LittleEndian(
-            origin[8..], BinaryPrimitives.ReadInt64LittleEndian(origin[8..]) ^ transfer.Entry.Offset ^ ((long)copy << 48));
-        message = queue.Kind.HasBusOperations ? message with { Origin = new Guid(origin) } : message with { Origin = null, Note = null };
-        (destinations.GetValueOrDefault(queue.Id) ?? (destinations[queue.Id] = new(queue))).Copies.Enqueue((transfer, message));
-        (bytesInFlight, copiesInFlight) = (bytesInFlight + message.Footprint, copiesInFlight + 1);
-        transfer.Pending++;
-    }
-
-    /// <summary>One request at a time keeps the order, also when one is retried.</summary>
-    private void Send(Destination destination)
-    {
-        var (messages, bytes) = (new List<QueueMessage>(), 0);
-        foreach (var (_, message) in destination.Copies)
-        {
-            if ((bytes += message.Footprint) > MaxRequestBytes && messages.Count > 0)
+            if (bytes >= EntityTransfer.MaxBytes || !core.MayMove || !store.Index.MayLeave(entry, nowMs)
+                || !core.MayHandOut(entry, BusCore.MaxTransferCount))
             {
                 break;
             }
 
-            messages.Add(destination.Problem is null ? message : message with { IsResent = true });
+            var (path, message) = Address(entry);
+            lanePath ??= path;
+            if (path != lanePath)
+            {
+                break; // Two names have the same hash.
+            }
+
+            bytes += entry.Size + QueueMessage.OverheadBytes;
+            core.Counters.Delivered++;
+            if (message.Hops > MaxHops)
+            {
+                DeadLetter(entry, BusRecords.Reason("MaxTransferHopCountExceeded", $"The message has been forwarded {MaxHops} times."));
+            }
+            else if (state.FindEntity(path) is not { } destination)
+            {
+                DeadLetter(entry, BusRecords.Reason("MessagingEntityNotFound", QueueException.NoEntity(path).Message));
+            }
+            else
+            {
+                store.Hold(entry);
+                core.TransferCount++;
+                transfer ??= new(source, destination);
+                transfer.Add(entry, message);
+            }
         }
 
-        destination.InFlight = messages.Count;
-        PeerMessage request = destination.Queue.Kind.HasBusOperations ? new SendToEntity(IsTransfer: true) : new PublishMessages();
-        services.Outlets.Queues.Of(destination.Queue)
-            .Call(request with { Messages = messages }, (reply, _) => mailbox.Post(() => OnReply(destination, reply)));
+        return transfer;
     }
 
-    private void OnReply(Destination destination, PeerReply reply)
+    /// <summary>Returns an entry's destination, and the message as that gets it.</summary>
+    private (string Path, QueueMessage Message) Address(BusEntry entry)
     {
-        (var count, destination.InFlight, destination.Problem) = (destination.InFlight, 0, null);
-        if (reply.Error is QueueError.Unavailable or QueueError.Full)
+        var message = source.Log.Read(entry);
+        if (entry.State == BusState.Outgoing)
         {
-            (destination.Problem, destination.RetryMs) = ($"its messages are waiting, because {reply.Reason}", services.NowMs + RetryMs);
-            return;
+            var scheduled = message.Note!.TargetSequence is { } sequence ? new BusNote(BusState.Scheduled) { Sequence = sequence } : null;
+            return (message.Note.Target!, message with { Note = scheduled });
         }
 
-        // A subscription that was deleted or disabled gets no messages.
-        var isIgnored = destination.Queue.Bus?.Kind == BusKind.Subscription && reply.Error is QueueError.NotFound or QueueError.Disabled;
-        for (var index = 0; index < count; index++)
+        message = message with { Note = null, Hops = (byte)(Math.Min((int)message.Hops, MaxHops) + 1) };
+        if (entry.Part == Subqueue.Main)
         {
-            var (transfer, message) = destination.Copies.Dequeue();
-            (bytesInFlight, copiesInFlight) = (bytesInFlight - message.Footprint, copiesInFlight - 1);
-            var problem = reply.Invalid?.GetValueOrDefault(index)
-                ?? (reply.Overflowed?.Contains(index) == true ? $"the {destination.Queue.Name.AsQueue} is full" : reply.Reason);
-            transfer.Failure ??= problem is null || isIgnored ? null : BusRecords.Reason("TransferFailed", problem);
-            Complete(transfer);
+            return (store.Settings.ForwardTo!, message);
         }
 
-        _ = destination.Copies.Count == 0 && destinations.Remove(destination.Queue.Id);
+        // A dead letter does not expire, and starts a new life at its destination.
+        var properties = message.Properties with { DeadLetterSource = store.Settings.Path, Expiration = null };
+        return (store.Settings.ForwardDeadLettersTo!, message with { Properties = properties });
     }
 
-    private void Complete(Transfer transfer)
+    private void Complete(EntityTransfer transfer)
     {
-        if (--transfer.Pending > 0)
+        core.TransferCount -= transfer.Copies.Count;
+        foreach (var (index, (entry, _)) in transfer.Copies.Index())
         {
-            return;
-        }
-
-        var entry = transfer.Entry;
-        offsets.Remove(entry.Offset);
-        if (transfer.Failure is { } reason)
-        {
-            var isOwn = entry is { State: BusState.Active, Part: Subqueue.Main } && store.Settings.Kind != BusKind.Topic;
-            core.Locks.DeadLetter(entry, reason, isOwn ? Subqueue.DeadLetters : Subqueue.TransferDeadLetters);
-        }
-        else
-        {
-            core.Counters.Acknowledged++;
-            store.Finish(entry);
+            if (transfer.Failures.TryGetValue(index, out var reason))
+            {
+                DeadLetter(entry, reason);
+            }
+            else
+            {
+                core.Counters.Acknowledged++;
+                store.Finish(entry);
+            }
         }
     }
 
-    private sealed class Transfer(BusEntry entry)
-    {
-        public BusEntry Entry => entry;
-
-        /// <summary>Gets or sets the number of copies that are not stored, plus one while more can be added.</summary>
-        public int Pending { get; set; } = 1;
-
-        public FieldTable? Failure { get; set; }
-    }
-
-    private sealed class Destination(QueueDefinition queue)
-    {
-        public QueueDefinition Queue => queue;
-
-        public Queue<(Transfer Transfer, QueueMessage Message)> Copies { get; } = [];
-
-        /// <summary>Gets or sets the number of the first copies that have been sent.</summary>
-        public int InFlight { get; set; }
-
-        public long RetryMs { get; set; }
-
-        public string? Problem { get; set; }
-    }
+    private void DeadLetter(BusEntry entry, FieldTable reason) =>
+        core.Locks.DeadLetter(entry, reason, entry.IsActiveInMain ? Subqueue.DeadLetters : Subqueue.TransferDeadLetters);
 }

@@ -9,29 +9,43 @@ namespace ActorBroker.Queues.BusEntities;
 internal sealed class EntityLog(QueueDefinition queue, ILeaderLog log, BusStore store)
 {
     private const int ApplyBytes = 256 * 1024;
-    private const int ChunkBytes = 32 * 1024;
+
+    /// <summary>The number of records that are decoded together. A producer's batch can have many more.</summary>
+    private const int MaxCount = 4096;
 
     private readonly long takeoverEnd = log.EndOffset;
-    private List<(MessageFacts Facts, QueueMessage Message)> chunk = [];
+    private readonly RecordReader bodies = new(log);
 
-    /// <summary>Gets the next offset to apply. Finished records are read too, for their ids.</summary>
-    public long Position { get; private set; } = log.StartOffset;
+    /// <summary>Gets the next offset of the tail to apply.</summary>
+    public long Position => store.Ledger.End;
 
-    /// <summary>Gets whether the store has everything that earlier leaders have written.</summary>
-    public bool IsLoaded => Position >= takeoverEnd;
+    /// <summary>Gets whether the store has the last records of earlier leaders, without which it cannot serve.</summary>
+    public bool HasTail => Position >= takeoverEnd;
 
     public bool IsBehind => Position < log.StableOffset;
 
-    /// <summary>Applies one read of the log.</summary>
-    public void Advance()
+    /// <summary>Gets whether records before the tail remain to be read.</summary>
+    public bool IsLoading => !store.Ledger.IsLoaded || !store.KnowsIds;
+
+    /// <summary>Applies one read of the tail.</summary>
+    public void Advance() => store.Ledger.SkipTo(Visit(Position, long.MaxValue, store.Apply), isBacklog: false);
+
+    /// <summary>Applies one read of the backlog, and one of the records whose ids are still needed.</summary>
+    public void Load()
     {
-        var records = Decode(Position, ApplyBytes, out var next);
-        foreach (var (facts, message) in records)
+        var end = store.Ledger.TailStart;
+        if (!store.Ledger.IsLoaded)
         {
-            store.Apply(facts.Offset, facts.EnqueuedMs, Normalize(message));
+            var from = store.Progress.FinishedRanges.Aggregate(
+                store.Ledger.BacklogPosition, static (next, range) => range.First <= next ? Math.Max(next, range.Last + 1) : next);
+            store.PassBacklog(Visit(from, end, store.ApplyBacklog));
         }
 
-        store.Ledger.SkipTo(Position = next);
+        if (!store.KnowsIds)
+        {
+            // The previous leader's last trim can arrive late.
+            store.IdsPosition = Visit(Math.Max(store.IdsPosition, log.StartOffset), end, store.Remember);
+        }
     }
 
     /// <summary>Applies records that this leader has appended, unless others must be read first.</summary>
@@ -39,42 +53,31 @@ internal sealed class EntityLog(QueueDefinition queue, ILeaderLog log, BusStore 
     {
         if (baseOffset == Position && baseOffset + records.Count <= log.StableOffset)
         {
-            records.ForEach(record => store.Apply(Position++, timestampMs, record));
+            records.ForEach(record => store.Apply(Position, timestampMs, record));
         }
     }
 
-    public QueueMessage Read(BusEntry entry)
+    public QueueMessage Read(BusEntry entry) => store.Messages.Find(entry) ?? Normalize(
+        bodies.Read(entry.Offset) ?? throw new IOException($"topic {queue.Topic} has lost the record at offset {entry.Offset}"));
+
+    public void EndTurn() => bodies.EndTurn();
+
+    /// <summary>Passes the offset, the time and the message of some records to an action, and returns the next offset.</summary>
+    private long Visit(long from, long end, Action<long, long, QueueMessage> apply)
     {
-        if (entry.Message is { } cached)
+        if (from >= end)
         {
-            return cached;
+            return end;
         }
 
-        if (Find(entry.Offset) is null)
+        var records = MessageDecoder.Decode(log.Read(from, ApplyBytes, out var next).Span, from, "", MaxCount);
+        next = records.Count == MaxCount ? records[^1].Facts.Offset + 1 : next;
+        foreach (var (facts, message) in records.TakeWhile(one => one.Facts.Offset < end))
         {
-            chunk = Decode(entry.Offset, ChunkBytes, out _);
+            apply(facts.Offset, facts.EnqueuedMs, Normalize(message));
         }
 
-        return Normalize(Find(entry.Offset) ?? throw new IOException($"topic {queue.Topic} has lost the record at offset {entry.Offset}"));
-    }
-
-    public void TrimExcess() => chunk = [];
-
-    private QueueMessage? Find(long offset)
-    {
-        var index = chunk is [var first, ..] ? (int)Math.Clamp(offset - first.Facts.Offset, -1, chunk.Count - 1) : -1;
-        while (index >= 0 && chunk[index].Facts.Offset > offset)
-        {
-            index--;
-        }
-
-        return index >= 0 && chunk[index].Facts.Offset == offset ? chunk[index].Message : null;
-    }
-
-    private List<(MessageFacts Facts, QueueMessage Message)> Decode(long from, int maxBytes, out long next)
-    {
-        var messages = MessageDecoder.Decode(log.Read(from, maxBytes, out next).Span, from, "");
-        return next > from ? messages : throw new IOException($"topic {queue.Topic} returned no records at offset {from}");
+        return next > from ? Math.Min(next, end) : throw new IOException($"topic {queue.Topic} returned no records at offset {from}");
     }
 
     /// <summary>The key of a Kafka producer's record is its session id.</summary>

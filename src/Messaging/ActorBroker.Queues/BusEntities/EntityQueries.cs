@@ -7,11 +7,15 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>Serves the requests that read, lock or delete a Service Bus entity's messages without a consumer's credit.</summary>
-/// <remarks>A method returns null if its request must wait for a write, and throws a <see cref="QueueException"/> if it fails.</remarks>
-internal sealed class EntityQueries(EntityParts parts)
+/// <remarks>A method returns null if its request must wait, and throws a <see cref="QueueException"/> if it fails.</remarks>
+internal sealed class EntityQueries(QueueMailbox mailbox, EntityParts parts)
 {
     private const int MaxPeekBytes = 4 << 20;
     private const int MaxDeferredBytes = 64 << 20;
+    private const int MaxDeletedInTurn = 16_384;
+
+    /// <summary>The number of session ids that are in memory while they are sorted.</summary>
+    private const int MaxSortedIds = 50_000;
 
     private BusStore Store => parts.Store;
 
@@ -30,25 +34,36 @@ internal sealed class EntityQueries(EntityParts parts)
             new(entry.Sequence, entry.EnqueuedMs, ttlMs, entry.State, held?.Token ?? default, untilMs));
     }
 
-    public PeerReply Browse(BrowseEntity request) => Collect(
-        Store.Index.From(request.Part, request.From)
-            .Where(entry => entry.IsMessage && (request.SessionId ?? entry.Session?.Id) == entry.Session?.Id),
-        request.MaxCount);
+    public PeerReply? Browse(BrowseEntity request)
+    {
+        var lane = request.SessionId is null ? BusLanes.Of(request.Part)
+            : request.Part == Subqueue.Main ? Store.Sessions.Names.Find(request.SessionId)
+            : null;
+        var entries = lane is null ? [] : Store.Index.From(lane.Value, request.From);
 
-    public PeerReply Peek(int maxCount) => Collect(ListReady(Subqueue.Main), maxCount);
+        // Any unread record but an active message of the main subqueue can have a low sequence number.
+        var others = Store.Totals.UnreadOf(request.Part, BusState.Deferred) + Store.Totals.UnreadOf(request.Part, BusState.Scheduled);
+        var isKnown = Store.KnowsTotals && others == 0 && (Store.Totals.UnreadOf(request.Part, BusState.Active) == 0
+            || (request.Part == Subqueue.Main && PrecedeUnread(entries, request.MaxCount)));
+        return isKnown ? Collect(entries, request.MaxCount) : null;
+    }
+
+    public PeerReply? Peek(int maxCount) =>
+        Store.Ledger.IsLoaded || PrecedeUnread(ListReady(Subqueue.Main), maxCount) ? Collect(ListReady(Subqueue.Main), maxCount) : null;
 
     public PeerReply? Get(GetMessages request, long nowMs)
     {
         RequireReceiver(Subqueue.Main, isSession: false);
         var (batch, holder) = (new DeliveryBatch(), parts.Core.OpenHolder(request.Holder));
-        while (batch.Notes.Count < request.MaxCount && parts.Core.PeekReady(Subqueue.Main, nowMs) is { } entry
+        while (batch.Notes.Count < request.MaxCount
+            && parts.Core.PeekReady(Subqueue.Main, nowMs, request.MaxCount - batch.Notes.Count) is { } entry
             && (batch.Notes is not [.., var last]
             || (batch.Bytes < request.MaxBytes && (!request.IsContiguous || entry.Offset == last.Offset + 1))))
         {
             parts.Core.HandOut(entry, holder, request.IsAutoAck, nowMs, handed => Add(batch, handed));
         }
 
-        return batch.Notes is [] && parts.Core.IsWaiting ? null : batch.ToReply(Store.Index.ReadyCount);
+        return batch.Notes is [] && (parts.Core.IsWaiting || !Store.Ledger.IsLoaded) ? null : batch.ToReply(Store.ReadyCount);
     }
 
     public PeerReply? ReceiveDeferred(ReceiveDeferred request, long nowMs)
@@ -59,7 +74,7 @@ internal sealed class EntityQueries(EntityParts parts)
         foreach (var sequence in request.Sequences.Distinct())
         {
             var entry = Store.Index.Find(sequence);
-            if (entry is { IsMoving: true, State: BusState.Deferred })
+            if (entry is { IsMoving: true, State: BusState.Deferred } || Store.MayBeUnread(sequence))
             {
                 return null;
             }
@@ -69,7 +84,8 @@ internal sealed class EntityQueries(EntityParts parts)
                 parts.Core.Locks.OnDue(entry);
             }
 
-            entries.Add(entry is { State: BusState.Deferred, IsFree: true } && entry.Part == request.Part && entry.Session == owner?.Session
+            entries.Add(entry is { State: BusState.Deferred, IsFree: true } && entry.Part == request.Part
+                && entry.Session == owner?.Session?.Number
                 ? entry
                 : throw new QueueException(QueueError.MessageNotFound, $"No unlocked deferred message has sequence number {sequence}."));
         }
@@ -79,8 +95,9 @@ internal sealed class EntityQueries(EntityParts parts)
             throw new QueueException(QueueError.TooLarge, $"The messages exceed {MaxDeferredBytes} bytes. Receive fewer in one call.");
         }
 
-        if (!entries.TrueForAll(parts.Core.MayHandOut))
+        if (!entries.TrueForAll(entry => parts.Core.MayHandOut(entry)))
         {
+            entries.ForEach(Store.Reservation.Request);
             return null;
         }
 
@@ -89,21 +106,53 @@ internal sealed class EntityQueries(EntityParts parts)
         return batch.ToReply(0);
     }
 
-    public PeerReply Renew(RenewLocks request, long nowMs)
+    public PeerReply? Renew(RenewLocks request, long nowMs)
     {
+        if (request.Tokens.Any(token => parts.Core.Locks.MayBeUnread(token, nowMs)))
+        {
+            return null;
+        }
+
         var entries = Array.ConvertAll(request.Tokens, token => parts.Core.Locks.Find(token, nowMs) ?? throw EntityChanges.LockLost());
         return new() { LockedUntilMs = request.Extends ? entries.Min(entry => (long?)parts.Core.Locks.Renew(entry, nowMs)) : null };
     }
 
-    public PeerReply Delete(DeleteOldMessages request)
+    /// <summary>Deletes some of the messages that had arrived before the request, and replies after the last.</summary>
+    public PeerReply? Delete(DeleteOldMessages request, WaitingRequest progress)
     {
-        var entries = ListReady(request.Part).Where(entry => entry.EnqueuedMs < request.BeforeMs).Take(request.MaxCount).ToList();
-        entries.ForEach(Store.Finish);
-        return new() { Count = entries.Count };
+        if (!Store.Ledger.IsLoaded)
+        {
+            return null;
+        }
+
+        var entries = Store.Index.From(BusLanes.Of(request.Part), progress.NextSequence)
+            .TakeWhile(entry => entry.Sequence <= progress.End && progress.Count < request.MaxCount);
+        foreach (var (index, entry) in entries.Index())
+        {
+            if (index == MaxDeletedInTurn)
+            {
+                progress.NextSequence = entry.Sequence;
+                mailbox.Post();
+                return null;
+            }
+
+            if (entry is { IsFree: true, State: BusState.Active } && entry.EnqueuedMs < request.BeforeMs)
+            {
+                Store.Finish(entry);
+                progress.Count++;
+            }
+        }
+
+        return new() { Count = progress.Count };
     }
 
-    public PeerReply Replay(int maxCount)
+    public PeerReply? Replay(int maxCount)
     {
+        if (!Store.Ledger.IsLoaded)
+        {
+            return null;
+        }
+
         if (BusEntityRules.FindTransferError(Store.Settings) is { } error)
         {
             throw error;
@@ -117,24 +166,59 @@ internal sealed class EntityQueries(EntityParts parts)
         return new() { Count = entries.Count };
     }
 
-    public PeerReply GetState(Guid? session, long nowMs) => parts.Core.RequireSession(session, nowMs).Session!.State is { } state
-        ? new() { Messages = [parts.Log.Read(state) with { Note = null }] }
-        : new();
+    public PeerReply? GetState(Guid? session, long nowMs) =>
+        Store.StateOf(parts.Core.RequireSession(session, nowMs).Session!.Number) is { } state
+            ? new() { Messages = [parts.Log.Read(state) with { Note = null }] }
+            : Store.Ledger.IsLoaded || (Store.KnowsTotals && Store.Totals.UnreadOf(Subqueue.Main, BusState.SessionState) == 0) ? new()
+            : null;
 
-    public PeerReply ListSessions(ListSessions request) => new()
+    public PeerReply? ListSessions(ListSessions request)
     {
-        SessionIds =
-        [
-            .. Store.Sessions.All
-                .Where(session => request.StateChangedAfterMs is { } ms
-                    ? session.State?.EnqueuedMs > ms
-                    : session.Ready.Count > 0 || session.Owner?.Held.Count > 0)
-                .Select(static session => session.Id).Order(StringComparer.Ordinal).Skip(request.Skip).Take(request.MaxCount),
-        ],
-    };
+        if (!Store.Ledger.IsLoaded)
+        {
+            return null;
+        }
 
-    private IEnumerable<BusEntry> ListReady(Subqueue part) =>
-        Store.Index.From(part, 0).Where(static entry => entry is { IsFree: true, State: BusState.Active });
+        var ids = Store.Sessions.All
+            .Where(session => request.StateChangedAfterMs is { } ms
+                ? Store.Index.At(session.StateOffset)?.EnqueuedMs > ms
+                : session.Ready > 0 || Store.Sessions.OwnerOf(session.Number)?.Held.Count > 0)
+            .Select(session => Store.Sessions.Names.IdOf(session.Number));
+        var passCount = (int)Math.Clamp((long)request.Skip + request.MaxCount, 1, MaxSortedIds);
+        return new() { SessionIds = [.. Sort(ids, passCount).Skip(request.Skip).Take(request.MaxCount)] };
+    }
+
+    /// <summary>Sorts distinct ids in bounded memory. Each pass over them finds the next few.</summary>
+    private static IEnumerable<string> Sort(IEnumerable<string> ids, int passCount)
+    {
+        var lowest = new SortedSet<string>(StringComparer.Ordinal);
+        do
+        {
+            var previous = lowest.Max;
+            lowest.Clear();
+            foreach (var id in ids.Where(id => string.CompareOrdinal(id, previous) > 0))
+            {
+                lowest.Add(id);
+                if (lowest.Count > passCount)
+                {
+                    lowest.Remove(lowest.Max!);
+                }
+            }
+
+            foreach (var id in lowest)
+            {
+                yield return id;
+            }
+        }
+        while (lowest.Count == passCount);
+    }
+
+    private bool PrecedeUnread(IEnumerable<BusEntry> entries, int count) =>
+        entries.Take(count).Count(entry => entry.Sequence <= Store.Ledger.KnownEnd) == count;
+
+    private IEnumerable<BusEntry> ListReady(Subqueue part) => part == Subqueue.Main && Store.Settings.RequiresSession
+        ? Store.Index.From(BusLanes.Of(part), 0).Where(static entry => entry is { IsFree: true, State: BusState.Active })
+        : Store.Index.ReadyIn(BusLanes.Of(part));
 
     private PeerReply Collect(IEnumerable<BusEntry> entries, int maxCount)
     {
@@ -144,7 +228,7 @@ internal sealed class EntityQueries(EntityParts parts)
             Add(batch, entry, showsLock: false);
         }
 
-        return batch.ToReply(Store.Index.ReadyCount);
+        return batch.ToReply(Store.ReadyCount);
     }
 
     private void RequireReceiver(Subqueue part, bool isSession)

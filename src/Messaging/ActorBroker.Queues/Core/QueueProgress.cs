@@ -17,8 +17,8 @@ internal interface IProgressSource
 
 /// <summary>What a durable queue has stored about its messages, and the changes that it has yet to store. It does no I/O.</summary>
 /// <remarks>
-/// Entities, and queues below services.version 1, reserve a fixed number of offsets as a range, and deliver only below its end. The next
-/// leader flags every unfinished message in it. Other queues use a <see cref="DeliveryReservation"/>.
+/// Below services.version 1, a queue reserves a fixed number of offsets as a range, and delivers only below its end. The next leader flags
+/// every unfinished message in it. From then on, the checkpoint has the reservation, as in <see cref="DeliveryReservation"/>.
 /// </remarks>
 internal sealed class QueueProgress
 {
@@ -117,9 +117,6 @@ internal sealed class QueueProgress
     public bool IsFinished(long offset) => Find(offset).IsFinished;
 
     public bool IsReserved(long offset) => offset < reservedBelow;
-
-    /// <summary>Returns whether an earlier leader may have delivered or dead-lettered a message.</summary>
-    public bool WasReserved(long offset) => offset < flaggedBelow;
 
     /// <summary>Reserves and flags the offsets that another cluster may have delivered. Call it before loading any entry.</summary>
     public void AssumeDelivered(long end)

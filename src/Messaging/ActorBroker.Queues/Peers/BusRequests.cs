@@ -12,8 +12,9 @@ internal abstract record BusRequest : PeerMessage
 }
 
 /// <summary>Stores messages atomically, and sets their sequence numbers. Each has an origin, or follows one that has.</summary>
-/// <param name="IsTransfer">Whether another entity sends them. Their notes then apply.</param>
-internal sealed record SendToEntity(bool IsTransfer) : BusRequest;
+/// <param name="IsTransfer">Whether another entity sends them. Their notes then apply, and a subscription sets its statistics.</param>
+/// <param name="IsCounted">Whether they already count towards the entity's size, because a transaction has stored them there.</param>
+internal sealed record SendToEntity(bool IsTransfer, bool IsCounted = false) : BusRequest;
 
 /// <summary>Sets sequence numbers that no other message gets, for messages that a transaction schedules.</summary>
 internal sealed record ReserveSequences(int Count) : BusRequest;
@@ -72,7 +73,7 @@ internal sealed record BusDelivery(
 /// <summary>The counts of a Service Bus entity.</summary>
 /// <param name="Active">The active messages, including locked ones.</param>
 /// <param name="Transfers">The messages of transactions that have not reached their destinations.</param>
-/// <param name="Bytes">The size of all messages and session states.</param>
+/// <param name="Bytes">The size of all messages and session states. A topic includes those of its subscriptions.</param>
 /// <param name="AccessedMs">The time of the last use, or at which the leader took over.</param>
 internal sealed record BusCounts(
     int Active, int Deferred, int Scheduled, int DeadLetters, int Transfers, int TransferDeadLetters, int Sessions, long Bytes,

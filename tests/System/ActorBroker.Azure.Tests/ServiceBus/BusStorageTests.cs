@@ -1,9 +1,7 @@
 using ActorBroker.Amqp.Tests;
 using ActorBroker.Client;
 using ActorBroker.Model.Services;
-using ActorBroker.Queues.Entities;
 using ActorBroker.Queues.Messages;
-using ActorBroker.Queues.Topology;
 using Azure.Messaging.ServiceBus;
 
 namespace ActorBroker.Azure.Tests.ServiceBus;
@@ -22,9 +20,9 @@ public sealed class BusStorageTests(AzureClusters clusters)
         var receiver = client.CreateReceiver(queue);
         var message = await receiver.NextAsync();
 
-        await ReloadAsync(cluster, queue);
+        await cluster.ReloadAsync(queue);
         await receiver.CompleteMessageAsync(message);
-        await ReloadAsync(cluster, queue);
+        await cluster.ReloadAsync(queue);
         await client.SendAsync(queue, new ServiceBusMessage("again") { MessageId = "1" }, new ServiceBusMessage("b") { MessageId = "2" });
 
         Assert.Equal(["b"], await client.PeekAsync(queue));
@@ -36,15 +34,15 @@ public sealed class BusStorageTests(AzureClusters clusters)
         const int Count = 5000;
         var cluster = clusters.Single;
         var queue = await cluster.CreateAsync(static entity => entity with { RequiresSession = true });
-        await SendAsync(await OpenAsync(cluster, queue), 2 * Count, static index => new() { GroupId = index % 2 == 0 ? "kept" : "done" });
+        await cluster.FillAsync(queue, 2 * Count, static index => new() { GroupId = index % 2 == 0 ? "kept" : "done" });
         await using var client = cluster.CreateClient();
         var options = new ServiceBusSessionReceiverOptions { ReceiveMode = ServiceBusReceiveMode.ReceiveAndDelete };
         var session = await client.AcceptSessionAsync(queue, "done", options);
 
         await session.NextAsync(Count);
-        await ReloadAsync(cluster, queue);
+        await cluster.ReloadAsync(queue);
 
-        var counts = await cluster.EntitiesOf().CountAsync((await OpenAsync(cluster, queue)).Queue);
+        var counts = await cluster.EntitiesOf().CountAsync((await cluster.OpenAsync(queue)).Queue);
         Assert.Equal((Count, 2), (counts.Active, counts.Sessions));
         await session.RenewSessionLockAsync();
     }
@@ -58,8 +56,8 @@ public sealed class BusStorageTests(AzureClusters clusters)
         await client.SendAsync(queue, "old");
         var receiver = client.CreateReceiver(queue);
         await receiver.DeferMessageAsync(await receiver.NextAsync());
-        var entity = await OpenAsync(cluster, queue);
-        await SendAsync(entity, 12_000, static _ => MessageProperties.None);
+        var entity = await cluster.OpenAsync(queue);
+        await cluster.FillAsync(queue, 12_000, static _ => MessageProperties.None);
 
         Assert.Equal(12_000, await entity.DeleteMessagesAsync(Subqueue.Main, int.MaxValue, long.MaxValue));
 
@@ -69,7 +67,7 @@ public sealed class BusStorageTests(AzureClusters clusters)
             cluster.Kafka.Advance(TimeSpan.FromMinutes(6));
             return log.StartOffset > 12_000;
         });
-        await ReloadAsync(cluster, queue);
+        await cluster.ReloadAsync(queue);
         Assert.Equal("old", (await receiver.ReceiveDeferredMessageAsync(1)).Body.ToString());
     }
 
@@ -136,25 +134,5 @@ public sealed class BusStorageTests(AzureClusters clusters)
 
         await Eventually.Holds(async () => await cluster.EntitiesOf().FindAsync(idle) is null);
         Assert.Equal(["later"], await client.PeekAsync(waiting));
-    }
-
-    private static async Task<EntityHandle> OpenAsync(AzureCluster cluster, string queue) =>
-        (await cluster.EntitiesOf().OpenAsync(queue, AclOperation.Write))!;
-
-    private static Task SendAsync(EntityHandle entity, int count, Func<int, MessageProperties> properties)
-    {
-        var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        entity.Send(
-            [.. Enumerable.Range(0, count).Select(index => new QueueMessage("", "", properties(index), default))],
-            error => _ = error is null ? sent.TrySetResult() : sent.TrySetException(error));
-        return sent.Task;
-    }
-
-    /// <summary>Stops an entity's host, as a change of its leader does.</summary>
-    private static Task ReloadAsync(AzureCluster cluster, string queue)
-    {
-        var host = cluster.Amqp.QueuesOf().Hosts.All.Single(one => one.Queue.Name == BusEntity.NameOf(queue));
-        host.Stop("the test has replaced it");
-        return host.Closed;
     }
 }

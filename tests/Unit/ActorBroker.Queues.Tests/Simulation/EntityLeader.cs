@@ -1,31 +1,24 @@
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Bus;
-using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
-using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Queues.Tests.Simulation;
 
 /// <summary>One leader of a Service Bus entity, whose writes to the log and to the share state each take two steps.</summary>
 internal sealed class EntityLeader
 {
-    private readonly List<(long AtMs, QueueMessage Message)> log;
-    private readonly SimulatedStore shared;
+    private readonly EntityDisk disk;
     private readonly Queue<(Action<BusAdmission> Plan, Action? Done)> pending = [];
     private readonly List<Action> awaitingProgress = [];
     private List<Action>? appended;
     private (ShareProgressState Change, List<Action> Done, bool IsWritten)? progress;
-    private int position;
 
-    public EntityLeader(
-        List<(long AtMs, QueueMessage Message)> log, int logStart, SimulatedStore shared, BusEntity settings, BusLimits limits,
-        IBusOutput output, Random random, long nowMs)
+    public EntityLeader(EntityDisk disk, int maxLocks, IBusOutput output, Random random, long nowMs)
     {
-        (this.log, this.shared, position) = (log, shared, logStart);
-        var stored = shared.Read();
-        Store = new(settings, stored.StartOffset, new(stored.Ranges, log.Count), limits, nowMs);
-        Core = new(Store, output, limits.MaxLocks, random);
-        ApplyLog();
+        this.disk = disk;
+        Store = disk.Open(nowMs);
+        Store.Reservation.ReservesAhead = random.Next(2) == 0;
+        Core = new(Store, output, maxLocks, random);
     }
 
     public BusStore Store { get; }
@@ -36,9 +29,9 @@ internal sealed class EntityLeader
 
     public bool IsSettled => !IsWriting && progress is null && !Store.Progress.HasChanges && awaitingProgress.Count == 0;
 
-    public IEnumerable<BusEntry> Entries => Enum.GetValues<Subqueue>().SelectMany(part => Store.Index.From(part, 0));
+    public IEnumerable<BusEntry> Entries => Store.Index.InLogOrder();
 
-    public QueueMessage Read(BusEntry entry) => log[(int)entry.Offset].Message;
+    public QueueMessage Read(BusEntry entry) => disk.Read(entry);
 
     public void Write(Action<BusAdmission> plan, Action? done = null)
     {
@@ -51,8 +44,8 @@ internal sealed class EntityLeader
     {
         BusMove[] moves = [.. Store.Moves];
         Store.Moves.Clear();
-        pending.Enqueue(
-            (batch => batch.Records.AddRange([sent with { Origin = id }, .. moves.SelectMany(move => BusRecords.Of(move, Read))]), done));
+        pending.Enqueue((batch => batch.Records.AddRange(
+            [sent with { Origin = id }, .. moves.SelectMany(move => BusRecords.Of(move, Read, batch.NowMs))]), done));
     }
 
     public void WhenStored(Action action) => Write(static _ => { }, () => awaitingProgress.Add(action));
@@ -65,7 +58,7 @@ internal sealed class EntityLeader
             pending.Enqueue((batch => batch.Records.Add(BusRecords.Finish(finished)), null));
         }
 
-        Store.Moves.ForEach(move => pending.Enqueue((batch => batch.Records.AddRange(BusRecords.Of(move, Read)), null)));
+        Store.Moves.ForEach(move => pending.Enqueue((batch => batch.Records.AddRange(BusRecords.Of(move, Read, batch.NowMs)), null)));
         Store.Moves.Clear();
         Store.Ledger.Unstored.Clear();
     }
@@ -76,7 +69,7 @@ internal sealed class EntityLeader
         TakeMoves();
         if (appended is { } done)
         {
-            ApplyLog();
+            disk.ApplyTail(Store);
             appended = null;
             done.ForEach(static action => action());
         }
@@ -89,7 +82,7 @@ internal sealed class EntityLeader
                 waiters.AddRange(write.Done is null ? [] : [write.Done]);
             }
 
-            log.AddRange(batch.Records.Select(record => (nowMs, record)));
+            disk.Log.AddRange(batch.Records.Select(record => (nowMs, record)));
             appended = waiters;
         }
     }
@@ -104,7 +97,7 @@ internal sealed class EntityLeader
                 awaitingProgress.Clear();
                 break;
             case (var change, var done, false):
-                shared.Write(change);
+                disk.Write(change);
                 progress = (change, done, true);
                 break;
             case var (_, done, _):
@@ -112,14 +105,6 @@ internal sealed class EntityLeader
                 progress = null;
                 done.ForEach(static action => action());
                 break;
-        }
-    }
-
-    private void ApplyLog()
-    {
-        for (; position < log.Count; position++)
-        {
-            Store.Apply(position, log[position].AtMs, log[position].Message);
         }
     }
 }

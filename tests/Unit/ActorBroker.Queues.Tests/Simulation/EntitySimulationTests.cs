@@ -14,4 +14,14 @@ public sealed class EntitySimulationTests
             Assert.True(error is null, $"Seed {seed}: {error}");
         }
     }
+
+    [Fact]
+    public void Each_subscription_gets_every_message_in_order_while_its_siblings_stall()
+    {
+        for (var seed = 1; seed <= 100; seed++)
+        {
+            var error = Record.Exception(() => new TopicWorld(seed).Run(steps: 300));
+            Assert.True(error is null, $"Seed {seed}: {error}");
+        }
+    }
 }

@@ -13,9 +13,10 @@ internal sealed class EntityWorld : IBusOutput
 
     private readonly Random random;
     private readonly BusEntity settings;
-    private readonly BusLimits limits;
-    private readonly List<(long AtMs, QueueMessage Message)> log = [];
-    private readonly SimulatedStore shared = new();
+    private readonly int maxLocks;
+    private readonly int maxStoredGaps;
+    private readonly EntityDisk disk;
+    private readonly HashSet<long> handedOut = [];
     private readonly Dictionary<string, Promise> promises = [];
     private readonly List<(QueueMessage Message, bool IsConfirmed)> sends = [];
     private readonly List<(Guid Id, string Settled)> transactions = [];
@@ -28,7 +29,10 @@ internal sealed class EntityWorld : IBusOutput
     private readonly Dictionary<string, List<string?>> states = [];
 
     private EntityLeader leader;
-    private int logStart;
+
+    /// <summary>The entries that the leader would have found by reading the whole log.</summary>
+    private List<BusEntry> inherited = [];
+
     private int term;
     private int lastId;
     private long nowMs = 1_000_000;
@@ -45,7 +49,9 @@ internal sealed class EntityWorld : IBusOutput
             DeadLettersOnExpiry = true,
             TtlMs = random.Next(4) == 0 ? 20_000 : null,
         };
-        limits = new(MaxIds: 10_000, MaxLocks: random.Next(4) == 0 ? 5 : 1000, MaxStoredGaps: random.Next(2) == 0 ? random.Next(3) : 1000);
+        maxLocks = random.Next(4) == 0 ? 5 : 1000;
+        maxStoredGaps = random.Next(2) == 0 ? random.Next(3) : 1000;
+        disk = new(settings, maxStoredGaps) { IsUpgraded = random.Next(4) > 0 };
         leader = TakeOver();
     }
 
@@ -65,22 +71,26 @@ internal sealed class EntityWorld : IBusOutput
         }
 
         Settle();
-        var before = Snapshot();
+        var before = Snapshot(Store);
         FailOver();
-        Assert.Equal(before, Snapshot());
+        disk.Load(Store);
+        Assert.Equal(before, Snapshot(Store));
         Drain();
+        Store.Pages.Close();
+        Assert.Equal(0, disk.Pages.TotalBytes);
     }
 
     int IBusOutput.Deliver(BusConsumer consumer, BusEntry entry)
     {
         if (entry.Session is { } session)
         {
-            Assert.Same(owners[session.Id], consumer);
+            Assert.Same(owners[leader.Read(entry).Properties.GroupId!], consumer);
             Assert.DoesNotContain(leader.Entries, other =>
-                other.Session == session && other is { State: BusState.Active, Lock: null } && other.Sequence < entry.Sequence
-                    && other != entry);
+                other.Session == session && other is { State: BusState.Active, Lock: null } && other.Sequence < entry.Sequence);
         }
 
+        Assert.DoesNotContain(inherited, other => entry.IsActiveInMain && other.IsActiveInMain && other.Sequence < entry.Sequence
+            && other.Offset >= Store.Ledger.BacklogPosition && other.Offset < Store.Ledger.TailStart);
         Assert.Equal((consumer.Part, BusState.Active), (entry.Part, entry.State));
         Assert.True(entry.Part != Subqueue.Main || entry.DueMs > nowMs, "an expired message was delivered");
         Assert.False(
@@ -93,8 +103,11 @@ internal sealed class EntityWorld : IBusOutput
         if (consumer.Session is { } session)
         {
             Assert.True(owners.TryAdd(session.Id, consumer), $"session {session.Id} has two owners");
-            var state = session.State is { } entry ? Encoding.UTF8.GetString(leader.Read(entry).Body.Span) : null;
-            Assert.Contains(state, states.GetValueOrDefault(session.Id, [null]));
+            var state = Store.StateOf(session.Number) is { } entry ? Encoding.UTF8.GetString(leader.Read(entry).Body.Span) : null;
+            if (state is not null || Store.Ledger.IsLoaded)
+            {
+                Assert.Contains(state, states.GetValueOrDefault(session.Id, [null]));
+            }
         }
     }
 
@@ -104,7 +117,7 @@ internal sealed class EntityWorld : IBusOutput
 
     private Guid NextId() => new(++lastId, 0, 0, new byte[8]);
 
-    private EntityLeader TakeOver() => new(log, logStart, shared, settings, limits, this, random, nowMs);
+    private EntityLeader TakeOver() => new(disk, maxLocks, this, random, nowMs);
 
     private void Advance()
     {
@@ -116,10 +129,13 @@ internal sealed class EntityWorld : IBusOutput
     private void Step()
     {
         var consumer = consumers.ElementAtOrDefault(random.Next(4));
-        switch (random.Next(100))
+        switch (random.Next(116))
         {
-            case < 14:
+            case < 14 when Store.KnowsIds:
                 Send();
+                break;
+            case < 14 or >= 100:
+                disk.Load(Store, random.Next(5), random.Next(60));
                 break;
             case < 32:
                 leader.StepLog(random.Next(1, 6), nowMs);
@@ -156,6 +172,13 @@ internal sealed class EntityWorld : IBusOutput
             case < 98:
                 FailOver();
                 break;
+            case 98 when !disk.IsUpgraded && random.Next(4) == 0:
+                disk.IsUpgraded = true;
+                Store.Progress.EnableCheckpoints();
+                break;
+            case 99 when !leader.IsWriting && random.Next(2) == 0:
+                ForgetIds();
+                break;
         }
     }
 
@@ -172,7 +195,7 @@ internal sealed class EntityWorld : IBusOutput
         {
             var properties = new MessageProperties
             {
-                MessageId = $"m{sends.Count}",
+                MessageId = $"m{promises.Count}",
                 GroupId = settings.RequiresSession && random.Next(20) > 0 ? $"s{random.Next(4)}" : null,
                 ScheduledMs = random.Next(6) == 0 ? nowMs + random.Next(8000) : null,
             };
@@ -182,6 +205,15 @@ internal sealed class EntityWorld : IBusOutput
 
         var message = sends[index].IsConfirmed ? sends[index].Message with { Origin = NextId() } : sends[index].Message;
         leader.Write(batch => batch.Add([message]), () => (sends[index], promises[NameOf(message)].IsAccepted) = ((message, true), true));
+    }
+
+    /// <summary>Lets the windows of the ids pass, so that the cleaner can work. Clients repeat nothing that is older.</summary>
+    private void ForgetIds()
+    {
+        sends.Clear();
+        transactions.Clear();
+        Store.Forget(nowMs + (2 * settings.DuplicateWindowMs));
+        Store.RefreshCheckpoint();
     }
 
     private void Subscribe()
@@ -207,6 +239,7 @@ internal sealed class EntityWorld : IBusOutput
         Assert.DoesNotContain(locks, held => held.Name == name && held.Term == term && IsValid(held));
         Assert.True(entry.DeliveryCount >= promise.Deliveries, $"the delivery count of {name} has fallen");
         Assert.True(entry.Part != Subqueue.Main || entry.State == BusState.Deferred || entry.DeliveryCount < settings.MaxDeliveryCount);
+        Assert.True(handedOut.Add(entry.Offset) || entry.IsRedelivered, $"{name} is not flagged as redelivered");
         CheckPlace(entry, promise);
         locks.FindAll(held => held.Name == name).ForEach(held => held.IsOver = true);
         if (entry.Lock is { } granted)
@@ -303,7 +336,7 @@ internal sealed class EntityWorld : IBusOutput
     {
         var owner = Core.Find(consumer) is { Session: not null } found && found.UntilMs > nowMs ? found : null;
         if (leader.Entries.FirstOrDefault(one => one is { State: BusState.Deferred, IsFree: true }
-            && one.Session == owner?.Session) is { } entry
+            && one.Session == owner?.Session?.Number) is { } entry
             && Core.MayHandOut(entry))
         {
             Core.HandOut(entry, owner, finishes: false, nowMs, handed => OnHandedOut(handed, owner));
@@ -332,14 +365,17 @@ internal sealed class EntityWorld : IBusOutput
         }
 
         Store.TrimExcess();
-        logStart = (int)Math.Max(logStart, Math.Min(shared.Start, Store.RetainedOffset));
+        disk.Free(Store, random);
     }
 
     private void FailOver()
     {
         consumers.ToList().ForEach(Forget);
+        Store.Pages.Close();
         (leader, term) = (TakeOver(), term + 1);
-        var entries = leader.Entries.Where(static entry => entry.IsMessage).ToLookup(entry => NameOf(leader.Read(entry)));
+        var loaded = LoadBothWays();
+        inherited = [.. loaded.Index.InLogOrder()];
+        var entries = inherited.Where(static entry => entry.IsMessage).ToLookup(entry => NameOf(leader.Read(entry)));
         foreach (var (name, promise) in promises)
         {
             Assert.True(entries[name].Count() <= (promise.IsCompleted ? 0 : 1), $"{name} has returned, or is stored twice");
@@ -347,21 +383,36 @@ internal sealed class EntityWorld : IBusOutput
             entries[name].ToList().ForEach(entry => CheckPlace(entry, promise));
         }
 
-        var outgoing = Store.Index.Outgoing.Select(entry => NameOf(leader.Read(entry))).ToHashSet();
+        var outgoing = inherited.Where(static one => one.State == BusState.Outgoing).Select(entry => NameOf(leader.Read(entry))).ToHashSet();
         foreach (var (id, settled) in transactions)
         {
-            Assert.Equal(outgoing.Contains($"{id}"), Store.FindOrigin(id) is not null);
+            Assert.Equal(outgoing.Contains($"{id}"), loaded.FindOrigin(id) is not null);
             Assert.True(outgoing.Contains($"{id}") != entries.Contains(settled), $"the transaction on {settled} is not atomic");
         }
 
+        loaded.Pages.Close();
         transactions.RemoveAll(one => !outgoing.Contains($"{one.Id}"));
-        var finished = shared.Read().Ranges.Where(static range => range.IsFinished).ToList();
+        var finished = disk.Shared.Read().Ranges.Where(static range => range.IsFinished).ToList();
         var gaps = finished.Count(range => !finished.Exists(other => other.Last + 1 == range.First));
-        Assert.True(gaps <= limits.MaxStoredGaps + term + 1, $"the share state has {gaps} gaps");
+        Assert.True(gaps <= maxStoredGaps + term + 1, $"the share state has {gaps} gaps");
+    }
+
+    /// <summary>Checks that reading the tail first gives what reading in order gives, and that early totals are right.</summary>
+    private BusStore LoadBothWays()
+    {
+        var inOrder = disk.Open(nowMs, usesCheckpoint: false);
+        var tailFirst = disk.Open(nowMs);
+        disk.Load(tailFirst);
+        Assert.Equal(Snapshot(inOrder), Snapshot(tailFirst));
+        Assert.Equal(inOrder.Totals.ToArray(), (Store.KnowsTotals ? Store : tailFirst).Totals.ToArray());
+        Assert.Equal(inOrder.Sessions.Count, tailFirst.Sessions.Count);
+        inOrder.Pages.Close();
+        return tailFirst;
     }
 
     private void Settle()
     {
+        disk.Load(Store);
         for (var round = 0; round < 4 || !leader.IsSettled; round++)
         {
             Assert.True(round < 10_000, "the entity does not settle");
@@ -374,9 +425,11 @@ internal sealed class EntityWorld : IBusOutput
         }
     }
 
-    private List<string> Snapshot() =>
-        [.. leader.Entries.Select(
-            one => $"{one.Sequence} {one.Offset} {one.Part} {one.State} {one.DeliveryCount} {one.DueMs} {one.Session?.Id}")];
+    private static List<string> Snapshot(BusStore store) =>
+    [
+        .. store.Index.InLogOrder().Select(one =>
+            $"{one.Sequence} {one.Offset} {one.Part} {one.State} {one.DeliveryCount} {one.DueMs} {store.Sessions.Names.IdOf(one.Lane)}"),
+    ];
 
     /// <summary>Everything that was accepted can be received, and then its space is freed.</summary>
     private void Drain()
@@ -398,7 +451,7 @@ internal sealed class EntityWorld : IBusOutput
 
         leader.Entries.ToList().ForEach(Store.Finish);
         Settle();
-        Assert.Equal((log.Count, 0, 0L, 0), (shared.Start, Store.Ledger.Count, Store.Index.Bytes, Store.Index.MovingCount));
+        Assert.Equal((disk.Log.Count, 0L, 0L, 0), (disk.Shared.Start, Store.Ledger.Count, Store.Totals.Bytes, Store.Index.MovingCount));
     }
 
     private sealed class Promise
