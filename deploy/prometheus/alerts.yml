@@ -188,6 +188,12 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "Transient queues will soon spill to disk: consume them, or raise queues.max-transient-memory" }
 
+      - alert: TransientQueuesWillBlock
+        expr: actorbroker_queues_transient_disk_bytes / actorbroker_queues_transient_disk_limit_bytes > 0.8
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "Transient queues will soon block publishers: consume them, or raise queues.max-transient-disk" }
+
       - alert: MqttDropsMessages
         expr: >-
           sum by (job, reason) (increase(actorbroker_mqtt_dropped_total{reason=~"unconfirmed|queue_full|retention|retained_full|invalid_key"}[10m])) > 0

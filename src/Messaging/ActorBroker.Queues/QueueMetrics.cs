@@ -49,6 +49,7 @@ internal sealed class QueueMetrics(QueueService service)
         Gauge("transient.bytes", () => service.Shared.Transients.MemoryBytes, "Memory used by the messages of transient queues");
         Gauge("transient.disk.bytes", () => service.Shared.Transients.DiskBytes, "Disk space used by the messages of transient queues");
         Gauge("index.bytes", () => service.Shared.Pages.TotalBytes, "Size of the indexes of Service Bus entities, in memory and on disk");
+        Gauge("transient.disk.limit.bytes", () => service.Shared.Options.MaxTransientDiskBytes, "The value of queues.max-transient-disk");
         Gauge("transient.limit.bytes", () => service.Shared.Options.MaxTransientBytes, "The value of queues.max-transient-memory");
 
         QueueGauge("ready", static stats => stats.Ready, "Messages that wait for a consumer, by queue");

@@ -85,6 +85,10 @@ CASES = {
         {f'actorbroker_queues_transient_bytes{{{NODE}}}': "90x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"},
         {f'actorbroker_queues_transient_bytes{{{NODE}}}': "70x60", f'actorbroker_queues_transient_limit_bytes{{{NODE}}}': "100x60"},
         "node"),
+    "TransientQueuesWillBlock": (
+        {f'actorbroker_queues_transient_disk_bytes{{{NODE}}}': "9x60", f'actorbroker_queues_transient_disk_limit_bytes{{{NODE}}}': "10x60"},
+        {f'actorbroker_queues_transient_disk_bytes{{{NODE}}}': "0x60", f'actorbroker_queues_transient_disk_limit_bytes{{{NODE}}}': "0x60"},
+        "node"),
     "MqttDropsMessages": (
         {f'actorbroker_mqtt_dropped_total{{{NODE},reason="queue_full"}}': "0+1x60"},
         {f'actorbroker_mqtt_dropped_total{{{NODE},reason="expired"}}': "0+1x60"}, "reason"),
