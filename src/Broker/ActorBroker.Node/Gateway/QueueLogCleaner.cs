@@ -15,8 +15,8 @@ namespace ActorBroker.Node.Gateway;
 /// <summary>Removes finished messages from this node's replicas of queues. Leaders and followers read the same stored progress.</summary>
 internal sealed class QueueLogCleaner(Broker broker, ShareStates states, StorageMetrics metrics, ILogger logger) : IQueueCleaner
 {
-    /// <summary>Every this many calls, all partitions are searched for closed segments. Between them, only growing logs are read.</summary>
-    private const int CallsInSearch = 5;
+    /// <summary>Every this many calls, the progress of all logs with closed segments is read. Otherwise only that of growing ones.</summary>
+    private const int CallsInRound = 5;
 
     private readonly BandwidthLimit bandwidth =
         new(() => broker.Options.Storage.Cleaner.MaxBytesPerSecond is > 0 and var rate ? rate : double.PositiveInfinity);
@@ -27,11 +27,12 @@ internal sealed class QueueLogCleaner(Broker broker, ShareStates states, Storage
     public async Task CleanAsync(Func<string, FinishedRecordsReader?> readerOf, CancellationToken cancellation)
     {
         calls++;
-        if (calls % CallsInSearch == 0 && broker.Options.Storage.Cleaner.Enabled)
+        if (broker.Options.Storage.Cleaner.Enabled)
         {
+            var known = calls % CallsInRound == 0 ? [] : checkedEnds;
             checkedEnds = broker.Partitions.All
                 .Where(static one => one.Id.Partition == 0 && one.Log?.View.Content.Segments.Length > 1 && one.MirrorLink is null)
-                .ToDictionary(static one => one, static _ => Offset.Unknown);
+                .ToDictionary(static one => one, one => known.GetValueOrDefault(one, Offset.Unknown));
         }
 
         foreach (var (partition, _) in checkedEnds.Where(static one => one.Key.LogEndOffset != one.Value).ToList())
