@@ -106,6 +106,8 @@ public sealed partial class Broker
     /// <summary>Milliseconds since 1970.</summary>
     public long WallClockMs() => policyTime.GetUtcNow().ToUnixTimeMilliseconds();
 
+    internal TimeProvider Waits => time;
+
     /// <summary>The partition, when this node leads and serves it.</summary>
     /// <param name="clientEpoch">The leader epoch that the client knows; unknown: not checked (KIP-320).</param>
     /// <param name="partition">Also given when there is an error but a replica is here.</param>

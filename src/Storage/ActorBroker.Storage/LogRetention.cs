@@ -126,7 +126,8 @@ internal sealed class LogRetention(
             var isTooMuch = excess - segment.Size >= 0 && excess > 0;
             var isStale = isLocal && config.RetentionMs >= 0 && nowMs - segment.LastWriteMs > config.RetentionMs;
             var isHeld = end.Value > config.HeldFrom;
-            if (!isBelowStart && !(deletes && (isTooMuch || isStale || (!isHeld && IsExpired(segment, config, nowMs)))))
+            var mayDelete = deletes && end.Value <= config.RequiredFrom;
+            if (!isBelowStart && !(mayDelete && (isTooMuch || isStale || (!isHeld && IsExpired(segment, config, nowMs)))))
             {
                 break;
             }

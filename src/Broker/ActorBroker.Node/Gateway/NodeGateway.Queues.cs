@@ -4,7 +4,7 @@ using ActorBroker.Replicas.Partitions;
 
 namespace ActorBroker.Node.Gateway;
 
-internal sealed partial class NodeGateway : IQueueGateway, IQueueCleaner, IPeerProbe
+internal sealed partial class NodeGateway : IQueueGateway, IQueueCleaner, IPeerProbe, IRecordHolds
 {
     public bool MayBeFenced => options.Cluster.IsClustered && current()?.Broker.Cluster.MayBeReplaced != false;
 
@@ -20,6 +20,9 @@ internal sealed partial class NodeGateway : IQueueGateway, IQueueCleaner, IPeerP
 
     public Task CleanAsync(Func<string, FinishedRecordsReader?> readerOf, CancellationToken cancellation) =>
         current()?.QueueCleaner?.CleanAsync(readerOf, cancellation) ?? Task.CompletedTask;
+
+    public void Hold(IReadOnlyDictionary<(Guid TopicId, int Partition), long> offsets) =>
+        current()?.Broker.Partitions.RequiredOffsets = offsets;
 
     public bool IsTopicNameTaken(string name) => Image?.Topics.Keys.Any(topic => TopicNamesCollide(topic, name)) ?? true;
 

@@ -34,6 +34,12 @@ public sealed class LocalPartitions
     /// <summary>Gets or sets the source of <see cref="Partition.FindHeldOffset"/>. It must not block.</summary>
     internal Func<Partition, long>? RetentionHolds { get; set; }
 
+    /// <summary>Gets or sets the values of <see cref="Partition.RequiredFrom"/> that a service has reported.</summary>
+    internal IReadOnlyDictionary<(Guid TopicId, int Partition), long>? RequiredOffsets { get; set; }
+
+    /// <summary>Gets the test for a topic whose records must all stay until a service has reported its offsets.</summary>
+    internal Predicate<string>? AwaitsRequiredOffsets { get; init; }
+
     internal void Add(Partition partition)
     {
         byName[partition.Id] = partition;

@@ -67,7 +67,11 @@ internal sealed class LogUpkeep(ReplicaContext replica, ReplicaTiering tiering)
         {
             // A mirror deletes only what is below the log start offset, which follows the source.
             // In a tiered log, the copier moves it.
-            var config = replica.Log.Config with { HeldFrom = replica.Partition.FindHeldOffset() };
+            var config = replica.Log.Config with
+            {
+                HeldFrom = replica.Partition.FindHeldOffset(),
+                RequiredFrom = replica.Partition.RequiredFrom,
+            };
             replica.Log.ApplyRetention(
                 replica.Partition.MirrorLink is null && !tiering.HasCopies ? config : config with { RetentionMs = -1, RetentionBytes = -1 },
                 replica.Settings.Clocks.ExpiryNowMs);
@@ -95,7 +99,7 @@ internal sealed class LogUpkeep(ReplicaContext replica, ReplicaTiering tiering)
     /// <returns>Null when there is nothing to compact.</returns>
     public CompactionJob? BeginCompaction(CompactionLimits limits, LeaderCore? leader)
     {
-        limits = limits with { KeepTombstonesFrom = KeepTombstonesFrom(leader), Below = replica.Partition.CompactionLimit };
+        limits = limits with { KeepTombstonesFrom = KeepTombstonesFrom(leader), Below = replica.Partition.CleanableEnd };
         var job = replica.Settings.Clocks.MayExpire ? replica.Log.TryBeginCompaction(limits, replica.Settings.WallClockMs()) : null;
         IsCompacting |= job is not null;
         return job;

@@ -26,6 +26,14 @@ public sealed partial class Partition
         }
     }
 
+    /// <summary>Gets the offset from which neither retention nor compaction may remove records yet.</summary>
+    internal long RequiredFrom => Host?.RequiredOffsets?.TryGetValue((TopicId.Value, Id.Partition), out var offset) == true ? offset
+        : Host?.AwaitsRequiredOffsets?.Invoke(Id.Topic) == true ? 0
+        : long.MaxValue;
+
+    /// <summary>Gets the offset below which the cleaner may work.</summary>
+    internal long CleanableEnd => Math.Min(CompactionLimit, RequiredFrom);
+
     internal void AllowCompaction(ConfirmedRecords records) => confirmed = records;
 
     /// <summary>Returns the offset from which records must not expire by age.</summary>

@@ -70,7 +70,7 @@ public sealed class CleanerActor : HandlerActor
         var most = -1.0;
         foreach (var partition in partitions.All)
         {
-            if (partition.Log is { } log && log.Compaction.IsWanted(log.Config, now, out var estimate, partition.CompactionLimit))
+            if (partition.Log is { } log && log.Compaction.IsWanted(log.Config, now, out var estimate, partition.CleanableEnd))
             {
                 var dirt = estimate.IsOverdue ? 1 + estimate.DirtyRatio : estimate.DirtyRatio;
                 (dirtiest, most) = dirt > most ? (partition, dirt) : (dirtiest, most);

@@ -142,7 +142,7 @@ internal static class CopyRules
         {
             var isOld = config.RetentionMs >= 0 && nowMs - timestampMs > config.RetentionMs && end.Value <= log.HeldFrom;
             var isExpired = isOld || (excess > 0 && excess >= bytes);
-            if (end > start && (!isExpired || end > log.HighWatermark))
+            if (end > start && (!isExpired || end > log.HighWatermark || end.Value > log.RequiredFrom))
             {
                 break;
             }

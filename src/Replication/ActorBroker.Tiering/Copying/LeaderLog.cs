@@ -36,6 +36,9 @@ internal sealed record LeaderLog(TopicIdPartition Partition, LeaderEpoch LeaderE
     /// <summary>Gets the offset from which records do not expire by age.</summary>
     public long HeldFrom { get; init; } = long.MaxValue;
 
+    /// <summary>Gets the offset from which records must expire neither by age nor by size.</summary>
+    public long RequiredFrom { get; init; } = long.MaxValue;
+
     public bool IsCopying => Config is { RemoteStorageEnable: true, RemoteLogCopyDisable: false, IsCompacted: false };
 
     public long UncopiedBytes => Uncopied.Sum(static segment => segment.NewBytes) + ActiveBytes;

@@ -60,6 +60,7 @@ internal sealed class LeaderLogReader(TieringContext context, TopicIdPartition i
             ActiveBytes = NewBytes(
                 view.ActiveSegmentBaseOffset, view.LogEndOffset, view.SizeInBytes - closed.Sum(static segment => (long)segment.Size)),
             HeldFrom = replica.FindHeldOffset(),
+            RequiredFrom = replica.RequiredFrom,
             IsMirror = replica.MirrorLink is not null,
         };
     }

@@ -53,6 +53,9 @@ public sealed record LogConfig
     /// <summary>Gets the offset from which records do not expire by age.</summary>
     internal long HeldFrom { get; init; } = long.MaxValue;
 
+    /// <summary>Gets the offset from which records must expire neither by age nor by size.</summary>
+    internal long RequiredFrom { get; init; } = long.MaxValue;
+
     /// <summary>flush.mode, a setting of ours.</summary>
     public FlushMode FlushMode { get; init; } = FlushMode.Os;
 

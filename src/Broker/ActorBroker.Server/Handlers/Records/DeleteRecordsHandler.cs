@@ -16,6 +16,9 @@ namespace ActorBroker.Server.Handlers;
 /// </summary>
 public sealed class DeleteRecordsHandler(Broker broker) : AsyncApiHandler<DeleteRecordsRequest>(DeleteRecordsRequest.MinVersion, DeleteRecordsRequest.MaxVersion)
 {
+    private static readonly TimeSpan HoldPoll = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxHoldWait = TimeSpan.FromSeconds(15);
+
     public override IReadOnlyList<Need> Needs { get; } = [Checks(AclOperation.Delete, ResourceType.Topic)];
 
     protected override async ValueTask<IApiResponse?> HandleAsync(RequestContext context, DeleteRecordsRequest request)
@@ -30,6 +33,19 @@ public sealed class DeleteRecordsHandler(Broker broker) : AsyncApiHandler<Delete
         }
 
         return response;
+    }
+
+    /// <summary>Gives MQTT time to copy its waiting messages. The wait is limited, because the deletion may have to free a disk.</summary>
+    /// <returns>The time that it has waited.</returns>
+    private async Task<TimeSpan> WaitForHoldAsync(Partition partition, long end, TimeSpan limit)
+    {
+        var waited = TimeSpan.Zero;
+        for (; partition.RequiredFrom < end && waited + HoldPoll <= limit && waited < MaxHoldWait; waited += HoldPoll)
+        {
+            await Task.Delay(HoldPoll, broker.Waits).ConfigureAwait(false);
+        }
+
+        return waited;
     }
 
     private async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> Delete(
@@ -59,7 +75,15 @@ public sealed class DeleteRecordsHandler(Broker broker) : AsyncApiHandler<Delete
 
         try
         {
-            var reply = await partition!.DeleteRecordsAsync(new Offset(asked.Offset), timeout).ConfigureAwait(false);
+            var offset = asked.Offset;
+            var end = offset == -1 ? partition!.HighWatermark.Value : offset;
+            if (partition!.RequiredFrom < end && end <= partition.HighWatermark.Value)
+            {
+                offset = end;
+                timeout -= await WaitForHoldAsync(partition, end, timeout / 2).ConfigureAwait(false);
+            }
+
+            var reply = await partition.DeleteRecordsAsync(new Offset(offset), timeout).ConfigureAwait(false);
             return new() { PartitionIndex = asked.PartitionIndex, LowWatermark = reply.LowWatermark.Value, ErrorCode = reply.Error.ToErrorCode() };
         }
         catch (TimeoutException)
