@@ -52,6 +52,9 @@ internal abstract class Flow(string name, string title, FlowRoles roles, params 
     /// <summary>Gets whether an acknowledgement promises a sync on a single node.</summary>
     public virtual bool IsSynced => roles == FlowRoles.Store;
 
+    /// <summary>Gets whether the reader gets its messages even after their records have been deleted.</summary>
+    public virtual bool OwnsMessages => roles == FlowRoles.Store;
+
     /// <summary>Gets or sets the topic's last partition, to which a writer that can choose sends.</summary>
     public int Partition { get; set; }
 

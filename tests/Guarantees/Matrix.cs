@@ -28,7 +28,8 @@ internal static class Matrix
         {
             Exemption = flow => flow is RegistryFlow ? ManagedAsOnKafka : null,
         },
-        new("retention", 1, LogEvents.OvertakeAsync, "A reader that is overtaken logs a warning, or stops. A store rejects it.")
+        new("retention", 1, LogEvents.OvertakeAsync,
+            "An overtaken reader logs a warning, or stops. MQTT has copies. A store rejects it.")
         {
             Exemption = flow => flow is RegistryFlow ? ManagedAsOnKafka : null,
         },

@@ -96,7 +96,14 @@ internal sealed class NodeParts
             directory.State.RoomChanged += () => lifecycle.Tell(BrokerLifecycleActor.RoomChanged.Instance, ActorRefs.NoSender);
         }
 
-        var partitions = new LocalPartitions();
+        // Retention can run before the MQTT service has started.
+        string[] mqttTopics = options.Mqtt.HasListener ? [.. options.Mqtt.MessageTopics()] : [];
+        var partitions = new LocalPartitions
+        {
+            AwaitsRequiredOffsets = topic => mqttTopics.Contains(topic) && cluster.Image is var image
+                && image.LevelOf(Feature.ServicesVersion) >= 1 && image.FindTopic(options.Mqtt.SessionTopic) is not null
+                && image.FindMirror(options.Mqtt.SessionTopic) is not { IsReadOnly: true },
+        };
         var settings = new ReplicaSettings(
             options.Node.Id, (image, topic) => ConfigView.TypedTopic(live, image, topic), DurationLimit.ToTimeSpan(options.Storage.RetentionCheckIntervalMs), clocks)
         {

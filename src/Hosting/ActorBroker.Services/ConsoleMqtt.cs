@@ -45,7 +45,8 @@ internal sealed class ConsoleMqtt(IServiceDirectory services) : IConsoleMqtt
         await (await OpenAsync(cancellation).ConfigureAwait(false)).DeleteRetainedAsync(caller, topic).ConfigureAwait(false);
 
     private static MqttClientRow ToRow(MqttClientInfo client) => new(
-        client.ClientId, client.Principal, client.Address, client.Node, client.Version == 5 ? "5" : "3.1.1", client.Transport,
+        client.ClientId, client.Principal, client.Address, client.Node,
+        client.Version switch { 5 => "5", 3 => "3.1", _ => "3.1.1" }, client.Transport,
         client.KeepAliveSeconds, client.ExpirySeconds == SessionTerms.Never ? null : client.ExpirySeconds, client.ConnectedMs,
         client.DisconnectedMs, client.Subscriptions, client.Queued, client.InFlight, client.WillTopic);
 

@@ -48,6 +48,7 @@ internal sealed class MqttMetrics(MqttCounters[] counters)
         Gauge("sessions.offline", () => levels.Offline, "Sessions without a connection; 0 except on the coordinator");
         Gauge("queued", () => levels.Queued,
             "Messages that wait for this node's clients, and on the coordinator for offline and shared ones");
+        Gauge("copied.bytes", () => levels.CopiedBytes, "Size of the copies of waiting messages; 0 except on the coordinator");
         Gauge("inflight", () => levels.InFlight, "Deliveries that this node's clients have not acknowledged");
         Gauge("wills.pending", () => levels.Wills, "Clients whose wills are due but not yet published");
         Gauge("coordinator", () => levels.Coordinator, "1 on the node that coordinates the sessions");
@@ -77,7 +78,8 @@ internal sealed class MqttMetrics(MqttCounters[] counters)
         levels = new(
             [.. engine.Problems], shares.Sum(static one => one.Subscriptions), engine.Retained.Count, engine.Retained.Bytes,
                 coordinator?.Sessions.Count ?? 0,
-            coordinator?.Sessions.Offline ?? 0, queued, inFlight, coordinator?.PendingWills ?? 0, coordinator?.IsReady == true ? 1 : 0);
+            coordinator?.Sessions.Offline ?? 0, queued, inFlight, coordinator?.PendingWills ?? 0, coordinator?.IsReady == true ? 1 : 0,
+            coordinator?.CopiedBytes ?? 0);
         var nowMs = engine.Context.NowMs;
         foreach (var reason in Losses.Where(reason => Dropped(reason) > losses.GetValueOrDefault(reason).Count))
         {
@@ -98,6 +100,5 @@ internal sealed class MqttMetrics(MqttCounters[] counters)
 
     private sealed record Levels(
         string[] Problems, int Subscriptions, int Retained, long RetainedBytes, int Sessions, int Offline, long Queued, long InFlight,
-            int Wills,
-        int Coordinator);
+            int Wills, int Coordinator, long CopiedBytes = 0);
 }

@@ -9,7 +9,7 @@ using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Mqtt;
 
-/// <summary>Serves MQTT 3.1.1 and 5. It runs on every broker once it has state, because any of them may lead its topics.</summary>
+/// <summary>Serves MQTT 3.1, 3.1.1 and 5. It runs on every broker once it has state, because any of them may lead its topics.</summary>
 /// <remarks>See docs/reference/mqtt.md and docs/internals/mqtt.md.</remarks>
 internal sealed class MqttService : IConnectionService, IPeerService, IInventorySource
 {
@@ -50,7 +50,8 @@ internal sealed class MqttService : IConnectionService, IPeerService, IInventory
         host.Start();
         while (!host.Failure.IsCompleted)
         {
-            adoption.Claim(topics.Select(static topic => (topic, TopicOwner.Service(Inventory.Mqtt))));
+            adoption.Claim(
+                topics.Append(context.Options.Mqtt.WaitingTopic).Select(static topic => (topic, TopicOwner.Service(Inventory.Mqtt))));
             await host.AskAsync(metrics.SampleAsync).Unwrap().ConfigureAwait(false);
             await Task.Delay(SampleInterval, context.Time, stopping).ConfigureAwait(false);
             if (context.Node.Health.IsReady

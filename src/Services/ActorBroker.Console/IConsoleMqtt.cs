@@ -38,7 +38,7 @@ internal sealed record MqttSurvey(
 
 /// <summary>An MQTT session, with its connection if it has one.</summary>
 /// <param name="Node">Null while the client is offline.</param>
-/// <param name="Protocol">3.1.1 or 5.</param>
+/// <param name="Protocol">3.1, 3.1.1 or 5.</param>
 /// <param name="Transport">mqtt, mqtts, ws or wss; null while the client is offline.</param>
 /// <param name="ExpirySeconds">How long the session outlasts its connection; null if it never expires.</param>
 /// <param name="Queued">The estimated number of messages that wait to be sent.</param>

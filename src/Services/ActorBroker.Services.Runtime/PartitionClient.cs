@@ -147,7 +147,12 @@ internal sealed class PartitionClient : IAsyncDisposable
 
     /// <inheritdoc cref="ProduceAsync(TopicPartition, byte[], CancellationToken)"/>
     /// <param name="sending">Is called before each attempt.</param>
-    public Task<int> ProduceAsync(TopicPartition partition, byte[] batch, Action? sending, CancellationToken cancellation) => AtLeaderAsync(
+    public async Task<int> ProduceAsync(TopicPartition partition, byte[] batch, Action? sending, CancellationToken cancellation) =>
+        (await AppendAsync(partition, batch, sending, cancellation).ConfigureAwait(false)).ThrottleMs;
+
+    /// <summary>Produces a batch with acks=all, and also returns the offset of its first record.</summary>
+    public Task<(long BaseOffset, int ThrottleMs)> AppendAsync(
+        TopicPartition partition, byte[] batch, Action? sending, CancellationToken cancellation) => AtLeaderAsync(
         partition,
         ConnectionPurpose.General,
         async leader =>
@@ -164,7 +169,7 @@ internal sealed class PartitionClient : IAsyncDisposable
             var result = response.Responses[0].PartitionResponses[0];
             KafkaException.ThrowIf(
                 result.ErrorCode, $"failed to write to {partition}: {result.ErrorMessage ?? result.ErrorCode.Message()}");
-            return response.ThrottleTimeMs;
+            return (result.BaseOffset, response.ThrottleTimeMs);
         },
         cancellation);
 

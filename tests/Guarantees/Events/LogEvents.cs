@@ -60,7 +60,7 @@ internal static class LogEvents
         var earlier = scene.Log.Warnings.Count;
         await scene.StepAsync("overtake", async flow =>
         {
-            var deleted = flow.Roles == FlowRoles.Store ? [] : flow.Ledger.Missing;
+            var deleted = flow.OwnsMessages ? [] : flow.Ledger.Missing;
             await scene.Site.Admin.DeleteRecordsAsync(
                 flow.Topics.ToDictionary(topic => new TopicPartition(topic, flow.Partition), _ => -1L));
             if (flow.Roles == FlowRoles.Store && await scene.Site.TrySetAsync(ConfigResource.Topic(flow.Topics[^1]), "retention.ms", "1"))

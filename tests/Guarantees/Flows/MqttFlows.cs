@@ -36,6 +36,8 @@ internal abstract class MqttFlow(string name, string title, FlowRoles roles) : F
 /// <summary>It subscribes only once, so the cluster must retain the session.</summary>
 internal sealed class MqttSessionFlow() : MqttFlow("mqtt_session", "MQTT session", FlowRoles.Reader)
 {
+    public override bool OwnsMessages => true;
+
     protected override async Task CreateAsync(CancellationToken cancellation) =>
         await (await ConnectAsync(cancellation)).SubscribeAsync($"{Name}/#", Qos, cancellation);
 
@@ -58,6 +60,8 @@ internal sealed class MqttPublisherFlow() : MqttFlow("mqtt_publisher", "MQTT pub
 /// <summary>Each message has its own MQTT topic, so that a new subscription gets all of them.</summary>
 internal sealed class MqttRetainedFlow() : MqttFlow("mqtt_retained", "Retained MQTT messages", FlowRoles.Reader)
 {
+    public override bool OwnsMessages => true;
+
     protected override async Task WriteAsync(string body, CancellationToken cancellation)
     {
         var client = await ConnectAsync(cancellation);

@@ -72,6 +72,43 @@ public sealed class StoredFormatTests
         MqttJson.Default.RetainedMarkArray, [new("mqtt", 2, "x/1", 3, 9)],
         """[{"topic":"mqtt","partition":2,"origin":"x/1","start":3,"offset":9}]""");
 
+    [Fact]
+    public void Paged_session() => Check(
+        MqttJson.Default.StoredSession,
+        new(
+            new("u", "a", 3, 0, 0) { Readable = new(["a/#"], ["a/b"]) }, null, 0, 0, false,
+            [new("a", 1, false, false, 0, null) { Until = [4] }])
+        {
+            SubscriptionPages = [1, 0],
+        },
+        """
+        {"terms":{"principal":"u","address":"a","version":3,"readable":{"allowed":["a/#"],"denied":["a/b"]}},
+        "subscriptions":[{"filter":"a","qos":1,"until":[4]}],"subscriptionPages":[1,0]}
+        """);
+
+    [Fact]
+    public void Paged_progress() => Check(
+        MqttJson.Default.StoredProgress,
+        new(SessionProgress.None, null, null, 0) { InFlightPages = [1], ReceivedPages = [2], AssignedPages = [3] },
+        """{"progress":{},"inFlightPages":[1],"receivedPages":[2],"assignedPages":[3]}""");
+
+    [Fact]
+    public void Backlog() => Check(
+        MqttJson.Default.StoredBacklog, new([new(1, 2, 9, 4, 50)], [0, 12]),
+        """{"ranges":[{"stream":1,"first":2,"end":9,"count":4,"bytes":50}],"indexed":[0,12]}""");
+
+    [Fact]
+    public void Copy()
+    {
+        Check(MqttJson.Default.MessageCopy, new(1, 2, 3, 4, 5, 6), """{"id":1,"stream":2,"first":3,"end":4,"at":5,"bytes":6}""");
+        var stream = new LogStream(1, "mqtt", 0, Guid.Empty, "x", 0);
+        var value = Convert.FromHexString("01" + "087374617475732F61" + "020102" + "0201" + "020101" + "0161" + "07053D0809");
+
+        Assert.Equal(value, MessageCopy.Encode([Will.ToMessage() with { Token = 8, Order = new(9, []) }]));
+        Assert.Equal(value, MessageCopy.Encode(MessageCopy.Decode(stream, value)!));
+        Assert.Null(MessageCopy.Decode(stream, value.AsMemory(0, 6)));
+    }
+
     private static void Check<T>(JsonTypeInfo<T> type, T value, string text)
     {
         text = text.ReplaceLineEndings("");

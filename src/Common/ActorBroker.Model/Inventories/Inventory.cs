@@ -59,6 +59,7 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
                 [
                     State("mqtt.session-topic", options.Mqtt.SessionTopic) with { IsPrivileged = true },
                     State("mqtt.retained-topic", options.Mqtt.RetainedTopic) with { IsPrivileged = true },
+                    State("mqtt.session-topic", options.Mqtt.WaitingTopic) with { IsPrivileged = true },
                     .. InventoryResource.Topics(Reads, options.Mqtt.HasListener ? options.Mqtt.MessageTopics() : []),
                 ]),
         ]);

@@ -1,6 +1,6 @@
 namespace ActorBroker.Model.Options;
 
-/// <summary>MQTT 3.1.1 and 5, for devices. It is off until a listener is set. Use the same rules and limits on every broker.</summary>
+/// <summary>MQTT, for devices. It is off until a listener is set. Use the same rules and limits on every broker.</summary>
 internal sealed record MqttOptions
 {
     /// <summary>The host:port for MQTT without TLS. The usual port is 1883.</summary>
@@ -49,6 +49,13 @@ internal sealed record MqttOptions
     [NodeSetting("partitions", Min = 1, Max = 1000)]
     public int Partitions { get; init; } = 1;
 
+    /// <summary>
+    /// Whether a client's messages keep their order across partitions and Kafka topics. A message then waits until the client's earlier
+    /// messages in other partitions are stored.
+    /// </summary>
+    [NodeSetting("publisher-order")]
+    public bool KeepsPublisherOrder { get; init; } = true;
+
     /// <summary>The number of replicas of each topic that the service creates. A smaller cluster uses all its brokers.</summary>
     [NodeSetting("replication-factor", Min = 1)]
     public short ReplicationFactor { get; init; } = 3;
@@ -83,10 +90,14 @@ internal sealed record MqttOptions
 
     /// <summary>
     /// The maximum number of messages that wait for an offline or slow session, or for a shared subscription. Newer ones are dropped and
-    /// counted. They wait in their Kafka topic, use no memory, and are subject to its retention.
+    /// counted. They wait on disk, whatever the retention of their Kafka topic is.
     /// </summary>
     [NodeSetting("max-queued-messages", Min = 1)]
     public int MaxQueuedMessages { get; init; } = 10_000_000;
+
+    /// <summary>The maximum total size of the messages that wait for one session or shared subscription.</summary>
+    [NodeSetting("max-queued-size", Min = 1024)]
+    public long MaxQueuedBytes { get; init; } = 1L << 30;
 
     /// <summary>The maximum number of retained messages. At the limit, a retained publish to another topic is rejected.</summary>
     [NodeSetting("max-retained-messages", Min = 1)]
@@ -123,6 +134,9 @@ internal sealed record MqttOptions
     /// <summary>How long a connection or a publish is retried while its partition has no leader. The client is then disconnected.</summary>
     [NodeSetting("request-timeout", Min = 1000, Max = 3_600_000)]
     public int RequestTimeoutMs { get; init; } = 30_000;
+
+    /// <summary>Gets the topic that stores the copies of waiting messages.</summary>
+    public string WaitingTopic => $"{SessionTopic}-waiting";
 
     public bool HasListener => (Listener ?? TlsListener ?? WebSocketListener ?? WebSocketTlsListener) is not null;
 

@@ -25,8 +25,6 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
 
     public bool HasDue => timers.Count > 0 && timers.Min.DueMs <= parts.Context.ExpiryNowMs;
 
-    private StateChanges Changes => parts.Writer.Changes;
-
     public CoordinatedSession? Find(string clientId) => sessions.GetValueOrDefault(clientId);
 
     public List<CoordinatedSession> HeldBy(int node, long run) => [.. held.GetValueOrDefault((node, run)) ?? []];
@@ -41,26 +39,11 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
                 continue;
             }
 
-            var session = new CoordinatedSession(key[StateKeys.Session.Length..], definition);
-            var progressKey = StateKeys.Progress + session.ClientId;
-            if (StateChanges.Decode(
-                context, topic, progressKey, stored.GetValueOrDefault(progressKey), json.StoredProgress, static one =>
-                    one.Progress is not null)
-                is { } progress)
-            {
-                (session.HasProgressRecord, session.Assignments) = (true, progress.Assignments);
-                Array.ForEach(progress.Backlog ?? [], session.Backlog.Add);
-                session.Assigned.AddRange(progress.Assigned ?? []);
-                session.Adopt(progress.Progress);
-            }
-
-            Track(sessions[session.ClientId] = session, definition);
-            Array.ForEach(definition.Subscriptions ?? [], subscription => index.Add(session, subscription, LoadGroup));
+            var session = new CoordinatedSession(parts, key[StateKeys.Session.Length..], definition);
+            session.Load(stored);
+            Track(sessions[session.ClientId] = session, session.Stored);
+            index.Add(session, session.Stored.Subscriptions ?? [], stored);
         }
-
-        StoredSharedGroup? LoadGroup(string filter) =>
-            StateChanges.Decode(
-                context, topic, filter, stored.GetValueOrDefault(StateKeys.Group + filter), json.StoredSharedGroup, static _ => true);
 
         static bool IsValid(StoredSession session) => session.Terms?.Principal is not null
             && Array.TrueForAll(
@@ -72,8 +55,9 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
     {
         var previous = Find(clientId);
         var stored = new StoredSession(terms, holder, connectedMs, 0, previous is not null, previous?.Stored.Subscriptions);
-        var session = previous ?? (sessions[clientId] = new(clientId, stored));
+        var session = previous ?? (sessions[clientId] = new(parts, clientId, stored));
         Save(session, stored);
+        session.SaveDrops(parts);
         ScheduleGroups(session);
         return session;
     }
@@ -84,7 +68,7 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
         {
             var shared = session.Assigned.Count + session.SharedInFlight;
             session.Adopt(progress);
-            session.SaveProgress(Changes);
+            session.SaveProgress();
             if (session.Assigned.Count + session.SharedInFlight < shared)
             {
                 ScheduleGroups(session);
@@ -98,7 +82,7 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
                 index.Remove(session, removed);
             }
 
-            Array.ForEach(subscriptions, subscription => index.Add(session, subscription));
+            index.Add(session, subscriptions);
             Save(session, session.Stored with { Subscriptions = subscriptions });
         }
     }
@@ -116,13 +100,13 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
             Return(session.Assigned.Select(static one => ((string?)one.Subscription.Filter, one.At)));
             (session.Assignments, session.Progress) = (0, session.Progress with { LastAssignment = 0 });
             session.Assigned.Clear();
-            session.SaveProgress(Changes);
+            session.SaveProgress();
         }
 
         Track(session, session.Stored with { Terms = terms, Holder = null, DisconnectedMs = parts.Context.NowMs });
         if (!Expire(session))
         {
-            session.SaveDefinition(Changes);
+            session.SaveDefinition();
         }
     }
 
@@ -146,11 +130,7 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
         session.IsEnded = true;
         Track(session, session.Stored);
         sessions.Remove(session.ClientId);
-        Changes.Delete(StateKeys.Session + session.ClientId);
-        if (session.HasProgressRecord)
-        {
-            Changes.Delete(StateKeys.Progress + session.ClientId);
-        }
+        session.DeleteRecords();
     }
 
     /// <summary>Publishes a session's will, or ends the session, if its time has come. Returns whether it has.</summary>
@@ -166,6 +146,7 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
 
         if (ExpiryOf(stored) <= nowMs)
         {
+            parts.Context.Counters.ExpiredSessions += stored.Terms.ExpirySeconds > 0 ? 1 : 0;
             End(session);
         }
         else
@@ -205,14 +186,14 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
             }
 
             same.ToList().ForEach(group.Return);
-            group.Save();
+            group.SaveProgress();
         }
     }
 
     private void Save(CoordinatedSession session, StoredSession stored)
     {
         Track(session, stored);
-        session.SaveDefinition(Changes);
+        session.SaveDefinition();
     }
 
     /// <summary>Replaces a session's definition in memory, and files the session under its holder or its timer.</summary>

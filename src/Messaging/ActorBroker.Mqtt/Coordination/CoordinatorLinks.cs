@@ -16,6 +16,8 @@ internal sealed class NodeLink(INodeChannel channel, NodeHello hello)
 
     public long HeardMs { get; set; }
 
+    public WaitingReport? Waiting { get; set; }
+
     public bool IsClosed { get; private set; }
 
     /// <summary>Gets or sets whether the hello is processed, so that new assignments follow the repeated ones.</summary>
@@ -61,8 +63,9 @@ internal sealed class CoordinatorLinks(EngineContext context, IMqttCluster clust
             ? link
             : null;
 
-    /// <summary>Returns whether a node is connected, or may be about to reconnect.</summary>
-    public bool MayRespond(int node) => links.GetValueOrDefault(node) is { IsClosed: false } || AbsentMs(node) < ReconnectMs;
+    /// <summary>Returns whether a node is connected, or is not fenced and may be about to reconnect.</summary>
+    public bool MayRespond(int node) =>
+        links.GetValueOrDefault(node) is { IsClosed: false } || (AbsentMs(node) < ReconnectMs && cluster.LiveNodes.Contains(node));
 
     public bool IsLost(int node, long run) => links.GetValueOrDefault(node) is { IsClosed: false } link
         ? link.Run != run

@@ -79,7 +79,7 @@ internal sealed class SessionClaims(CoordinatorParts parts, ClusterSessions sess
         if (session?.Holder == holder)
         {
             // Only a write shows that this is still the coordinator.
-            session.SaveDefinition(Writer.Changes);
+            session.SaveDefinition();
             Grant(link, session);
         }
         else if (FindObstacle(session?.Stored, claim, connectedMs) is var (code, reason))
@@ -240,13 +240,12 @@ internal sealed class SessionClaims(CoordinatorParts parts, ClusterSessions sess
         {
             if (!isSent)
             {
-                var (connection, backlog) = (stored.Holder!.Connection, session.Backlog);
+                var connection = stored.Holder!.Connection;
+                var (backlog, ends) = stored.IsResumed ? index.HandOver(session) : default;
                 isSent = true;
                 link.Channel.Send(session.Holder != stored.Holder
                     ? new ClaimRefused(connection, (byte)ReasonCode.ServerBusy, TakenOver)
-                    : new SessionClaimed(
-                        connection, stored.IsResumed, stored.Subscriptions, progress, backlog.IsEmpty ? null : [.. backlog.Ranges],
-                        stored.IsResumed ? index.EndsOf(session) : null));
+                    : new SessionClaimed(connection, stored.IsResumed, stored.Subscriptions, progress, backlog, ends));
             }
         }
     }

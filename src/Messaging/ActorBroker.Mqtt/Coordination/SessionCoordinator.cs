@@ -18,6 +18,7 @@ internal sealed class SessionCoordinator
     private readonly WillPublisher wills;
     private readonly SessionClaims claims;
     private readonly StreamMarks marks;
+    private readonly MessageKeeper keeper;
 
     /// <summary>The requests that wait for the coordinator to be ready; null once it is.</summary>
     private List<Action>? early = [];
@@ -31,6 +32,7 @@ internal sealed class SessionCoordinator
         Sessions = new(parts, index, wills);
         claims = new(parts, Sessions, index, wills);
         marks = new(parts);
+        keeper = new(parts, index, Sessions);
         Writer.Completing = marks.Save;
     }
 
@@ -43,9 +45,12 @@ internal sealed class SessionCoordinator
     /// <inheritdoc cref="StateWriter.Failure"/>
     public Exception? Failure => Writer.Failure;
 
+    public long CopiedBytes => parts.Copies.Bytes;
+
     public int PendingWills => wills.Count;
 
-    public IEnumerable<string> Problems => (registry?.Problems ?? []).Concat(context.UptimeMs - Writer.WritingSinceMs >= StuckMs
+    public IEnumerable<string> Problems => (registry?.Problems ?? []).Concat(keeper.Problems).Concat(
+        context.UptimeMs - Writer.WritingSinceMs >= StuckMs
         ? [$"clients cannot connect, because {context.Options.SessionTopic} accepts no writes; check its in-sync replicas"]
         : []);
 
@@ -95,7 +100,11 @@ internal sealed class SessionCoordinator
     {
         try
         {
-            index.Apply(stream, block);
+            // The tail reads no copies. The index catches up with them instead.
+            if (!block.HasGaps || index.PositionOf(stream) >= parts.Copies.EndOf(stream))
+            {
+                index.Apply(stream, block);
+            }
         }
         catch (Exception error)
         {
@@ -143,6 +152,7 @@ internal sealed class SessionCoordinator
         marks.Add(StateChanges.Decode(
             context, topic, StateKeys.Marks, stored.GetValueOrDefault(StateKeys.Marks), json.StreamMarkArray,
             static all => Array.TrueForAll(all, static mark => mark is not null))?.Where(mark => mark.Stream < streams.Length) ?? []);
+        parts.Copies.Load(stored);
         index.Follow(streams, indexed);
         Sessions.Load(stored);
         var ready = EngineContext.NewSignal();
@@ -153,10 +163,12 @@ internal sealed class SessionCoordinator
         await context.UntilAsync(() => registry.Streams is not null || Writer.IsStopped);
 
         // Otherwise, each returning session would have to search the records since the last checkpoint.
+        index.CatchUp();
         await context.UntilAsync(() => index.IsCurrent || Writer.IsStopped, CatchUpMs);
         early!.ForEach(Writer.Decide);
         early = null;
         ready.SetResult();
+        await keeper.RunAsync();
     }
 
     private long[] FindUsedOffsets(int streams)
@@ -202,6 +214,18 @@ internal sealed class SessionCoordinator
                 break;
             case UpdateSession update:
                 Decide(() => claims.Update(link, update));
+                break;
+            case WaitingReport report:
+                link.Waiting = report;
+                if (IsReady)
+                {
+                    link.Channel.Send(new CopiedOffsets(parts.Copies.StoredEnds));
+                }
+
+                break;
+            case LocateCopy request:
+                // The coordinator's own index reads copies before it is ready.
+                Writer.Decide(() => Writer.Reply(link.Channel, new CopyLocated(request.Connection, parts.Copies.Locate(request.At))));
                 break;
             case UnknownMessage unknown:
                 link.Channel.Send(new ClaimRefused(unknown.Connection, (byte)ReasonCode.ImplementationSpecificError, unknown.Reason));

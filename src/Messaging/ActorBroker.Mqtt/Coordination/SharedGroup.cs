@@ -7,13 +7,12 @@ using ActorBroker.Mqtt.Topics;
 namespace ActorBroker.Mqtt.Coordination;
 
 /// <summary>Assigns each message of one shared subscription to a connected member that has room for it.</summary>
-internal sealed class SharedGroup
+internal sealed class SharedGroup : IndexedBacklog
 {
     /// <summary>Limits the records of one decision.</summary>
     private const int MaxAssignments = 2000;
 
     private readonly CoordinatorParts parts;
-    private readonly OffsetBacklog backlog = new();
     private readonly List<StreamOffset> returned = [];
     private readonly OrderedDictionary<CoordinatedSession, MqttSubscription> members = [];
     private readonly Action wake;
@@ -21,11 +20,20 @@ internal sealed class SharedGroup
     private int turn;
     private bool isScheduled;
 
-    public SharedGroup(CoordinatorParts parts, string filter, StoredSharedGroup stored)
+    /// <param name="since">The offsets at which a new group starts.</param>
+    /// <param name="records">The session topic's records while the coordinator is loading; otherwise empty.</param>
+    public SharedGroup(CoordinatorParts parts, string filter, long[] since, Dictionary<string, byte[]> records)
     {
+        var stored = StateChanges.Decode(
+            parts.Context, parts.Context.Options.SessionTopic, filter, records.GetValueOrDefault(StateKeys.Group + filter),
+            MqttJson.Default.StoredSharedGroup, static _ => true) ?? new(since, null, null);
         (this.parts, Filter, Pattern, next, wake) = (parts, filter, TopicFilters.PatternOf(filter)!, [.. stored.Next ?? []], Schedule);
         returned.AddRange(stored.Returned ?? []);
-        Array.ForEach(stored.Backlog ?? [], backlog.Add);
+        LoadBacklog(parts.Context, records, stored.Backlog);
+        foreach (var (stream, offset) in next.Index())
+        {
+            Backlog.TrimBelow(stream, offset);
+        }
     }
 
     public string Filter { get; }
@@ -37,23 +45,23 @@ internal sealed class SharedGroup
     /// <inheritdoc cref="StoredSharedGroup.Next"/>
     public long[] Next => next;
 
-    public long Queued => backlog.Count + returned.Count;
+    public long Queued => Backlog.Count + returned.Count;
 
-    /// <summary>Returns whether the backlog has changed. QoS 0 does not wait for a member to connect.</summary>
-    public bool Add(MqttMessage message)
+    public IEnumerable<StreamOffset> Returned => returned;
+
+    protected override string BacklogKey => StateKeys.GroupBacklog + Filter;
+
+    /// <summary>Returns whether a matching message must be assigned. QoS 0 does not wait for a member to connect.</summary>
+    public bool Accepts(MqttMessage message) =>
+        !message.Position.IsBefore(next) && (message.Qos > 0 || members.Keys.Any(static member => member.Holder is not null));
+
+    public void End()
     {
-        if (message.Position.IsBefore(next) || (message.Qos == 0 && members.Keys.All(static member => member.Holder is null)))
-        {
-            return false;
-        }
-
-        parts.Store.Reader.Enqueue(backlog, message);
-        Schedule();
-        return true;
+        IsEnded = true;
+        parts.Writer.Changes.Delete(StateKeys.Group + Filter);
+        DeleteBacklog(parts.Writer.Changes);
+        parts.Context.Counters.Drop(MessageDrop.SessionEnded, Queued);
     }
-
-    /// <inheritdoc cref="OffsetBacklog.TrimBelow"/>
-    public long TrimBelow(int stream, long offset) => backlog.TrimBelow(stream, offset);
 
     /// <summary>Takes back a message that a member has not delivered.</summary>
     public void Return(StreamOffset position)
@@ -64,19 +72,19 @@ internal sealed class SharedGroup
 
     public void Schedule()
     {
-        if (!isScheduled && !(backlog.IsEmpty && returned is []))
+        if (!isScheduled && !(Backlog.IsEmpty && returned is []))
         {
             isScheduled = true;
             parts.Writer.Decide(Assign);
         }
     }
 
-    public void Save()
+    public override void SaveProgress()
     {
         if (members.Count > 0)
         {
             parts.Writer.Changes.Put(
-                StateKeys.Group + Filter, new(next, [.. backlog.Ranges], [.. returned]), MqttJson.Default.StoredSharedGroup);
+                StateKeys.Group + Filter, new(next, PrepareInlineRanges(parts), [.. returned]), MqttJson.Default.StoredSharedGroup);
         }
     }
 
@@ -95,13 +103,15 @@ internal sealed class SharedGroup
 
         foreach (var (member, assignments) in assigned)
         {
-            member.SaveProgress(parts.Writer.Changes);
+            member.SaveProgress();
+            parts.Pins.Add(member);
             parts.Writer.Reply(parts.Links.Find(member.Holder)!.Channel, new AssignMessages(member.Holder!.Connection, [.. assignments]));
         }
 
         if (count > 0)
         {
-            Save();
+            SaveDrops(parts);
+            SaveProgress();
         }
 
         if (count == MaxAssignments)
@@ -133,12 +143,13 @@ internal sealed class SharedGroup
             return first;
         }
 
-        if (parts.Store.Reader.Peek(backlog, message => TopicFilters.Matches(Pattern, message.Topic), wake)?.Position is not { } position)
+        if (parts.Store.Reader.Peek(Backlog, message => TopicFilters.Matches(Pattern, message.Topic), wake) is not { } found)
         {
             return null;
         }
 
-        backlog.Take(position);
+        var position = found.Position;
+        Backlog.Take(position, found.Size);
         Array.Resize(ref next, Math.Max(next.Length, position.Stream + 1));
         next[position.Stream] = position.Offset + 1;
         return position;
@@ -146,4 +157,9 @@ internal sealed class SharedGroup
 }
 
 /// <summary>What the parts of one coordinator share.</summary>
-internal sealed record CoordinatorParts(EngineContext Context, MessageStore Store, StateWriter Writer, CoordinatorLinks Links);
+internal sealed record CoordinatorParts(EngineContext Context, MessageStore Store, StateWriter Writer, CoordinatorLinks Links)
+{
+    public CopyDirectory Copies { get; } = new(Context, Writer);
+
+    public PinnedMessages Pins { get; } = new();
+}

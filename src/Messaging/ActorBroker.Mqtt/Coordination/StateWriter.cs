@@ -29,6 +29,9 @@ internal sealed class StateWriter(EngineContext context, IStateLog log)
     /// <summary>Gets or sets the last decision of each batch that has records.</summary>
     public Action? Completing { get; set; }
 
+    /// <summary>Gets the number of batches with records so far.</summary>
+    public long Batches { get; private set; }
+
     public void Decide(Action decision) => decisions.Enqueue(decision);
 
     /// <summary>Queues a decision that no client waits for.</summary>
@@ -78,6 +81,7 @@ internal sealed class StateWriter(EngineContext context, IStateLog log)
 
             if (Changes.Records.Count > 0)
             {
+                Batches++;
                 Completing?.Invoke();
             }
 

@@ -1,6 +1,7 @@
 using ActorBroker.Model;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.State;
 
 namespace ActorBroker.Mqtt.Coordination;
@@ -90,7 +91,7 @@ internal sealed class StreamRegistry(
             }
 
             current.Add(topic);
-            await TrimAsync(changes is [] && facts is not null ? open : []);
+            await TrimAsync(changes is [] && facts is not null && !parts.Context.IsUpgraded ? open : []);
             problems.Remove(topic);
         }
         catch (IOException error)
@@ -126,6 +127,7 @@ internal sealed class StreamRegistry(
             // A power cut, an unclean election or a mirror's truncation can move the end of a log backwards.
             var reached = Math.Max(index.PositionOf(stream.Number), parts.Store.Tail.PositionOf(stream.Number));
             reached = Math.Max(reached, Math.Max(used.ElementAtOrDefault(stream.Number), parts.Store.Tail.StartOf(stream)));
+            reached = Math.Max(reached, parts.Copies.EndOf(stream.Number));
             var kept = stream.Origin == facts.Origin ? long.MaxValue : facts.CopiedEnds.GetValueOrDefault(partition.Partition);
             var end = kept == 0 ? 0 : Math.Min(kept, await Logs.FindEndAsync(partition, isStable: false));
 
@@ -144,8 +146,22 @@ internal sealed class StreamRegistry(
 
         if (start is not null && isWanted && partition.Partition < facts.Partitions)
         {
-            changes.Add(new(-1, partition.Topic, partition.Partition, facts.Id, facts.Origin, start.Value));
+            var isAdded = open is not [] && partition.Partition >= open.Length && parts.Context.IsUpgraded;
+            var shared = changes.Find(static one => one is { Number: < 0, After: not null })?.After;
+            var after = isAdded ? shared ?? await FindEndsAsync(open) : null;
+            changes.Add(new(-1, partition.Topic, partition.Partition, facts.Id, facts.Origin, start.Value) { After = after });
         }
+    }
+
+    private async Task<StreamOffset[]> FindEndsAsync(LogStream[] streams)
+    {
+        List<StreamOffset> ends = [];
+        foreach (var stream in streams)
+        {
+            ends.Add(new(stream.Number, await Logs.FindEndAsync(stream.ToPartition(), isStable: true)));
+        }
+
+        return [.. ends];
     }
 
     /// <summary>Retained messages may be produced before the first client. Later, older records would reach its subscriptions.</summary>

@@ -8,18 +8,26 @@ namespace ActorBroker.Mqtt.Coordination;
 
 /// <summary>Matches every record against the stored subscriptions, and notes in each backlog where its messages are.</summary>
 /// <remarks>
-/// It includes the sessions that are connected, whose nodes may fail. The backlogs are stored every few seconds, followed by the
-/// offsets from which the next coordinator must match again.
+/// It includes the sessions that are connected, whose nodes may fail. A checkpoint stores the changed backlogs, and the
+/// offsets from which the next coordinator must match again. It is due when that would be more work than the checkpoint.
 /// </remarks>
 internal sealed class SubscriptionIndex(CoordinatorParts parts)
 {
     private const int CheckpointMs = 5000;
 
+    /// <summary>The size up to which a checkpoint is always written.</summary>
+    private const int SmallCheckpointBytes = 256;
+
+    /// <summary>How many bytes of a checkpoint each record pays for, apart from half its size, and how many each match does.</summary>
+    private const int RecordCredit = 32;
+    private const int MatchCredit = 2;
+
     private readonly FilterIndex<IndexEntry> entries = new();
     private readonly Dictionary<(CoordinatedSession, string), IndexEntry> own = [];
     private readonly Dictionary<string, IndexEntry> groups = [];
     private readonly HashSet<int> catchingUp = [];
-    private HashSet<IndexEntry> changed = [];
+    private HashSet<IndexedBacklog> changed = [];
+    private long credit;
     private long[] positions = [];
     private bool hasMoved;
 
@@ -28,6 +36,8 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
     public bool IsCurrent => positions.Index().All(one => !IsBehind(one.Index));
 
     private MessageTail Tail => parts.Store.Tail;
+
+    public long[] Snapshot() => [.. positions];
 
     public long PositionOf(int stream) => positions.ElementAtOrDefault(stream);
 
@@ -50,37 +60,48 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         return ends;
     }
 
-    /// <param name="load">Returns a group's stored state while the coordinator is loading; null afterwards.</param>
-    public void Add(CoordinatedSession session, MqttSubscription subscription, Func<string, StoredSharedGroup?>? load = null)
+    /// <summary>Returns what a node needs to resume a session. The node's tail reads no copies, so the ranges must cover them.</summary>
+    public (BacklogRange[]? Ranges, long[] Ends) HandOver(CoordinatedSession session)
     {
-        var filter = subscription.Filter;
-        if (!TopicFilters.IsShared(filter))
+        var ends = EndsOf(session);
+        List<BacklogRange> ranges = [.. session.Backlog.Ranges];
+        for (var stream = 0; stream < ends.Length; stream++)
         {
-            if (!own.TryGetValue((session, filter), out var entry))
+            if (parts.Copies.EndOf(stream) is var copied && copied > ends[stream])
             {
-                entries.Add(filter, entry = own[(session, filter)] = new(session, null));
+                ranges.Add(new(stream, ends[stream], copied, 0));
+                ends[stream] = copied;
+            }
+        }
+
+        return (ranges is [] ? null : [.. ranges], ends);
+    }
+
+    /// <summary>Adds or replaces subscriptions.</summary>
+    /// <param name="records">The session topic's records while the coordinator is loading; null afterwards.</param>
+    public void Add(CoordinatedSession session, MqttSubscription[] subscriptions, Dictionary<string, byte[]>? records = null)
+    {
+        foreach (var versions in subscriptions.GroupBy(static one => one.Filter))
+        {
+            if (TopicFilters.IsShared(versions.Key))
+            {
+                Join(session, versions.Last(), records);
+                continue;
             }
 
-            entry.Subscription = subscription;
-            return;
-        }
+            if (!own.TryGetValue((session, versions.Key), out var entry))
+            {
+                entries.Add(versions.Key, entry = own[(session, versions.Key)] = new(session));
+            }
 
-        var (group, isNew) = (FindGroup(filter), !groups.ContainsKey(filter));
-        if (group is null)
-        {
-            // An earlier group with this filter may have delivered the records that the next coordinator matches again.
-            var since = positions.Select((offset, stream) => Math.Max(offset, subscription.Since?.ElementAtOrDefault(stream) ?? 0));
-            group = new(parts, filter, load?.Invoke(filter) ?? new([.. since], null, null));
-            entries.Add(group.Pattern, groups[filter] = new(null, group));
-        }
-
-        group.Members[session] = subscription;
-        group.Schedule();
-        if (isNew && load is null)
-        {
-            group.Save();
+            entry.Versions = [.. versions];
         }
     }
+
+    /// <summary>Returns whether a message is in a backlog.</summary>
+    public bool IsWaiting(MqttMessage message) => entries.Match(message.Topic).Exists(matching => matching.Any(entry =>
+        entry.Owner.Backlog.Contains(message.Position) && entry.Accepts(message)
+        && (entry.Session?.FullFrom is not { } full || message.Position.IsBefore(full))));
 
     public void Remove(CoordinatedSession session, string filter)
     {
@@ -92,8 +113,7 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         {
             groups.Remove(filter, out entry);
             entries.Remove(group.Pattern, entry!);
-            parts.Writer.Changes.Delete(StateKeys.Group + filter);
-            parts.Context.Counters.Drop(MessageDrop.SessionEnded, group.Queued);
+            group.End();
         }
     }
 
@@ -106,9 +126,10 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         }
 
         var counters = parts.Context.Counters;
-        counters.Drop(MessageDrop.InvalidKey, block.InvalidKeys);
+        var isNew = block.End > parts.Copies.EndOf(stream);
+        counters.Drop(MessageDrop.InvalidKey, isNew ? block.InvalidKeys : 0);
         counters.Drop(MessageDrop.Retention, block.IsGone && entries.Count > 0 ? block.End - positions[stream] : 0);
-        counters.OmittedHeaders += block.OmittedHeaders;
+        counters.OmittedHeaders += isNew ? block.OmittedHeaders : 0;
         foreach (var message in entries.Count == 0 ? [] : block.Messages.AsSpan(block.IndexOf(positions[stream])))
         {
             Match(message);
@@ -124,10 +145,10 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         var total = 0L;
         foreach (var entry in own.Values.Concat(groups.Values).Where(static entry => entry.Session?.Holder is null))
         {
-            if ((entry.Session?.Backlog.TrimBelow(stream, start) ?? entry.Group!.TrimBelow(stream, start)) is > 0 and var lost)
+            if (entry.Owner.Backlog.TrimBelow(stream, start) is > 0 and var lost)
             {
                 parts.Context.Counters.Drop(MessageDrop.Retention, lost);
-                hasMoved |= changed.Add(entry);
+                hasMoved |= changed.Add(entry.Owner);
                 total += lost;
             }
         }
@@ -152,23 +173,20 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         for (var writer = parts.Writer; !writer.IsStopped;)
         {
             await parts.Context.DelayAsync(CheckpointMs);
-            if (!hasMoved)
+            changed.RemoveWhere(static owner => owner.IsEnded);
+            if (!hasMoved || (parts.Context.IsUpgraded && changed.Sum(static one => one.RecordBytes) > credit + SmallCheckpointBytes))
             {
                 continue;
             }
 
             var (complete, stored) = (positions.ToArray(), EngineContext.NewSignal());
-            foreach (var session in changed.Select(static entry => entry.Session).OfType<CoordinatedSession>().Distinct())
+            foreach (var owner in changed)
             {
-                writer.DecideLater(() => SaveUnlessEnded(session));
-            }
-
-            foreach (var group in changed.Select(static entry => entry.Group).OfType<SharedGroup>())
-            {
-                writer.DecideLater(group.Save);
+                writer.DecideLater(() => owner.SaveBacklog(parts));
             }
 
             (changed, hasMoved) = ([], false);
+            credit = 0;
             writer.DecideLater(() =>
             {
                 writer.Changes.Put(StateKeys.Indexed, complete, MqttJson.Default.Int64Array);
@@ -178,16 +196,28 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         }
     }
 
-    private void SaveUnlessEnded(CoordinatedSession session)
+    private void Join(CoordinatedSession session, MqttSubscription subscription, Dictionary<string, byte[]>? records)
     {
-        if (!session.IsEnded)
+        var filter = subscription.Filter;
+        var (group, isNew) = (FindGroup(filter), !groups.ContainsKey(filter));
+        if (group is null)
         {
-            session.SaveProgress(parts.Writer.Changes);
+            // An earlier group with this filter may have delivered the records that the next coordinator matches again.
+            var since = positions.Select((offset, stream) => Math.Max(offset, subscription.Since?.ElementAtOrDefault(stream) ?? 0));
+            group = new(parts, filter, [.. since], records ?? []);
+            entries.Add(group.Pattern, groups[filter] = new(group));
+        }
+
+        group.Members[session] = subscription;
+        group.Schedule();
+        if (isNew && records is null)
+        {
+            group.SaveProgress();
         }
     }
 
-    private bool IsBehind(int stream) =>
-        positions[stream] < Math.Min(Tail.PositionOf(stream), Tail.Streams.ElementAtOrDefault(stream)?.End ?? long.MaxValue);
+    private bool IsBehind(int stream) => positions[stream] < parts.Copies.EndOf(stream)
+        || positions[stream] < Math.Min(Tail.PositionOf(stream), Tail.Streams.ElementAtOrDefault(stream)?.End ?? long.MaxValue);
 
     private async Task CatchUpAsync(int stream)
     {
@@ -204,53 +234,89 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
 
     private void Match(MqttMessage message)
     {
-        CoordinatedSession? full = null;
-        foreach (var matching in entries.Match(message.Topic))
+        // An earlier coordinator has counted the drops among these records, and their QoS 0 is outdated.
+        var isReplay = message.Position.Offset < parts.Copies.EndOf(message.Position.Stream);
+        credit += RecordCredit + (message.Size / 2);
+        if (message.Qos == 0 && (isReplay || groups.Count == 0))
         {
-            foreach (var entry in matching)
-            {
-                if (entry.Session is not { } session ? entry.Group!.Add(message) : Add(session, entry.Subscription!))
-                {
-                    changed.Add(entry);
-                }
-            }
+            return;
         }
 
-        bool Add(CoordinatedSession session, MqttSubscription subscription)
+        foreach (var matching in entries.Match(message.Topic))
         {
-            var position = message.Position;
-            if (message.Qos == 0 || subscription.Qos == 0 || position.IsBefore(subscription.Since)
-                || position.IsBefore(session.Progress.Next))
+            credit += MatchCredit * matching.Count;
+            foreach (var entry in matching)
             {
-                return false;
-            }
-
-            if (session.Backlog.Count >= parts.Context.Options.MaxQueuedMessages && !session.Backlog.Reaches(position))
-            {
-                // A connected session's node counts its drops, and needs a range in which its own messages can be found again.
-                if (session.Holder is not null)
+                if (entry.Accepts(message) && !entry.Owner.HasSeen(message.Position) && !TryAdd(entry, message))
                 {
-                    session.Backlog.Add(new BacklogRange(position.Stream, position.Offset, position.Offset + 1, 0));
-                    return true;
+                    Drop(entry.Owner, message.Position);
+                    parts.Context.Counters.Drop(MessageDrop.QueueFull, isReplay ? 0 : 1);
                 }
-
-                parts.Context.Counters.Drop(MessageDrop.QueueFull, full == session ? 0 : 1);
-                full = session;
-                return false;
             }
-
-            session.Backlog.Add(position);
-            return true;
         }
     }
 
-    /// <summary>A session's own subscription, or a shared one.</summary>
-    private sealed class IndexEntry(CoordinatedSession? session, SharedGroup? group)
+    private void Drop(IndexedBacklog owner, StreamOffset position)
     {
-        public CoordinatedSession? Session => session;
+        // A replay reads the streams in another order, and would choose other messages for a backlog that has become full.
+        owner.Drop(position);
+        if (changed.Remove(owner))
+        {
+            parts.Writer.DecideLater(() => owner.SaveBacklog(parts));
+        }
+    }
 
-        public SharedGroup? Group => group;
+    private bool TryAdd(IndexEntry entry, MqttMessage message)
+    {
+        var (backlog, position) = (entry.Owner.Backlog, message.Position);
+        if (!backlog.IsFull(parts.Context.Options))
+        {
+            backlog.Add(position, message.Size);
+        }
+        else if (entry.Session is { Holder: not null } session)
+        {
+            // A connected session's node counts its drops, and needs a range in which its own messages can be found again.
+            session.FullFrom ??= [.. positions.Select((_, stream) => backlog.EndOf(stream))];
+            backlog.Add(new BacklogRange(position.Stream, position.Offset, position.Offset + 1, 0));
+        }
+        else
+        {
+            return false;
+        }
 
-        public MqttSubscription? Subscription { get; set; }
+        if (entry.Group is { } group)
+        {
+            parts.Store.Reader.Cache.KeepNewest();
+            group.Schedule();
+        }
+
+        changed.Add(entry.Owner);
+        return true;
+    }
+
+    /// <summary>A session's own filter, or a shared one.</summary>
+    private sealed class IndexEntry(IndexedBacklog owner)
+    {
+        public IndexedBacklog Owner => owner;
+
+        public CoordinatedSession? Session => owner as CoordinatedSession;
+
+        public SharedGroup? Group => owner as SharedGroup;
+
+        /// <summary>Gets or sets the session's subscription, and the earlier ones with its filter that still have messages.</summary>
+        public MqttSubscription[] Versions { get; set; } = [];
+
+        public bool Accepts(MqttMessage message)
+        {
+            foreach (var subscription in Versions)
+            {
+                if (Session!.Accepts(subscription, message))
+                {
+                    return !message.Position.IsBefore(Session.Progress.Next);
+                }
+            }
+
+            return Group?.Accepts(message) == true;
+        }
     }
 }

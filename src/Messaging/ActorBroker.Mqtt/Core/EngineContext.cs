@@ -23,6 +23,7 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
     private StrongBox<long> lastToken = new(run);
     private long tickedMs = time.NowMs();
     private long sequence;
+    private bool isUpgraded;
 
     public MqttOptions Options => options;
 
@@ -33,6 +34,12 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
     public ILogger Logger => logger;
 
     public MqttCounters Counters { get; } = new();
+
+    /// <summary>Gets the source of the feature services.version. It must be thread-safe.</summary>
+    public required Func<int> ServicesVersion { get; init; }
+
+    /// <summary>Gets whether the cluster may use the formats and messages that release 0.5.0 does not understand.</summary>
+    public bool IsUpgraded => isUpgraded = isUpgraded || ServicesVersion() >= 1;
 
     /// <summary>Gets the Unix time, for timestamps.</summary>
     public long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -51,7 +58,7 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
 
     /// <summary>Creates the context of another actor in the same run, with separate timers and counters.</summary>
     public EngineContext CreateSibling(Action<Exception> onFailure) =>
-        new(options, nodeId, RunId, time, logger, onFailure) { lastToken = lastToken };
+        new(options, nodeId, RunId, time, logger, onFailure) { lastToken = lastToken, ServicesVersion = ServicesVersion };
 
     public void Fail(Exception error) => fail(error);
 

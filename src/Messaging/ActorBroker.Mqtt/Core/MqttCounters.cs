@@ -12,10 +12,10 @@ internal enum MessageDrop
     /// <summary>A record's key is not a valid topic name.</summary>
     InvalidKey,
 
-    /// <summary>A session or shared subscription was at mqtt.max-queued-messages.</summary>
+    /// <summary>A session or shared subscription was at mqtt.max-queued-messages or mqtt.max-queued-size.</summary>
     QueueFull,
 
-    /// <summary>A waiting message was deleted from its Kafka topic.</summary>
+    /// <summary>A waiting message was deleted from its Kafka topic, and has no copy.</summary>
     Retention,
 
     /// <summary>The Message Expiry Interval has passed.</summary>
@@ -46,6 +46,16 @@ internal sealed class MqttCounters
     public long Delivered { get; set; }
 
     public long DeliveredBytes { get; set; }
+
+    public long PacketsReceived { get; set; }
+
+    public long BytesReceived { get; set; }
+
+    public long PacketsSent { get; set; }
+
+    public long BytesSent { get; set; }
+
+    public long ExpiredSessions { get; set; }
 
     public long Accepted { get; set; }
 

@@ -58,4 +58,8 @@ internal static partial class MqttTrace
 
     [LoggerMessage(7814, LogLevel.Error, "Failed to serve an operator's request about the MQTT sessions")]
     public static partial void QueryFailed(ILogger logger, Exception error);
+
+    [LoggerMessage(7815, LogLevel.Warning,
+        "MQTT messages in {Partition} follow records that cannot be read. For a minute, they can overtake those in that other partition")]
+    public static partial void OrderSuspended(ILogger logger, string partition);
 }

@@ -32,10 +32,10 @@ internal sealed class MqttEngine : ITailObserver
         Context = context;
         Mailbox = actors.Spawn("mqtt engine", EndTurn, context.Fail);
         Mailbox.ResumesAwaits = true;
-        store = new(context, logs, this);
+        store = new(context, logs, this, position => Parts!.Coordinator.LocateAsync(position));
         Retained = new(context);
         snapshots = new(context, cluster, store.Tail, Retained);
-        Parts = new(context, Mailbox, store, Retained, new(context, cluster, store.Tail, Notify));
+        Parts = new(context, Mailbox, store, Retained, new(context, cluster, store, Notify));
         shares = [.. Enumerable.Range(0, shareCount).Select(_ => new ShareLink(Parts, actors, shareCount))];
     }
 
@@ -76,6 +76,8 @@ internal sealed class MqttEngine : ITailObserver
     {
         isStarted = true;
         Context.Run(snapshots.RunAsync());
+        Context.Run(new WaitingReporter(this).RunAsync());
+        Context.Run(new BrokerStatistics(this).RunAsync());
         Tick();
     }
 

@@ -42,7 +42,7 @@ internal sealed class OperatorQueries(MqttEngine engine)
 
         var offline = Offline.Where(one => Concerns(request, one.ClientId));
         var subscriptions = offline.SelectMany(static session =>
-            (session.Stored.Subscriptions ?? []).Select(one => Describe(session.ClientId, one, isConnected: false)));
+            session.Subscriptions.Select(one => Describe(session.ClientId, one, isConnected: false)));
         var groups = request.Action == OperatorAction.ListSubscriptions ? Groups().Where(one => Has(request, one.Filter)) : [];
         Send(Search(request, offline.Select(Describe), subscriptions) with { Groups = [.. groups.Take(MaxGroups)] });
 
@@ -93,7 +93,7 @@ internal sealed class OperatorQueries(MqttEngine engine)
         var (stored, terms) = (session.Stored, session.Stored.Terms);
         return new(
             session.ClientId, terms.Principal, terms.Address, null, terms.Version, terms.ExpirySeconds, stored.ConnectedMs,
-            stored.Subscriptions?.Length ?? 0, session.Backlog.Count, session.Progress.InFlight?.Length ?? 0)
+            session.Subscriptions.Count(), session.Backlog.Count, session.Progress.InFlight?.Length ?? 0)
         {
             DisconnectedMs = stored.DisconnectedMs,
             WillTopic = terms.Will?.Topic,

@@ -34,9 +34,10 @@ internal sealed class EngineHost : IAsyncDisposable
         logs = new(context, stopped);
         Cluster = new(context, logs, () => engine!, stopped);
         var logger = context.Loggers.CreateLogger(MqttTrace.Category);
+        var run = Random.Shared.NextInt64(1, 1L << 62);
         engine = new(
-            new(context.Options.Mqtt, context.NodeId, Random.Shared.NextInt64(1, 1L << 62), context.Time, logger, Fail), Cluster, logs,
-            context.Actors, Math.Min(Environment.ProcessorCount, MaxShares));
+            new(context.Options.Mqtt, context.NodeId, run, context.Time, logger, Fail) { ServicesVersion = () => context.ServicesVersion },
+            Cluster, logs, context.Actors, Math.Min(Environment.ProcessorCount, MaxShares));
         mailbox = engine.Mailbox;
         var (interval, tick) = (TimeSpan.FromMilliseconds(EngineContext.TickMs), (Action)engine.Tick);
         ticker = context.Time.CreateTimer(_ => mailbox.Post(tick), null, interval, interval);

@@ -25,6 +25,8 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
     /// <summary>A connection's requests take turns, so each partition has its own clients for reading and for writing.</summary>
     private readonly Dictionary<(TopicPartition, bool IsWriter), PartitionClient> clients = [];
 
+    private WaitingTopic Waiting => field ??= new(context, ClientOf, stopping);
+
     /// <summary>Turns a client's error into the exception that the engine expects.</summary>
     public static async Task<T> GuardAsync<T>(Func<Task<T>> operation, CancellationToken stopping)
     {
@@ -79,7 +81,7 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
                 var source = new SourceRecord(
                     stream.Topic, new(stream.Number, record.Offset), record.TimestampMs, record.Key, record.Value
                         ?? default, record.Headers);
-                if (MessageRecords.Decode(source, context.Options.Mqtt.MaxTopicLevels, ref omitted) is { } message)
+                if (MessageOrder.Decode(source, context.Options.Mqtt.MaxTopicLevels, ref omitted) is { } message)
                 {
                     messages.Add(message);
                 }
@@ -135,7 +137,7 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
 
     public Task<long> NewProducerIdAsync() => GuardAsync(() => ClientOf(new("", 0), isWriter: true).NewProducerIdAsync(stopping), stopping);
 
-    public Task<PublishRefusal?> AppendAsync(
+    public Task<PublishOutcome> AppendAsync(
         TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages) =>
         GuardAsync(
             async () =>
@@ -143,9 +145,9 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
                 var (batch, attempts) = (Encode(producerId, sequence, messages), 0);
                 try
                 {
-                    await ClientOf(partition, isWriter: true).ProduceAsync(partition, batch, () => attempts++, stopping)
+                    var stored = await ClientOf(partition, isWriter: true).AppendAsync(partition, batch, () => attempts++, stopping)
                         .ConfigureAwait(false);
-                    return null;
+                    return new PublishOutcome(stored.BaseOffset);
                 }
                 catch (KafkaException error) when (attempts == 1 && error.Error is ErrorCode.InvalidProducerEpoch
                     or ErrorCode.ProducerFenced or ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId)
@@ -157,7 +159,7 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
                 {
                     var code =
                         error.Error == ErrorCode.InvalidRecord ? ReasonCode.PayloadFormatInvalid : ReasonCode.ImplementationSpecificError;
-                    return (PublishRefusal?)new(code, error.Message);
+                    return new PublishOutcome(-1, new(code, error.Message));
                 }
             },
             stopping);
@@ -170,8 +172,19 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
         },
         stopping);
 
+    public Task<long> WriteCopyAsync(long id, byte[] value) => GuardAsync(() => Waiting.AppendAsync([id], value), stopping);
+
+    public Task<ReadOnlyMemory<byte>?> ReadCopyAsync(MessageCopy copy) => GuardAsync(() => Waiting.ReadAsync(copy), stopping);
+
+    public Task DeleteCopiesAsync(IReadOnlyList<long> ids) => GuardAsync(() => Waiting.AppendAsync(ids, null), stopping);
+
+    public void Hold(IReadOnlyDictionary<(Guid TopicId, int Partition), long> offsets) =>
+        ((IRecordHolds)context.Node.Gateway!).Hold(offsets);
+
     public async ValueTask DisposeAsync()
     {
+        // A standby must not keep the holds of its time as the source.
+        (context.Node.Gateway as IRecordHolds)?.Hold(ReadOnlyDictionary<(Guid TopicId, int Partition), long>.Empty);
         Task[] closing;
         lock (clients)
         {
@@ -190,7 +203,7 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
         foreach (var message in messages)
         {
             headers.Clear();
-            MessageRecords.AddHeaders(message, headers);
+            MessageOrder.AddHeaders(message, headers);
 
             // An empty payload is an empty value, and never a tombstone.
             builder.Append(message.TimestampMs, message.TopicBytes.Span, message.Payload.Span, CollectionsMarshal.AsSpan(headers));

@@ -5,26 +5,23 @@ namespace ActorBroker.Mqtt.Logs;
 
 /// <summary>Finds the waiting messages of one actor's subscribers.</summary>
 /// <param name="tail">Returns how far that actor has got.</param>
-internal sealed class BacklogReader(EngineContext context, IMessageLogs logs, CachedBlocks blocks, Func<TailPositions> tail)
+internal sealed class BacklogReader(EngineContext context, BacklogSource source, CachedBlocks blocks, Func<TailPositions> tail)
 {
-    private const int MaxMerged = 4;
-    private const int PeeksPerTurn = 256;
-
     /// <summary>The number of unwanted records after which a search lets others proceed.</summary>
     private const int MaxExamined = 5000;
 
-    public BlockCache Cache { get; } = new(context, logs, blocks, tail);
+    public BlockCache Cache { get; } = new(context, source, blocks, tail);
 
     /// <summary>Adds a message to a backlog, or counts it as dropped if that is full.</summary>
     public void Enqueue(OffsetBacklog backlog, MqttMessage message)
     {
-        if (backlog.Count >= context.Options.MaxQueuedMessages)
+        if (backlog.IsFull(context.Options))
         {
             context.Counters.Drop(MessageDrop.QueueFull);
             return;
         }
 
-        backlog.Add(message.Position);
+        backlog.Add(message.Position, message.Size);
         Cache.KeepNewest();
     }
 
@@ -42,33 +39,67 @@ internal sealed class BacklogReader(EngineContext context, IMessageLogs logs, Ca
     /// <inheritdoc cref="BlockCache.TryGet"/>
     public MqttMessage? Peek(OffsetBacklog backlog, Predicate<MqttMessage> isWanted, Action wake)
     {
-        // A closed stream precedes its successor.
-        foreach (var closed in tail().Closed)
+        while (!backlog.IsEmpty && backlog.Ranges[0].Stream != backlog.Ranges[^1].Stream)
         {
-            if (Peek(backlog, closed, isWanted, wake) is var last && backlog.FirstFrom(closed)?.Stream == closed)
+            if (FindOldest(backlog, isWanted, wake) is not { } oldest)
             {
-                return last;
-            }
-        }
-
-        // Only a few streams are merged at a time, so that their blocks stay in the cache. The others get their turn later.
-        var (oldest, start, compared) = (default(MqttMessage), backlog.Turn + (++backlog.Peeks % PeeksPerTurn == 0 ? 1 : 0), 0);
-        for (var (stream, hasWrapped) = (start, false); compared < MaxMerged; stream++)
-        {
-            var next = backlog.FirstFrom(stream)?.Stream;
-            (next, hasWrapped) = next is null && !hasWrapped ? (backlog.FirstFrom(0)?.Stream, true) : (next, hasWrapped);
-            if (next is null || (hasWrapped && next >= start))
-            {
-                break;
+                return null;
             }
 
-            var head = Peek(backlog, stream = next.Value, isWanted, wake);
-            backlog.Turn = oldest is null && head is not null ? stream : backlog.Turn;
-            oldest = oldest is null || head?.TimestampMs < oldest.TimestampMs ? head : oldest;
-            compared += oldest is null ? 0 : 1;
+            var message = Peek(backlog, oldest.Stream, isWanted, wake);
+            if (backlog.FirstOf(oldest.Stream) == oldest.Offset && (message is not null || !Cache.IsStalled(oldest.Stream)))
+            {
+                return message;
+            }
+
+            backlog.Heads.Remove(oldest.Stream);
         }
 
-        return oldest;
+        return backlog.IsEmpty ? null : Peek(backlog, backlog.Ranges[0].Stream, isWanted, wake);
+    }
+
+    /// <summary>Compares the first messages of all streams. Returns null until they have been read, or if there are none.</summary>
+    private StreamOffset? FindOldest(OffsetBacklog backlog, Predicate<MqttMessage> isWanted, Action wake)
+    {
+        (StreamOffset At, long Stamp)? oldest = null;
+        var isComplete = true;
+        for (var next = 0; backlog.FirstFrom(next) is { Stream: var stream, First: var first }; next = stream + 1)
+        {
+            if (FollowsClosedStream(backlog, stream))
+            {
+                continue;
+            }
+
+            if (!backlog.Heads.TryGetValue(stream, out var head) || head.At.Offset != first)
+            {
+                if (Peek(backlog, stream, isWanted, wake) is not { } message)
+                {
+                    isComplete &= backlog.FirstOf(stream) is null || Cache.IsStalled(stream);
+                    continue;
+                }
+
+                backlog.Heads[stream] = head = (message.Position, message.Stamp);
+            }
+
+            oldest = oldest?.Stamp <= head.Stamp ? oldest : head;
+        }
+
+        return isComplete ? oldest?.At : null;
+    }
+
+    private bool FollowsClosedStream(OffsetBacklog backlog, int stream)
+    {
+        var (streams, closed, _) = tail();
+        return closed is not [] && closed.Any(earlier => earlier < stream && backlog.FirstOf(earlier) is not null
+            && streams[earlier].ToPartition() == streams.ElementAtOrDefault(stream)?.ToPartition());
+    }
+
+    /// <summary>Removes the records before an offset, and counts the messages that should have been among them.</summary>
+    private void Skip(OffsetBacklog backlog, LogBlock block, StreamOffset end)
+    {
+        var removed = backlog.TrimBelow(end.Stream, end.Offset);
+        var isExact = backlog.ExactFrom is { } from && end.Offset > from.ElementAtOrDefault(end.Stream);
+        context.Counters.Drop(MessageDrop.Retention, block.IsGone || (block.IsThinned && isExact) ? removed : 0);
     }
 
     private MqttMessage? Peek(OffsetBacklog backlog, int stream, Predicate<MqttMessage> isWanted, Action wake)
@@ -88,13 +119,12 @@ internal sealed class BacklogReader(EngineContext context, IMessageLogs logs, Ca
             {
                 if (isWanted(block.Messages[index]))
                 {
-                    backlog.TrimBelow(stream, block.Messages[index].Position.Offset);
+                    Skip(backlog, block, block.Messages[index].Position);
                     return block.Messages[index];
                 }
             }
 
-            var removed = backlog.TrimBelow(stream, end);
-            context.Counters.Drop(MessageDrop.Retention, block.IsGone ? removed : 0);
+            Skip(backlog, block, new(stream, end));
         }
 
         return null;

@@ -30,11 +30,21 @@ internal interface IMessageLogs
     Task<long> NewProducerIdAsync();
 
     /// <summary>Appends one idempotent batch with acks=all, and retries it for a while. After an exception, it may be stored.</summary>
-    /// <returns>Null once the batch is replicated, or the reason why the topic refuses it.</returns>
-    Task<PublishRefusal?> AppendAsync(TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages);
+    Task<PublishOutcome> AppendAsync(TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages);
 
     /// <summary>Makes a partition reject all further batches of a producer.</summary>
     Task FenceAsync(TopicPartition partition, long producerId);
+
+    /// <summary>Stores the value of a <see cref="MessageCopy"/>, and returns its offset in the topic of waiting messages.</summary>
+    Task<long> WriteCopyAsync(long id, byte[] value);
+
+    /// <summary>Returns null if the topic does not have the copy at its offset.</summary>
+    Task<ReadOnlyMemory<byte>?> ReadCopyAsync(MessageCopy copy);
+
+    Task DeleteCopiesAsync(IReadOnlyList<long> ids);
+
+    /// <summary>Sets the offsets from which this node's replicas must neither delete nor compact records.</summary>
+    void Hold(IReadOnlyDictionary<(Guid TopicId, int Partition), long> offsets);
 }
 
 /// <summary>A partition, for as long as its offsets keep their meaning. A replaced or restored one gets a new number.</summary>
@@ -43,6 +53,9 @@ internal interface IMessageLogs
 /// <param name="End">The offset at which the stream was closed; null while it is open.</param>
 internal sealed record LogStream(int Number, string Topic, int Partition, Guid TopicId, string Origin, long Start, long? End = null)
 {
+    /// <summary>Gets where the topic's other partitions ended when this one was added. Its keys were in those before.</summary>
+    public StreamOffset[]? After { get; init; }
+
     public TopicPartition ToPartition() => new(Topic, Partition);
 }
 
@@ -61,6 +74,9 @@ internal sealed record LogBlock(long Start, long End, MqttMessage[] Messages)
     /// <summary>Gets whether the records of this range have been deleted.</summary>
     public bool IsGone { get; init; }
 
+    /// <summary>Gets whether records may be missing, but none that a session waits for at QoS 1 or 2.</summary>
+    public bool IsThinned { get; init; }
+
     /// <summary>Gets the leader epoch of the position at <see cref="End"/>.</summary>
     public int LeaderEpoch { get; init; } = LogPosition.NoEpoch;
 
@@ -68,6 +84,9 @@ internal sealed record LogBlock(long Start, long End, MqttMessage[] Messages)
     public int InvalidKeys { get; init; }
 
     public int OmittedHeaders { get; init; }
+
+    /// <summary>Gets whether some offsets have no message, so that a backlog may need copies.</summary>
+    public bool HasGaps => Messages.Length < End - Start;
 
     /// <summary>Returns the index of the first message at or after an offset.</summary>
     public int IndexOf(long offset)
@@ -85,9 +104,22 @@ internal sealed record LogBlock(long Start, long End, MqttMessage[] Messages)
     /// <summary>Estimates the memory of the messages.</summary>
     public long MeasureBytes() => Messages.Sum(static one => (long)one.Size + MessageOverheadBytes);
 
+    /// <summary>Returns a part of the block. Only the first part has the counts of invalid keys and headers.</summary>
+    public LogBlock Slice(long start, long end) => start == Start && end == End ? this : this with
+    {
+        Start = start,
+        End = end,
+        Messages = Messages[IndexOf(start)..IndexOf(end)],
+        InvalidKeys = start == Start ? InvalidKeys : 0,
+        OmittedHeaders = start == Start ? OmittedHeaders : 0,
+    };
+
     public LogBlock Within(LogStream stream) =>
         End > stream.End ? this with { End = stream.End.Value, Messages = Messages[..IndexOf(stream.End.Value)] } : this;
 }
+
+/// <param name="Refusal">Why the topic refuses a batch; null if it is replicated.</param>
+internal readonly record struct PublishOutcome(long BaseOffset, PublishRefusal? Refusal = null);
 
 /// <summary>Why a message is certainly not stored.</summary>
 internal sealed record PublishRefusal(ReasonCode Code, string Reason);

@@ -12,11 +12,11 @@ internal sealed class MessageStore
     private readonly CachedBlocks blocks;
     private readonly Dictionary<(int Stream, long ProducerId), Task<long>> fences = [];
 
-    public MessageStore(EngineContext context, IMessageLogs logs, ITailObserver observer)
+    public MessageStore(EngineContext context, IMessageLogs logs, ITailObserver observer, Func<StreamOffset, Task<CopyLocation>> locate)
     {
         (this.context, Logs, Tail) = (context, logs, new(context, logs, observer));
         blocks = new(context.Options.CacheBytes);
-        Reader = CreateReader(context, () => Tail.View);
+        Reader = CreateReader(context, () => Tail.View, locate);
     }
 
     public IMessageLogs Logs { get; }
@@ -26,7 +26,8 @@ internal sealed class MessageStore
     public BacklogReader Reader { get; }
 
     /// <summary>Creates the reader of an actor. All readers share one cache. Any thread may call it.</summary>
-    public BacklogReader CreateReader(EngineContext actor, Func<TailPositions> tail) => new(actor, Logs, blocks, tail);
+    public BacklogReader CreateReader(EngineContext actor, Func<TailPositions> tail, Func<StreamOffset, Task<CopyLocation>> locate) =>
+        new(actor, new(actor, Logs, locate), blocks, tail);
 
     /// <summary>Returns whether an interrupted write is in the log. If it is not, it can never get there.</summary>
     public async Task<bool> WasWrittenAsync(WriteIntent intent)

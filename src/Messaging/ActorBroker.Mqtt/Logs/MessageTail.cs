@@ -25,6 +25,8 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, ITai
 
     public TailPositions View => view ??= new(Streams, closed, [.. positions]);
 
+    public TailOrder Order => field ??= new(context, logs, this);
+
     public bool IsStarted => findStart is not null;
 
     /// <summary>Gets a description of the reads that have been failing for a while.</summary>
@@ -64,8 +66,7 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, ITai
     /// <summary>Adopts the coordinator's list of streams.</summary>
     public void Follow(IReadOnlyList<LogStream> streams)
     {
-        if (streams.Zip(Streams)
-            .Any(static pair => pair.First with { End = null, TopicId = default } != pair.Second with { End = null, TopicId = default }))
+        if (streams.Zip(Streams).Any(static pair => IdentityOf(pair.First) != IdentityOf(pair.Second)))
         {
             context.Fail(new InvalidOperationException($"The topic {context.Options.SessionTopic} was replaced."));
             return;
@@ -103,6 +104,8 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, ITai
         return done;
     }
 
+    private static LogStream IdentityOf(LogStream stream) => stream with { End = null, TopicId = default, After = null };
+
     private bool IsRead(LogStream stream) => positions[stream.Number] >= stream.End;
 
     private async Task ServeSyncsAsync()
@@ -139,6 +142,7 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, ITai
         // A stream continues the earlier ones of its partition.
         var partition = Streams[number].ToPartition();
         await context.UntilAsync(() => Streams.Take(number).All(earlier => earlier.ToPartition() != partition || IsRead(earlier)));
+        await Order.ReachAsync(number, Streams[number].After ?? []);
         if (FirstMarkOf(Streams[number]) is { } first)
         {
             marks[number] = first;
@@ -160,12 +164,7 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, ITai
                     marks.Remove(number);
                 }
 
-                if (block.End > block.Start)
-                {
-                    observer.Apply(Streams[number], block);
-                    (positions[number], view) = (block.End, null);
-                    await observer.ForwardAsync(number, block);
-                }
+                await ApplyAsync(number, block);
             }
             catch (IOException error)
             {
@@ -177,6 +176,26 @@ internal sealed class MessageTail(EngineContext context, IMessageLogs logs, ITai
         failures.Remove(number);
         diverged.Remove(number);
         marks.Remove(number);
+    }
+
+    /// <summary>Passes on a block, in parts if some of its messages must wait for other streams.</summary>
+    private async Task ApplyAsync(int number, LogBlock block)
+    {
+        Order.Observe(block);
+        while (positions[number] < block.End && !IsRead(Streams[number]))
+        {
+            var blocked = Order.FindBlocked(block, positions[number]);
+            if (blocked?.Position.Offset == positions[number])
+            {
+                await Order.ReachAsync(number, blocked.Order!.After);
+                continue;
+            }
+
+            var part = block.Slice(positions[number], blocked?.Position.Offset ?? block.End).Within(Streams[number]);
+            observer.Apply(Streams[number], part);
+            (positions[number], view) = (part.End, null);
+            await observer.ForwardAsync(number, part);
+        }
     }
 
     private async Task<LogBlock> ReadNextAsync(int number)

@@ -31,6 +31,11 @@ internal abstract class MessageWrite(MqttMessage message)
     /// <summary>Gets whether the message must not be written, because it would overtake one that its publisher has to repeat.</summary>
     public virtual bool IsAbandoned => false;
 
+    /// <summary>Gets or sets the position after the message's batch, once that is stored.</summary>
+    public StreamOffset? StoredBefore { get; set; }
+
+    public void Follow(MessageOrder order) => Message = Message with { Order = order };
+
     public void Bind(WriteIntent intent) => (Intent, Message) = (intent, Message with { Token = intent.Token });
 
     public void Complete(WriteState state, PublishRefusal? failure = null)

@@ -1,10 +1,12 @@
+using ActorBroker.Model.Options;
 using ActorBroker.Mqtt.Messages;
 
 namespace ActorBroker.Mqtt.Logs;
 
 /// <summary>Offsets from the first up to the end, which is excluded.</summary>
 /// <param name="Count">How many of them are waiting messages, at most; 0 if that is unknown.</param>
-internal readonly record struct BacklogRange(int Stream, long First, long End, int Count);
+/// <param name="Bytes">The size of those messages.</param>
+internal readonly record struct BacklogRange(int Stream, long First, long End, int Count, long Bytes = 0);
 
 /// <summary>Where a subscriber's waiting messages are, as a bounded number of offset ranges.</summary>
 /// <remarks>A short backlog is exact. In a longer one, ranges are merged and include other records, which the reader skips.</remarks>
@@ -23,13 +25,31 @@ internal sealed class OffsetBacklog
     /// <summary>Gets the number of messages, which is an estimate after ranges have been merged.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Gets or sets the stream at which the reader continues.</summary>
-    public int Turn { get; set; }
+    /// <summary>Gets the size of the messages, which is an estimate like their number.</summary>
+    public long Bytes { get; private set; }
 
-    /// <summary>Gets or sets how often the reader has looked for a message.</summary>
-    public int Peeks { get; set; }
+    /// <summary>Gets or sets the offsets from which the counts are exact; null if none are.</summary>
+    public long[]? ExactFrom { get; set; }
 
-    public void Add(StreamOffset position) => Add(new BacklogRange(position.Stream, position.Offset, position.Offset + 1, 1));
+    /// <summary>Gets the first message that the reader has found in each stream, so that its block need not stay in memory.</summary>
+    public Dictionary<int, (StreamOffset At, long Stamp)> Heads => field ??= [];
+
+    public bool IsFull(MqttOptions options) => Count >= options.MaxQueuedMessages || Bytes >= options.MaxQueuedBytes;
+
+    /// <summary>Returns a stream's first offset; null if it has none.</summary>
+    public long? FirstOf(int stream) => FirstFrom(stream) is { } range && range.Stream == stream ? range.First : null;
+
+    /// <summary>Returns the end of a stream's last range; 0 if it has none.</summary>
+    public long EndOf(int stream) =>
+        IndexOf(stream + 1) is > 0 and var index && ranges[index - 1].Stream == stream ? ranges[index - 1].End : 0;
+
+    public bool StartsBefore(long[] offsets) => !IsEmpty && offsets.Index().Any(one => FirstOf(one.Index) < one.Item);
+
+    public bool Contains(StreamOffset position) => IndexOf(position.Stream, position.Offset) is var index && index < ranges.Count
+        && ranges[index].Stream == position.Stream && ranges[index].First <= position.Offset;
+
+    public void Add(StreamOffset position, int bytes = 0) =>
+        Add(new BacklogRange(position.Stream, position.Offset, position.Offset + 1, 1, bytes));
 
     /// <summary>Adds the part of a range that follows its stream's last range, so that a replay adds nothing twice.</summary>
     public void Add(BacklogRange range)
@@ -42,6 +62,7 @@ internal sealed class OffsetBacklog
         }
 
         Count += range.Count;
+        Bytes += range.Bytes;
         if (range.First <= last?.End)
         {
             ranges[index - 1] = Merge(last.Value, range);
@@ -56,28 +77,29 @@ internal sealed class OffsetBacklog
     }
 
     /// <summary>Returns whether the stream's last range ends after a position.</summary>
-    public bool Reaches(StreamOffset position) => IndexOf(position.Stream + 1) is > 0 and var index
-        && ranges[index - 1].Stream == position.Stream && position.Offset < ranges[index - 1].End;
+    public bool Reaches(StreamOffset position) => position.Offset < EndOf(position.Stream);
 
     /// <summary>Returns the first range of a stream, or of the next one that has any; null at the end.</summary>
     public BacklogRange? FirstFrom(int stream) => IndexOf(stream) is var index && index < ranges.Count ? ranges[index] : null;
 
     /// <summary>Removes a message, and everything before it in its stream.</summary>
-    public void Take(StreamOffset position) => TrimBelow(position.Stream, position.Offset + 1, taken: 1);
+    public void Take(StreamOffset position, int bytes = 0) => TrimBelow(position.Stream, position.Offset + 1, bytes);
 
     /// <summary>Removes a stream's offsets below the given one, and returns by how much that lowers <see cref="Count"/>.</summary>
-    /// <param name="taken">The number of messages that are known to be among them.</param>
-    public long TrimBelow(int stream, long offset, int taken = 0)
+    /// <param name="takenBytes">The size of the one message that is known to be among them; null if none is.</param>
+    public long TrimBelow(int stream, long offset, int? takenBytes = null)
     {
         var (first, before) = (IndexOf(stream), Count);
         var index = first;
         for (; index < ranges.Count && ranges[index] is var range && range.Stream == stream && range.First < offset; index++)
         {
-            var count = (int)Math.Max(0, Math.Min(range.Count - taken, range.End - offset));
+            var count = (int)Math.Max(0, Math.Min(range.Count - (takenBytes is null ? 0 : 1), range.End - offset));
+            var bytes = count == 0 ? 0 : Math.Max(0, range.Bytes - (takenBytes ?? range.Bytes / range.Count * (range.Count - count)));
             Count -= range.Count - count;
+            Bytes -= range.Bytes - bytes;
             if (range.End > offset)
             {
-                ranges[index] = range with { First = offset, Count = count };
+                ranges[index] = range with { First = offset, Count = count, Bytes = bytes };
                 break;
             }
         }
@@ -86,16 +108,22 @@ internal sealed class OffsetBacklog
         return before - Count;
     }
 
-    private static BacklogRange Merge(BacklogRange first, BacklogRange second) =>
-        first with { End = second.End, Count = (int)Math.Min(int.MaxValue, (long)first.Count + second.Count) };
+    private static BacklogRange Merge(BacklogRange first, BacklogRange second) => first with
+    {
+        End = second.End,
+        Count = (int)Math.Min(int.MaxValue, (long)first.Count + second.Count),
+        Bytes = first.Bytes + second.Bytes,
+    };
 
-    private int IndexOf(int stream)
+    /// <summary>Returns the index of the first range that ends after a position.</summary>
+    private int IndexOf(int stream, long offset = -1)
     {
         var (low, high) = (0, ranges.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = ranges[middle].Stream < stream ? (middle + 1, high) : (low, middle);
+            var isBefore = ranges[middle].Stream < stream || (ranges[middle].Stream == stream && ranges[middle].End <= offset);
+            (low, high) = isBefore ? (middle + 1, high) : (low, middle);
         }
 
         return low;

@@ -87,10 +87,12 @@ internal sealed class PublishWriter(EngineContext context, MessageStore store, T
             return maxRecords;
         }
 
-        if (await AppendAsync(producerId, messages) is not { } refusal)
+        var (baseOffset, refusal) = await AppendAsync(producerId, messages);
+        if (refusal is null)
         {
             sequence = (sequence + messages.Count) & int.MaxValue;
-            Complete(messages.Count, WriteState.Stored, null);
+            var stream = store.Tail.StreamsOf(partition.Topic).ElementAtOrDefault(partition.Partition);
+            Complete(messages.Count, WriteState.Stored, null, stream is null ? null : new(stream.Number, baseOffset + messages.Count));
             return Math.Min(MaxBatchRecords, 2 * maxRecords);
         }
 
@@ -99,7 +101,7 @@ internal sealed class PublishWriter(EngineContext context, MessageStore store, T
         return Math.Max(1, messages.Count / 2);
     }
 
-    private async Task<PublishRefusal?> AppendAsync(long producerId, List<MqttMessage> messages)
+    private async Task<PublishOutcome> AppendAsync(long producerId, List<MqttMessage> messages)
     {
         try
         {
@@ -116,13 +118,14 @@ internal sealed class PublishWriter(EngineContext context, MessageStore store, T
         }
     }
 
-    private void Complete(int count, WriteState state, PublishRefusal? failure)
+    private void Complete(int count, WriteState state, PublishRefusal? failure, StreamOffset? end = null)
     {
         for (; count > 0; count--)
         {
             var write = queue.Dequeue();
             context.Counters.Published += state == WriteState.Stored ? 1 : 0;
             context.Counters.PublishedBytes += state == WriteState.Stored ? write.Message.Payload.Length : 0;
+            write.StoredBefore = end;
             write.Complete(state, failure);
         }
     }

@@ -32,6 +32,12 @@ internal sealed record MqttMessage(string Topic, ReadOnlyMemory<byte> TopicBytes
     /// <summary>Gets whether this retained message comes from the stored snapshot, which can be ahead of the node's tail.</summary>
     public bool IsFromSnapshot { get; init; }
 
+    /// <summary>Gets what the message must follow in other partitions; null for nothing.</summary>
+    public MessageOrder? Order { get; init; }
+
+    /// <summary>Gets the time in microseconds by which the waiting messages of several partitions are merged.</summary>
+    public long Stamp => Order?.Stamp ?? TimestampMs * 1000;
+
     public int Size => TopicBytes.Length + Payload.Length + Properties.Length + ClientId.Length;
 
     /// <summary>An interval of 0 lasts a second, so that the message reaches those who are connected.</summary>

@@ -53,6 +53,7 @@ internal sealed class BlockRouter
             CollectionsMarshal.AsSpan(matches)[outbox.LastMatch].Next = matches.Count;
         }
 
+        subscription.HasMatched = true;
         outbox.LastMatch = matches.Count;
         matches.Add(new(subscription.Value, message, Next: -1));
     }

@@ -59,6 +59,9 @@ internal sealed class ClientConnection
 
     public int KeepAliveSeconds { get; private set; }
 
+    /// <inheritdoc cref="ConnectPacket.IsBridge"/>
+    public bool IsBridge { get; private set; }
+
     public string Transport => port.Transport;
 
     public int UnsentBytes => port.UnsentBytes;
@@ -136,6 +139,11 @@ internal sealed class ClientConnection
         else if (isAccepted && KeepAliveSeconds > 0 && silentMs > (KeepAliveSeconds * 1500) + EngineContext.TickMs)
         {
             Close(ReasonCode.KeepAliveTimeout, $"no packet has arrived in 1.5 times the keep-alive interval of {KeepAliveSeconds} s");
+        }
+
+        if (IsOpen)
+        {
+            Session?.Subscriptions.Tick();
         }
 
         Session?.Journal.Advance(includesLazy: true);
@@ -233,6 +241,9 @@ internal sealed class ClientConnection
         }
 
         Session?.Journal.Advance(includesLazy: false);
+        var (packets, bytes) = Writer.TakeWritten();
+        Context.Counters.PacketsSent += packets;
+        Context.Counters.BytesSent += bytes;
         isAwake = false;
         if (!isPortClosed)
         {
@@ -328,7 +339,7 @@ internal sealed class ClientConnection
             throw MqttException.Violation("the first packet is not CONNECT; check the port, and whether it expects TLS or WebSocket");
         }
 
-        if (!FixedHeader.TryRead(input, Writer.IsVersion5, out var header))
+        if (!FixedHeader.TryRead(input, Writer.IsVersion5, out var header, isVersion3: Session?.Terms.Version == 3))
         {
             return false;
         }
@@ -348,6 +359,8 @@ internal sealed class ClientConnection
         }
 
         length = header.PacketBytes;
+        Context.Counters.PacketsReceived++;
+        Context.Counters.BytesReceived += length;
         if (isFirst)
         {
             RunBusy(ConnectAsync(PacketDecoder.ReadConnect(body[..header.BodyBytes])));
@@ -421,6 +434,7 @@ internal sealed class ClientConnection
     {
         var (terms, arrivedMs) = (new ConnectTerms(packet, Writer.IsVersion5, Context.Options, $"auto-{Number:x}"), Context.UptimeMs);
         clientId = terms.ClientId;
+        IsBridge = packet.IsBridge;
         Writer.Adopt(packet.Properties, Context.Options.MaxTopicAliases);
         terms.Check();
         var access = new SessionAccess(Services, await port.AuthenticateAsync(packet.UserName, packet.Password), terms.ClientId);
@@ -456,7 +470,8 @@ internal sealed class ClientConnection
                     session.Restore(claimed);
                 }
 
-                Writer.Accept(claimed.IsResumed, announced);
+                // MQTT 3.1 has no flag for a present session.
+                Writer.Accept(claimed.IsResumed && session.Terms.Version > 3, announced);
                 (Session, isAccepted) = (session, true);
                 Context.Counters.Accepted++;
                 earlyAssignments?.ForEach(OnCoordinator);

@@ -1,7 +1,6 @@
 using System.Text;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.State;
-using ActorBroker.Mqtt.Topics;
 using ActorBroker.Mqtt.Wire;
 using ActorBroker.Services.Runtime.Connections;
 
@@ -12,7 +11,6 @@ internal sealed class ClientSession
 {
     private const int MinRecordedBytes = 1024;
 
-    private bool isResumed;
     private bool isEnded;
 
     public ClientSession(ClientConnection connection, SessionAccess access, ClaimSession claim)
@@ -58,25 +56,23 @@ internal sealed class ClientSession
 
     public bool IsPersistent => Terms.ExpirySeconds > 0;
 
+    public bool IsResumed { get; private set; }
+
+    /// <summary>Gets whether the coordinator has all subscriptions, and therefore knows the waiting messages.</summary>
+    public bool StoresSubscriptions => IsPersistent || IsResumed;
+
     /// <summary>Gets whether deliveries are stored. Those of a shared subscription matter to its other members.</summary>
-    public bool IsJournaled => IsPersistent || isResumed || Subscriptions.HasShared;
+    public bool IsJournaled => StoresSubscriptions || Subscriptions.HasShared;
 
     /// <exception cref="MqttException">The node cannot check the subscriptions. Nothing has changed.</exception>
     public void Restore(SessionClaimed claimed)
     {
-        var isComplete = Subscriptions.Restore(claimed.Subscriptions ?? []);
-        isResumed = true;
+        IsResumed = true;
         Inbox.Restore(claimed.Progress.Received);
         Window.Restore(claimed.Progress.InFlight);
         Outbox.Restore(claimed);
-        if (!isComplete || !IsPersistent)
-        {
-            Journal.TouchSubscriptions();
-        }
+        Subscriptions.Restore(claimed.Subscriptions ?? []);
     }
-
-    public MqttSubscription[] StoredSubscriptions() =>
-        [.. Subscriptions.Active.Select(static one => one.Value).Where(one => IsPersistent || TopicFilters.IsShared(one.Filter))];
 
     public SessionProgress Progress() => new(Outbox.Next(), Window.Snapshot(), Inbox.Snapshot(), Outbox.Replays(), Outbox.LastAssignment);
 
@@ -96,7 +92,7 @@ internal sealed class ClientSession
 
     public void Deliver()
     {
-        if (HasSubscribed || isResumed)
+        if (HasSubscribed || IsResumed)
         {
             Window.AwaitsRoom = false;
             Window.Advance();
@@ -112,7 +108,7 @@ internal sealed class ClientSession
             isEnded = true;
             Journal.End(end);
             Subscriptions.Detach();
-            Services.Context.Counters.Drop(MessageDrop.SessionEnded, IsPersistent
+            Services.Context.Counters.Drop(MessageDrop.SessionEnded, StoresSubscriptions
                 ? 0 : Outbox.Queued + (IsJournaled ? 0 : Window.InFlight));
         }
     }

@@ -1,6 +1,8 @@
 using System.Text;
 using ActorBroker.Model.Options;
+using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.State;
+using ActorBroker.Mqtt.Topics;
 using ActorBroker.Mqtt.Wire;
 
 namespace ActorBroker.Mqtt.Sessions;
@@ -37,6 +39,11 @@ internal sealed class ConnectTerms(ConnectPacket packet, bool isVersion5, MqttOp
                 ReasonCode.BadAuthenticationMethod, "use a user name and a password, a token as the password, or a certificate");
         }
 
+        if (packet is { ClientId: "", Version: 3 })
+        {
+            throw new MqttException(ReasonCode.ClientIdentifierNotValid, "MQTT 3.1 needs a client id");
+        }
+
         if (packet is { ClientId: "", IsClean: false } && !isVersion5)
         {
             throw new MqttException(ReasonCode.ClientIdentifierNotValid, "a persistent session needs a client id");
@@ -52,7 +59,10 @@ internal sealed class ConnectTerms(ConnectPacket packet, bool isVersion5, MqttOp
     public SessionTerms ToSession(SessionShare services, SessionAccess access, string address)
     {
         var window = (int)Math.Min(packet.Properties.Find(PropertyId.ReceiveMaximum) ?? ushort.MaxValue, options.MaxInFlight);
-        var terms = new SessionTerms(access.Identity.Principal, address, isVersion5 ? 5 : 4, ExpirySeconds, window);
+        var terms = new SessionTerms(access.Identity.Principal, address, packet.Version, ExpirySeconds, window)
+        {
+            Readable = services.Context.IsUpgraded && (ExpirySeconds > 0 || !packet.IsClean) ? access.ReadRules : null,
+        };
         if (packet.Will is not { } will)
         {
             return terms;
@@ -62,7 +72,15 @@ internal sealed class ConnectTerms(ConnectPacket packet, bool isVersion5, MqttOp
         var kafkaTopic = services.Rules.KafkaTopicOf(topic);
         if (access.CheckPublish(topic, kafkaTopic) is var (code, reason))
         {
-            throw new MqttException(code, $"the will is not accepted: {reason}");
+            // Earlier versions would see only a failed login, and a bridge sets its will without being asked to.
+            if (code != ReasonCode.NotAuthorized || (isVersion5 && !TopicFilters.IsSystem(topic)))
+            {
+                throw new MqttException(code, $"the will is not accepted: {reason}");
+            }
+
+            services.Context.Counters.Drop(MessageDrop.Rejected);
+            MqttTrace.WillDropped(services.Context.Logger, MqttTrace.Quote(ClientId), reason);
+            return terms;
         }
 
         return terms with

@@ -1,5 +1,6 @@
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Wire;
 
@@ -7,12 +8,13 @@ namespace ActorBroker.Mqtt.Sessions;
 
 /// <summary>A node's connection to the coordinator. It repeats unanswered requests, so that clients do not notice a new one.</summary>
 /// <param name="notify">Gets the coordinator's messages for a connection, apart from responses.</param>
-internal sealed class CoordinatorClient(EngineContext context, IMqttCluster cluster, MessageTail tail, Action<long, NodeMessage> notify)
+internal sealed class CoordinatorClient(EngineContext context, IMqttCluster cluster, MessageStore store, Action<long, NodeMessage> notify)
 {
     private const int PingMs = 500;
     private const int SilenceMs = 6000;
     private const int SweepMs = 1000;
 
+    private readonly MessageTail tail = store.Tail;
     private readonly string[] topics = context.Options.HasListener ? [.. context.Options.MessageTopics()] : [];
     private readonly Dictionary<long, Request> requests = [];
     private readonly HashSet<long> held = [];
@@ -39,6 +41,13 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
         Send(request);
         return request.Response.Task;
     }
+
+    /// <exception cref="IOException">The coordinator runs an earlier release.</exception>
+    public async Task<CopyLocation> LocateAsync(StreamOffset position) =>
+        (await CallAsync(new LocateCopy(context.NewToken(), position)) as CopyLocated)?.Location
+            ?? throw new IOException("the coordinator has no copies of waiting messages");
+
+    public void Report(WaitingReport report) => link?.Sender.Send(report);
 
     /// <param name="isActive">Whether the service has started.</param>
     public void Tick(bool isActive)
@@ -75,6 +84,21 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
     {
         link?.Sender.Send(new LinkClosed());
         link = null;
+    }
+
+    private void Hold(long[] copied)
+    {
+        Dictionary<(Guid TopicId, int Partition), long> offsets = [];
+        foreach (var stream in tail.Streams)
+        {
+            // A partition's earlier streams have the lower offsets.
+            if (Math.Max(stream.Start, copied.ElementAtOrDefault(stream.Number)) is var offset && !(offset >= stream.End))
+            {
+                offsets.TryAdd((stream.TopicId, stream.Partition), offset);
+            }
+        }
+
+        store.Logs.Hold(offsets);
     }
 
     private void Sweep()
@@ -128,7 +152,10 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
             case StreamList list:
                 tail.Follow(list.Streams);
                 break;
-            case ConnectionMessage response and (SessionClaimed or ClaimRefused or SessionUpdated)
+            case CopiedOffsets copied:
+                Hold(copied.Offsets);
+                break;
+            case ConnectionMessage response and (SessionClaimed or ClaimRefused or SessionUpdated or CopyLocated)
                 when requests.Remove(response.Connection, out var request):
                 if (response is SessionClaimed)
                 {

@@ -1,5 +1,6 @@
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Services.Runtime;
 
@@ -24,6 +25,9 @@ internal sealed class EngineClient(EngineParts engine, ShareLink link, SerialMai
     /// <summary>Ends a connection's claim after its unanswered request. The stored session stays as it is.</summary>
     public void Release(long connection, string clientId, ConnectionEnd end) =>
         engine.Mailbox.Post(() => link.Release(new(connection, clientId, null, null, end)));
+
+    public Task<CopyLocation> LocateAsync(StreamOffset position) =>
+        engine.Mailbox.AskAsync(mailbox, () => engine.Coordinator.LocateAsync(position));
 
     /// <inheritdoc cref="MessageTail.SyncAsync"/>
     public Task<long[]> SyncAsync() => engine.Mailbox.AskAsync(mailbox, engine.Store.Tail.SyncAsync);

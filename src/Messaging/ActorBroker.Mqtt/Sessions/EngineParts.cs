@@ -1,6 +1,7 @@
 using ActorBroker.Model.Options;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.Retained;
 using ActorBroker.Mqtt.Topics;
 using ActorBroker.Services.Runtime;
@@ -12,6 +13,9 @@ internal sealed record EngineParts(
     EngineContext Context, SerialMailbox Mailbox, MessageStore Store, RetainedMessages Retained, CoordinatorClient Coordinator)
 {
     public MessageWriters Writers { get; } = new(Context, Store);
+
+    /// <summary>Gets or sets the messages below $SYS. Each array is immutable, and has the same topics in the same order.</summary>
+    public MqttMessage[] Statistics { get; set; } = [];
 
     public TopicRules Rules { get; } = new(Context.Options);
 

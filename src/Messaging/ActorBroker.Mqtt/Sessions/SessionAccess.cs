@@ -19,6 +19,8 @@ internal sealed class SessionAccess(SessionShare services, IClientIdentity ident
 
     public IClientIdentity Identity => identity;
 
+    public ReadRules? ReadRules => permissions.ToReadRules();
+
     public static TopicPermissions PermissionsOf(MqttPermission[] rules, string principal, IEnumerable<string> groups, string clientId) =>
         TopicPermissions.Of(
             rules, groups.Append(principal), principal == SessionTerms.Anonymous
@@ -32,6 +34,8 @@ internal sealed class SessionAccess(SessionShare services, IClientIdentity ident
     public PublishRefusal? CheckPublish(string topic, string kafkaTopic) =>
         TopicFilters.LevelsOf(topic) > services.Context.Options.MaxTopicLevels
             ? new(ReasonCode.TopicNameInvalid, "the topic has more levels than mqtt.max-topic-levels")
+        : TopicFilters.IsSystem(topic) && (TopicFilters.IsReserved(topic) || topic != TopicFilters.BridgeStateOf(clientId))
+            ? new(ReasonCode.NotAuthorized, "only the broker publishes to $SYS")
         : permissions.IsDenied(isPublish: true, topic) || !permissions.IsAllowed(isPublish: true, topic)
             ? new(ReasonCode.NotAuthorized, $"mqtt.permissions does not let {identity.Principal} publish to this topic")
         : Allows(isWrite: true, kafkaTopic) ?? throw Unavailable() ? null
@@ -43,7 +47,7 @@ internal sealed class SessionAccess(SessionShare services, IClientIdentity ident
     {
         // A member that had to skip messages would take them from the others.
         var (pattern, isShared) = (TopicFilters.PatternOf(filter)!, TopicFilters.IsShared(filter));
-        if (!permissions.IsAllowed(isPublish: false, pattern))
+        if (!(isShared ? permissions.IsAllowed(isPublish: false, pattern) : permissions.IsPartlyAllowed(pattern)))
         {
             return new(ReasonCode.NotAuthorized, $"mqtt.permissions does not let {identity.Principal} subscribe to this filter");
         }
@@ -61,7 +65,10 @@ internal sealed class SessionAccess(SessionShare services, IClientIdentity ident
     }
 
     /// <summary>Returns whether the client may get a message; null if the node cannot tell.</summary>
-    public bool? MayRead(MqttMessage message) =>
+    public bool? MayRead(MqttMessage message) => TopicFilters.IsReserved(message.Topic) ? false : MayReadTopic(message);
+
+    /// <summary>Like <see cref="MayRead"/>, but also for the broker's own messages, which no record may imitate.</summary>
+    public bool? MayReadTopic(MqttMessage message) =>
         permissions.IsDenied(isPublish: false, message.Topic) || !permissions.IsAllowed(isPublish: false, message.Topic)
             ? false
             : Allows(isWrite: false, message.KafkaTopic);

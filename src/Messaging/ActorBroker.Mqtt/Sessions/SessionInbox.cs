@@ -35,6 +35,11 @@ internal sealed class SessionInbox(ClientSession session)
     private bool wasRefused;
     private bool hasLogged;
 
+    /// <summary>Gets or sets the order of the connection's writes. Only the engine's actor uses it.</summary>
+    private PublisherChain? Chain { get; set; }
+
+    private bool HasHistory => session.IsResumed || session.WillTopic is not null;
+
     public bool IsIdle => pending.Count == 0;
 
     /// <summary>Gets whether the client must wait before its next packet.</summary>
@@ -230,11 +235,18 @@ internal sealed class SessionInbox(ClientSession session)
         }
     }
 
+    /// <summary>
+    /// Before version 5, only closing the connection refuses a message. The client then repeats it and everything after it, so a denied
+    /// message is acknowledged instead.
+    /// </summary>
+    private bool MustBeRepeated(ClientWrite write) => write.State == WriteState.Unknown
+        || (write is { State: WriteState.Refused, Message.Qos: > 0, Failure.Code: not ReasonCode.NotAuthorized }
+            && !session.Writer.IsVersion5);
+
     /// <summary>This can run in the engine's actor, which must know of a failure before it writes the client's next message.</summary>
     private void OnCompleted(ClientWrite write)
     {
-        // Version 3.1.1 cannot refuse a message. Its client repeats it, and everything after it.
-        if (write.State == WriteState.Unknown || (write is { State: WriteState.Refused, Message.Qos: > 0 } && !session.Writer.IsVersion5))
+        if (MustBeRepeated(write))
         {
             FailFrom(write.Number);
         }
@@ -255,13 +267,15 @@ internal sealed class SessionInbox(ClientSession session)
     private void Finish(ClientWrite write)
     {
         var (id, failure, entry) = (write.PacketId, write.Failure, write.Entry);
+        var isAccepted = write.State == WriteState.Stored || !(session.Writer.IsVersion5 || MustBeRepeated(write));
+        failure = isAccepted ? null : failure;
         if (entry is not null)
         {
-            (entry.IsPending, entry.Intent) = (false, write.State == WriteState.Stored ? null : entry.Intent);
+            (entry.IsPending, entry.Intent) = (false, isAccepted ? null : entry.Intent);
 
             // Resolving an intent fences a producer that others use, so it stays only while its outcome is unknown.
             var isResolved = entry.Intent is null || write is { Intent: not null, MayBeStored: false };
-            if (write.State != WriteState.Stored && (isResolved || (write.State == WriteState.Refused && session.Writer.IsVersion5)))
+            if (!isAccepted && (isResolved || (write.State == WriteState.Refused && session.Writer.IsVersion5)))
             {
                 received!.Remove(id);
             }
@@ -286,7 +300,7 @@ internal sealed class SessionInbox(ClientSession session)
             Acknowledge(write.Message.Qos == 1 ? PacketType.PubAck : PacketType.PubRec, id, failure);
         }
 
-        if (entry is { IsReleased: true } && write.State == WriteState.Stored)
+        if (entry is { IsReleased: true } && isAccepted)
         {
             Release(id);
         }
@@ -299,7 +313,7 @@ internal sealed class SessionInbox(ClientSession session)
         // The messages behind a refused one are abandoned for the same reason.
         wasRefused = write.State == WriteState.Refused || (wasRefused && write.Number > firstFailed && !write.MayBeStored);
         Context.Counters.Drop(wasRefused ? MessageDrop.Rejected : MessageDrop.Unconfirmed);
-        if (write.State == WriteState.Unknown || (write.Message.Qos > 0 && !session.Writer.IsVersion5))
+        if (MustBeRepeated(write))
         {
             session.Connection.Close(code, $"a message is not stored: {reason}");
         }
@@ -345,6 +359,9 @@ internal sealed class SessionInbox(ClientSession session)
         public long FreedVersion { get; set; }
 
         public override bool IsAbandoned => number >= Volatile.Read(ref inbox.firstFailed);
+
+        public override PublisherChain GetChain(EngineParts engine) =>
+            inbox.Chain ??= new(engine.Context, engine.Store.Tail.Order, inbox.HasHistory);
 
         protected override void OnCompleted()
         {

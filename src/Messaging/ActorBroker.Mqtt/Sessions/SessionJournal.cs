@@ -66,7 +66,7 @@ internal sealed class SessionJournal(ClientSession session, long connection)
 
     private UpdateSession Snapshot(ConnectionEnd? end)
     {
-        var subscriptions = hasNewSubscriptions ? session.StoredSubscriptions() : null;
+        var subscriptions = hasNewSubscriptions ? session.Subscriptions.Snapshot() : null;
         hasNewSubscriptions = false;
         return new(connection, session.ClientId, subscriptions, session.IsJournaled ? session.Progress() : null, end);
     }

@@ -15,7 +15,7 @@ internal sealed class SessionOutbox(ClientSession session)
 
     private const int MaxLagMs = 60_000;
 
-    private readonly OffsetBacklog backlog = new();
+    private readonly OffsetBacklog backlog = new() { ExactFrom = [] };
     private Queue<SharedAssignment>? assigned;
     private List<Replay>? replays;
     private Predicate<MqttMessage>? isWanted;
@@ -47,6 +47,7 @@ internal sealed class SessionOutbox(ClientSession session)
         var (from, tail) = (claimed.From ?? [], Services.Tail.Positions);
         resumedAt = [.. Enumerable.Range(0, Math.Max(from.Length, tail.Length))
             .Select(one => Math.Max(from.ElementAtOrDefault(one), tail.ElementAtOrDefault(one)))];
+        backlog.ExactFrom = resumedAt;
         Array.ForEach(claimed.Backlog ?? [], backlog.Add);
         foreach (var (stream, offset) in claimed.Subscriptions?.Length > 0 ? tail.Index() : [])
         {
@@ -58,24 +59,45 @@ internal sealed class SessionOutbox(ClientSession session)
         replays = claimed.Progress.Replays?.Select(static stored => new Replay(stored)).ToList();
     }
 
-    /// <summary>Returns the offsets below which no message is waiting.</summary>
-    public long[] Next()
+    /// <summary>Returns the offsets below which every message is sent or in the backlog. The array must not be changed.</summary>
+    public long[] Routed()
     {
-        var tail = Services.Tail.Positions;
-        if (backlog.IsEmpty && resumedAt is null)
+        var tail = Services.Tail;
+        if (resumedAt is null)
         {
-            return tail;
+            return tail.Positions;
         }
 
-        var next = new long[Math.Max(tail.Length, resumedAt?.Length ?? 0)];
-        for (var stream = 0; stream < next.Length; stream++)
+        var routed = new long[Math.Max(tail.Positions.Length, resumedAt.Length)];
+        for (var stream = 0; stream < routed.Length; stream++)
         {
-            next[stream] = backlog.FirstFrom(stream) is { } range && range.Stream == stream
-                ? range.First
-                : Math.Max(tail.ElementAtOrDefault(stream), resumedAt?.ElementAtOrDefault(stream) ?? 0);
+            routed[stream] = Math.Max(tail.PositionOf(stream), resumedAt.ElementAtOrDefault(stream));
         }
 
-        return next;
+        return routed;
+    }
+
+    /// <summary>Returns the offsets below which no message is waiting.</summary>
+    public long[] Next() => backlog.IsEmpty ? Routed() : [.. Routed().Select((offset, stream) => backlog.FirstOf(stream) ?? offset)];
+
+    /// <summary>Returns whether no message below the offsets is waiting, or can still arrive.</summary>
+    public bool HasPassed(long[] offsets) => !backlog.StartsBefore(offsets) && Routed() is var routed && offsets.Index().All(one =>
+        routed.ElementAtOrDefault(one.Index)
+            >= Math.Min(one.Item, Services.Tail.Streams.ElementAtOrDefault(one.Index)?.End ?? one.Item));
+
+    public IEnumerable<WaitingFilter> ListWaiting() =>
+        from stream in backlog.Ranges.Select(static range => range.Stream).Distinct()
+        from subscription in session.Subscriptions.Unshared
+        where subscription is { HasMatched: true, Value.Qos: > 0 }
+        select new WaitingFilter(subscription.Value.Filter, stream, backlog.FirstOf(stream)!.Value, backlog.EndOf(stream));
+
+    /// <summary>Lets a subscription that ends keep the retained messages that it waits for.</summary>
+    public void KeepReplays(MqttSubscription ended)
+    {
+        foreach (var replay in replays?.Where(one => one.Stored.Filter == ended.Filter && one.Stored.Subscription is null) ?? [])
+        {
+            replay.Stored = replay.Stored with { Subscription = ended with { Since = null } };
+        }
     }
 
     public RetainedReplay[]? Replays() => replays is [_, ..] ? [.. replays.Select(static replay => replay.Stored)] : null;
@@ -83,6 +105,11 @@ internal sealed class SessionOutbox(ClientSession session)
     /// <summary>Queues the retained messages of a subscription. A client that keeps repeating it without reading gets fewer.</summary>
     public void ReplayRetained(string filter, long[] until)
     {
+        if (Services.Retained.Count == 0 || (!filter.AsSpan().ContainsAny('+', '#') && Services.Retained.Find(filter) is null))
+        {
+            return;
+        }
+
         if ((replays ??= []).Count >= 2 * Services.Context.Options.MaxSubscriptions)
         {
             replays = [.. replays.Where(replay => session.Subscriptions.Find(replay.Stored.Filter) is not null)
@@ -90,6 +117,7 @@ internal sealed class SessionOutbox(ClientSession session)
         }
 
         replays.Add(new(new(filter, until, null)));
+        NoteProgress();
     }
 
     public void Assign(SharedAssignment[] assignments)
@@ -107,7 +135,7 @@ internal sealed class SessionOutbox(ClientSession session)
     /// <summary>Adds a matching subscription to the choice for a message.</summary>
     public void Select(MqttSubscription subscription, MqttMessage message)
     {
-        if (message.Position.IsBefore(subscription.Since) || IsLocal(subscription, message))
+        if (!subscription.AppliesAt(message.Position) || IsLocal(subscription, message))
         {
             return;
         }
@@ -131,6 +159,12 @@ internal sealed class SessionOutbox(ClientSession session)
         {
             Deliver(isAdmitted, message, chosen);
         }
+        else if (session.Access.MayRead(message) == false)
+        {
+            // A wide filter must not fill the backlog with the messages of other users.
+            Counters.Drop(MessageDrop.Denied);
+            Deliver(isAdmitted: false, message, chosen);
+        }
         else
         {
             Services.Reader.Enqueue(backlog, message);
@@ -150,8 +184,7 @@ internal sealed class SessionOutbox(ClientSession session)
                 return;
             }
 
-            // Shared and own messages take turns.
-            if (!(replays is [var replay, ..] ? TakeRetained(replay) : TakeAssigned() | TakeOwn()))
+            if (session.Subscriptions.Statistics?.TakeNext() != true && !TakeNext())
             {
                 return;
             }
@@ -187,6 +220,10 @@ internal sealed class SessionOutbox(ClientSession session)
         {
             session.Window.Add(message, chosen.Qos, chosen.Retain, chosen.Ids, group);
         }
+        else if (chosen.Qos > 0 && session.Terms.Readable?.Allows(message.Topic) != false)
+        {
+            NoteProgress();
+        }
     }
 
     private bool TryDeliver(MqttMessage message, Selection chosen, string? group = null)
@@ -211,15 +248,48 @@ internal sealed class SessionOutbox(ClientSession session)
         return IsOutdated(message, chosen) ? default : chosen;
     }
 
-    private bool TakeOwn()
+    /// <summary>Has the position stored soon, so that the coordinator does not keep messages that were skipped.</summary>
+    private void NoteProgress()
     {
-        if (backlog.IsEmpty || Services.Reader.Peek(backlog, isWanted ??= one => Choose(one).IsMatch, session.Wake) is not { } message
-            || !TryDeliver(message, Choose(message)))
+        if (session.IsJournaled)
+        {
+            session.Journal.Touch(isUrgent: false);
+        }
+    }
+
+    private bool TakeNext()
+    {
+        if (replays is not [var replay, ..])
+        {
+            // Shared and own messages take turns.
+            return TakeAssigned() | TakeOwn(PeekOwn());
+        }
+
+        // Retained messages follow what was waiting before their subscription. The search may find that nothing was.
+        var earlier = backlog.StartsBefore(replay.Stored.Until) ? PeekOwn() : null;
+        return backlog.StartsBefore(replay.Stored.Until) ? TakeOwn(earlier) : TakeRetained(replay);
+    }
+
+    private MqttMessage? PeekOwn()
+    {
+        var count = backlog.Count;
+        var message = backlog.IsEmpty ? null : Services.Reader.Peek(backlog, isWanted ??= one => Choose(one).IsMatch, session.Wake);
+        if (backlog.Count < count)
+        {
+            NoteProgress();
+        }
+
+        return message;
+    }
+
+    private bool TakeOwn(MqttMessage? message)
+    {
+        if (message is null || !TryDeliver(message, Choose(message)))
         {
             return false;
         }
 
-        backlog.Take(message.Position);
+        backlog.Take(message.Position, message.Size);
         return true;
     }
 
@@ -264,7 +334,8 @@ internal sealed class SessionOutbox(ClientSession session)
                 && !(stored.After is { } after && (at.Stream, at.Offset).CompareTo((after.Stream, after.Offset)) <= 0)
             orderby at.Stream, at.Offset
             select message);
-        if (session.Subscriptions.Find(stored.Filter) is not { } subscription || !replay.Messages.TryPeek(out var next))
+        var subscription = stored.Subscription ?? session.Subscriptions.Find(stored.Filter);
+        if (subscription is null || !replay.Messages.TryPeek(out var next))
         {
             replays!.RemoveAt(0);
         }
@@ -281,11 +352,7 @@ internal sealed class SessionOutbox(ClientSession session)
             return false;
         }
 
-        if (session.IsJournaled)
-        {
-            session.Journal.Touch(isUrgent: false);
-        }
-
+        NoteProgress();
         return true;
     }
 

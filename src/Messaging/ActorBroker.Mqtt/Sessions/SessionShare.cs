@@ -1,6 +1,7 @@
 using ActorBroker.Model.Options;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.Retained;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Topics;
@@ -30,7 +31,7 @@ internal sealed class SessionShare
         Mailbox = actors.Spawn("mqtt sessions", EndTurn, Restart);
         Mailbox.ResumesAwaits = true;
         Engine = new(parts, link, Mailbox, shares);
-        Reader = parts.Store.CreateReader(Context, () => Tail);
+        Reader = parts.Store.CreateReader(Context, () => Tail, Engine.LocateAsync);
     }
 
     public SerialMailbox Mailbox { get; }
@@ -48,6 +49,9 @@ internal sealed class SessionShare
     public bool HasTopics { get; private set; }
 
     public RetainedMessages Retained => parts.Retained;
+
+    /// <inheritdoc cref="EngineParts.Statistics"/>
+    public MqttMessage[] Statistics => parts.Statistics;
 
     public TopicRules Rules => parts.Rules;
 
@@ -142,7 +146,7 @@ internal sealed class SessionShare
     {
         MqttTrace.ShareFailed(Context.Logger, Connections.Count, error);
         router = new();
-        Reader = parts.Store.CreateReader(Context, () => Tail);
+        Reader = parts.Store.CreateReader(Context, () => Tail, Engine.LocateAsync);
         foreach (var connection in Connections.Values)
         {
             connection.Abort();
@@ -157,4 +161,7 @@ internal sealed class ActiveSubscription(SessionOutbox outbox, MqttSubscription 
     public SessionOutbox Outbox => outbox;
 
     public MqttSubscription Value { get; set; } = value;
+
+    /// <summary>Gets or sets whether the backlog may have messages of this subscription.</summary>
+    public bool HasMatched { get; set; }
 }

@@ -15,6 +15,9 @@ internal abstract class SessionWrite(MqttMessage message, Action wake) : Message
     /// <summary>Gets whether the session may read the outcome.</summary>
     public bool IsReturned { get; private set; }
 
+    /// <summary>Returns the chain of the write's connection, in the engine's actor.</summary>
+    public abstract PublisherChain GetChain(EngineParts engine);
+
     public void Return()
     {
         IsReturned = true;

@@ -104,11 +104,15 @@ internal sealed class ShareLink
         foreach (var write in writes)
         {
             write.Link = this;
-            WriterOf(write).Add(write);
+            write.GetChain(engine).Add(write, WriterOf(write));
         }
     }
 
-    public void OnWritten(SessionWrite write) => (written ??= []).Add(write);
+    public void OnWritten(SessionWrite write)
+    {
+        write.GetChain(engine).OnCompleted(write);
+        (written ??= []).Add(write);
+    }
 
     /// <summary>Sends the block that the tail has just passed. A share without sessions does not need it.</summary>
     public void Forward(int stream, LogBlock block, long bytes)

@@ -12,6 +12,8 @@ namespace ActorBroker.Mqtt.State;
 [JsonSerializable(typeof(StoredProgress))]
 [JsonSerializable(typeof(StoredSharedGroup))]
 [JsonSerializable(typeof(StoredWill))]
+[JsonSerializable(typeof(StoredBacklog))]
+[JsonSerializable(typeof(MessageCopy))]
 [JsonSerializable(typeof(LogStream[]))]
 [JsonSerializable(typeof(RetainedMark[]))]
 [JsonSerializable(typeof(StreamMark[]))]

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Mqtt.Logs;
+using ActorBroker.Mqtt.Messages;
 
 namespace ActorBroker.Mqtt.State;
 
@@ -22,6 +23,10 @@ internal interface INodeChannel
 [JsonDerivedType(typeof(SessionUpdated), "updated")]
 [JsonDerivedType(typeof(EvictConnection), "evict")]
 [JsonDerivedType(typeof(AssignMessages), "assign")]
+[JsonDerivedType(typeof(WaitingReport), "waiting")]
+[JsonDerivedType(typeof(CopiedOffsets), "copied")]
+[JsonDerivedType(typeof(LocateCopy), "locate")]
+[JsonDerivedType(typeof(CopyLocated), "located")]
 [JsonDerivedType(typeof(OperatorRequest), "request")]
 [JsonDerivedType(typeof(OperatorReply), "reply")]
 internal abstract record NodeMessage;
@@ -78,3 +83,18 @@ internal sealed record EvictConnection(long Connection, byte Code, string Reason
 
 /// <summary>Stored assignments, in order. They are repeated after each <see cref="NodeHello"/>.</summary>
 internal sealed record AssignMessages(long Connection, SharedAssignment[] Assignments) : ConnectionMessage(Connection);
+
+/// <summary>What a node still needs of the logs, apart from the backlogs that the coordinator maintains.</summary>
+/// <param name="Positions">The offsets below which the node had routed every record before it listed the filters.</param>
+internal sealed record WaitingReport(long[] Positions, WaitingFilter[] Filters) : NodeMessage;
+
+/// <summary>A range in which clean sessions wait for the messages that match a filter.</summary>
+internal sealed record WaitingFilter(string Filter, int Stream, long First, long End);
+
+/// <summary>The response to a <see cref="WaitingReport"/>: the offsets below which every waiting message has a copy.</summary>
+internal sealed record CopiedOffsets(long[] Offsets) : NodeMessage;
+
+/// <param name="Connection">A number that no connection has.</param>
+internal sealed record LocateCopy(long Connection, StreamOffset At) : ConnectionMessage(Connection);
+
+internal sealed record CopyLocated(long Connection, CopyLocation Location) : ConnectionMessage(Connection);

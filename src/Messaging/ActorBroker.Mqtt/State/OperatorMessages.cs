@@ -35,7 +35,7 @@ internal sealed record OperatorReply(int Matches, MqttClientInfo[] Clients, Mqtt
 }
 
 /// <param name="Node">The node of the connection; null if there is none.</param>
-/// <param name="Version">4 for MQTT 3.1.1, or 5.</param>
+/// <param name="Version">3 for MQTT 3.1, 4 for 3.1.1, or 5.</param>
 /// <param name="ExpirySeconds">0 for a session that ends with its connection, and 4294967295 for one that never expires.</param>
 /// <param name="Queued">The estimated number of messages that wait to be sent.</param>
 internal sealed record MqttClientInfo(

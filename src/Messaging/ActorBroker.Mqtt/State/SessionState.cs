@@ -1,12 +1,19 @@
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Messages;
+using ActorBroker.Mqtt.Topics;
 
 namespace ActorBroker.Mqtt.State;
 
 /// <param name="Filter">The whole filter, including a shared subscription's prefix.</param>
 /// <param name="Id">The subscription identifier; 0 for none.</param>
 /// <param name="Since">The offsets from which it applies, by stream.</param>
-internal sealed record MqttSubscription(string Filter, byte Qos, bool NoLocal, bool RetainAsPublished, int Id, long[]? Since);
+internal sealed record MqttSubscription(string Filter, byte Qos, bool NoLocal, bool RetainAsPublished, int Id, long[]? Since)
+{
+    /// <summary>Gets the offsets at which the client has removed or replaced it. It stays until its messages are delivered.</summary>
+    public long[]? Until { get; init; }
+
+    public bool AppliesAt(StreamOffset position) => !position.IsBefore(Since) && (Until is null || position.IsBefore(Until));
+}
 
 /// <summary>What a session's node stores before it acts on it.</summary>
 /// <param name="Next">The offsets below which every message is delivered or in flight, by stream.</param>
@@ -38,7 +45,11 @@ internal sealed record ReceivedId(ushort Id, WriteIntent? Intent);
 
 /// <param name="Until">The offsets from which the subscription gets messages as they are published.</param>
 /// <param name="After">The last retained message that was delivered. They are sent in the order of their offsets.</param>
-internal sealed record RetainedReplay(string Filter, long[] Until, StreamOffset? After);
+internal sealed record RetainedReplay(string Filter, long[] Until, StreamOffset? After)
+{
+    /// <summary>Gets the subscription if the client has removed or replaced it since.</summary>
+    public MqttSubscription? Subscription { get; init; }
+}
 
 /// <summary>A message of a shared subscription that one member must deliver.</summary>
 /// <param name="Number">Counts the assignments of a connection from 1.</param>
@@ -86,4 +97,7 @@ internal sealed record SessionTerms(string Principal, string Address, int Versio
     public SavedMessage? Will { get; init; }
 
     public uint WillDelaySeconds { get; init; }
+
+    /// <summary>Gets the client's part of mqtt.permissions; null if it may read everything.</summary>
+    public ReadRules? Readable { get; init; }
 }

@@ -23,6 +23,14 @@ internal static class TopicFilters
     /// <summary>Returns the bytes that a deep topic or filter counts towards a limit, for the memory of its further levels.</summary>
     public static int DepthCostOf(ReadOnlySpan<char> text) => 80 * Math.Max(0, LevelsOf(text) - 8);
 
+    /// <summary>Returns whether a topic or a filter is below $SYS.</summary>
+    public static bool IsSystem(string text) => text is ['$', 'S', 'Y', 'S'] or ['$', 'S', 'Y', 'S', '/', ..];
+
+    /// <summary>Returns whether only the broker may publish to a topic. A bridge reports its own state below $SYS.</summary>
+    public static bool IsReserved(string topic) => IsSystem(topic) && !MqttFilter.Covers(BridgeStateOf("+"), topic);
+
+    public static string BridgeStateOf(string clientId) => $"$SYS/broker/connection/{clientId}/state";
+
     public static bool IsShared(string filter) => filter.StartsWith(SharedPrefix, StringComparison.Ordinal);
 
     /// <summary>Returns the part of a subscription's filter that matches topics; null if the filter is invalid.</summary>
@@ -40,41 +48,6 @@ internal static class TopicFilters
     }
 
     /// <summary>Returns whether a subscription gets a topic. A leading wildcard does not match a topic that starts with $.</summary>
-    public static bool Matches(string pattern, string topic) => !(topic[0] == '$' && pattern[0] is '+' or '#') && Covers(pattern, topic);
-
-    /// <summary>Returns whether a filter matches a topic, or everything that another filter matches. $ has no special meaning.</summary>
-    public static bool Covers(ReadOnlySpan<char> filter, ReadOnlySpan<char> other) => Compare(filter, other, isMutual: false);
-
-    /// <summary>Returns whether some topic matches both filters. $ has no special meaning.</summary>
-    public static bool Overlaps(ReadOnlySpan<char> filter, ReadOnlySpan<char> other) => Compare(filter, other, isMutual: true);
-
-    private static bool Compare(ReadOnlySpan<char> left, ReadOnlySpan<char> right, bool isMutual)
-    {
-        while (left is not "#")
-        {
-            if (right is "#")
-            {
-                return isMutual;
-            }
-
-            var (leftEnd, rightEnd) = (left.IndexOf('/'), right.IndexOf('/'));
-            var leftLevel = leftEnd < 0 ? left : left[..leftEnd];
-            var rightLevel = rightEnd < 0 ? right : right[..rightEnd];
-            if (!(leftLevel is "+" || (isMutual && rightLevel is "+") || leftLevel.SequenceEqual(rightLevel)))
-            {
-                return false;
-            }
-
-            if (leftEnd < 0 || rightEnd < 0)
-            {
-                // # also matches its parent.
-                return leftEnd == rightEnd || (leftEnd >= 0 ? left[(leftEnd + 1)..] is "#" : isMutual && right[(rightEnd + 1)..] is "#");
-            }
-
-            left = left[(leftEnd + 1)..];
-            right = right[(rightEnd + 1)..];
-        }
-
-        return true;
-    }
+    public static bool Matches(string pattern, string topic) =>
+        !(topic[0] == '$' && pattern[0] is '+' or '#') && MqttFilter.Covers(pattern, topic);
 }

@@ -33,9 +33,20 @@ internal sealed class TopicPermissions
     /// <summary>Returns whether a deny rule covers a topic or a whole filter.</summary>
     public bool IsDenied(bool isPublish, string filter) => Covers(isAllowed: false, isPublish, filter);
 
+    /// <summary>Returns whether no allow rule is needed, or one permits some of a subscription's messages.</summary>
+    public bool IsPartlyAllowed(string pattern) => !needsAllow
+        || Array.Exists(rules, rule => rule is { IsAllowed: true, Subscribes: true } && MqttFilter.Overlaps(rule.Filter, pattern));
+
+    /// <summary>Returns null if the client may read everything.</summary>
+    public ReadRules? ToReadRules()
+    {
+        var filters = rules.Where(static rule => rule.Subscribes).ToLookup(static rule => rule.IsAllowed, static rule => rule.Filter);
+        return needsAllow || filters.Contains(false) ? new(needsAllow ? [.. filters[true]] : null, [.. filters[false]]) : null;
+    }
+
     /// <summary>Returns whether a deny rule withholds some of a subscription's messages.</summary>
     public bool IsPartlyDenied(string pattern) =>
-        Array.Exists(rules, rule => rule is { IsAllowed: false, Subscribes: true } && TopicFilters.Overlaps(rule.Filter, pattern));
+        Array.Exists(rules, rule => rule is { IsAllowed: false, Subscribes: true } && MqttFilter.Overlaps(rule.Filter, pattern));
 
     /// <summary>
     /// A name that is not one plain level must gain nothing: an allow rule with it is void, and a deny rule covers everything from that
@@ -69,7 +80,7 @@ internal sealed class TopicPermissions
     {
         foreach (var rule in rules)
         {
-            if (rule.IsAllowed == isAllowed && (isPublish ? rule.Publishes : rule.Subscribes) && TopicFilters.Covers(rule.Filter, filter))
+            if (rule.IsAllowed == isAllowed && (isPublish ? rule.Publishes : rule.Subscribes) && MqttFilter.Covers(rule.Filter, filter))
             {
                 return true;
             }
@@ -77,4 +88,12 @@ internal sealed class TopicPermissions
 
         return false;
     }
+}
+
+/// <summary>The topics that a client may read. Other messages do not take the room of its own while it is offline.</summary>
+/// <param name="Allowed">Null if no allow rule is needed.</param>
+internal sealed record ReadRules(string[]? Allowed, string[]? Denied)
+{
+    public bool Allows(string topic) => Allowed?.Any(filter => MqttFilter.Covers(filter, topic)) != false
+        && Denied?.Any(filter => MqttFilter.Covers(filter, topic)) != true;
 }

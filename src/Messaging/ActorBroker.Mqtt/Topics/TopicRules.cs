@@ -7,15 +7,15 @@ internal sealed class TopicRules(MqttOptions options)
 {
     private readonly MqttRule[] rules = [.. options.Rules.Select(MqttRule.Parse).OfType<MqttRule>(), new("#", options.Topic)];
 
-    public string KafkaTopicOf(string topic) => Array.Find(rules, rule => TopicFilters.Covers(rule.Filter, topic))!.Topic;
+    public string KafkaTopicOf(string topic) => Array.Find(rules, rule => MqttFilter.Covers(rule.Filter, topic))!.Topic;
 
     /// <summary>Returns the Kafka topics to which the messages that match a filter can go.</summary>
     public IEnumerable<string> KafkaTopicsOf(string pattern)
     {
-        foreach (var rule in rules.Where(rule => TopicFilters.Overlaps(rule.Filter, pattern)))
+        foreach (var rule in rules.Where(rule => MqttFilter.Overlaps(rule.Filter, pattern)))
         {
             yield return rule.Topic;
-            if (TopicFilters.Covers(rule.Filter, pattern))
+            if (MqttFilter.Covers(rule.Filter, pattern))
             {
                 yield break;
             }

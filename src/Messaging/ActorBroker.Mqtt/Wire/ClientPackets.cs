@@ -2,6 +2,12 @@ namespace ActorBroker.Mqtt.Wire;
 
 internal sealed record ConnectPacket(string ClientId, bool IsClean, ushort KeepAliveSeconds, PacketProperties Properties)
 {
+    /// <summary>Gets 3 for MQTT 3.1, 4 for 3.1.1, or 5.</summary>
+    public int Version { get; init; }
+
+    /// <summary>Gets whether the client is a bridge, whose subscriptions imply No Local and Retain As Published.</summary>
+    public bool IsBridge { get; init; }
+
     public WillRequest? Will { get; init; }
 
     public string? UserName { get; init; }

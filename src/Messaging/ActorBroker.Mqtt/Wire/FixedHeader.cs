@@ -28,7 +28,8 @@ internal readonly record struct FixedHeader(PacketType Type, int Flags, int Head
 
     /// <summary>Returns false if the header is incomplete.</summary>
     /// <exception cref="MqttException">The type, the flags or the length are invalid.</exception>
-    public static bool TryRead(ReadOnlySpan<byte> input, bool isVersion5, out FixedHeader header)
+    /// <param name="isVersion3">Whether to ignore the flags that MQTT 3.1 leaves unused, or sets when it repeats a packet.</param>
+    public static bool TryRead(ReadOnlySpan<byte> input, bool isVersion5, out FixedHeader header, bool isVersion3 = false)
     {
         header = default;
         if (input.IsEmpty)
@@ -37,6 +38,11 @@ internal readonly record struct FixedHeader(PacketType Type, int Flags, int Head
         }
 
         var (type, flags) = ((PacketType)(input[0] >> 4), input[0] & 15);
+        if (isVersion3)
+        {
+            flags = type != PacketType.Publish ? FlagsOf(type) : (flags & 6) == 0 ? flags & 1 : flags;
+        }
+
         if (type == 0 || (type == PacketType.Publish ? (flags & 6) == 6 : flags != FlagsOf(type)))
         {
             throw MqttException.Malformed($"a packet starts with the invalid byte 0x{input[0]:X2}");

@@ -10,23 +10,28 @@ internal static class PacketDecoder
 
     private const int MaxFilters = 20_000;
 
+    /// <summary>The bit of the protocol level that Mosquitto's try_private sets. Version 5 has subscription options instead.</summary>
+    private const int BridgeFlag = 0x80;
+
     /// <summary>Returns whether a CONNECT packet, which may be incomplete, is of version 5.</summary>
     public static bool IsVersion5(ReadOnlySpan<byte> body) => body.StartsWith("\0\u0004MQTT\u0005"u8);
 
     public static ConnectPacket ReadConnect(ReadOnlySpan<byte> body)
     {
         var reader = new PacketReader(body);
-        var (name, level) = (reader.ReadString(), reader.ReadByte());
-        if (name != "MQTT" || level is not (4 or 5))
+        var (name, sent) = (reader.ReadString(), reader.ReadByte());
+        var level = sent & ~BridgeFlag;
+        if ((name, level) is not (("MQIsdp", 3) or ("MQTT", 4)) && !IsVersion5(body))
         {
             throw name is "MQTT" or "MQIsdp"
-                ? new(ReasonCode.UnsupportedProtocolVersion, $"protocol level {level} is not supported; use MQTT 3.1.1 or 5")
+                ? new(ReasonCode.UnsupportedProtocolVersion, $"protocol level {sent} is not supported; use MQTT 3.1, 3.1.1 or 5")
                 : MqttException.Malformed("the protocol's name is not MQTT");
         }
 
         var flags = reader.ReadByte();
         var (hasWill, willQos, hasUser, hasPassword) = ((flags & 4) != 0, (byte)((flags >> 3) & 3), (flags & 128) != 0, (flags & 64) != 0);
-        if ((flags & 1) != 0 || willQos == 3 || (!hasWill && (flags & 56) != 0) || (level == 4 && hasPassword && !hasUser))
+        var hasStrayFlags = (flags & 1) != 0 || (!hasWill && (flags & 56) != 0);
+        if (willQos == 3 || (level > 3 && hasStrayFlags) || (level == 4 && hasPassword && !hasUser))
         {
             throw MqttException.Malformed($"the connect flags 0x{flags:X2} are invalid");
         }
@@ -40,8 +45,12 @@ internal static class PacketDecoder
             Will = hasWill
                 ? new(CheckName(reader.ReadUtf8()).ToArray(), reader.ReadBinary().ToArray(), willQos, (flags & 32) != 0, willProperties)
                 : null,
-            UserName = hasUser ? reader.ReadString() : null,
-            Password = hasPassword ? reader.ReadBinary().ToArray() : null,
+            Version = level,
+            IsBridge = sent != level,
+
+            // In MQTT 3.1, the packet's length takes precedence over these flags.
+            UserName = hasUser && (level > 3 || !reader.IsAtEnd) ? reader.ReadString() : null,
+            Password = hasPassword && (level > 3 || !reader.IsAtEnd) ? reader.ReadBinary().ToArray() : null,
         };
         reader.ExpectEnd();
         return properties.Has(PropertyId.AuthenticationData) && !properties.Has(PropertyId.AuthenticationMethod)

@@ -28,12 +28,21 @@ internal sealed class PacketWriter(IBufferWriter<byte> output)
     private Dictionary<string, int>? aliases;
     private long maxPacketBytes = long.MaxValue;
     private int maxAliases;
+    private (int Packets, int Bytes) written;
     private bool wantsProblems = true;
 
     public bool IsVersion5 { get; set; }
 
     /// <summary>Gets the size of the largest body so far.</summary>
     public int LargestBytes { get; private set; }
+
+    /// <summary>Returns what has been written since the last call.</summary>
+    public (int Packets, int Bytes) TakeWritten()
+    {
+        var taken = written;
+        written = default;
+        return taken;
+    }
 
     /// <summary>Adopts the limits in the client's CONNECT packet.</summary>
     public void Adopt(PacketProperties client, int maxTopicAliases)
@@ -229,6 +238,7 @@ internal sealed class PacketWriter(IBufferWriter<byte> output)
         LargestBytes = Math.Max(LargestBytes, bodyBytes);
         writer.WriteByte(((int)type << 4) | flags);
         writer.WriteVarInt(bodyBytes);
+        written = (written.Packets + 1, written.Bytes + writer.Length + bodyBytes);
         return writer;
     }
 

@@ -15,13 +15,13 @@ internal sealed class RetainedEndpoints(RecordRegistries registries)
     private const int PreviewLength = 200;
 
     /// <summary>
-    /// Returns the rules that hide the copies of masked messages in the service's own topics, as retained messages and
-    /// wills.
+    /// Returns the rules that hide the copies of masked messages in the service's own topics, as retained messages,
+    /// waiting messages and wills.
     /// </summary>
     public static IEnumerable<MaskingRule> StateMasksOf(BrokerOptions options) =>
         from rule in options.Console.Masking
         where options.Mqtt.MessageTopics().Any(rule.Concerns)
-        from topic in new[] { options.Mqtt.SessionTopic, options.Mqtt.RetainedTopic }
+        from topic in new[] { options.Mqtt.SessionTopic, options.Mqtt.RetainedTopic, options.Mqtt.WaitingTopic }
         from part in new[] { MaskedPart.Value, rule.Part }.Distinct()
         select new MaskingRule(topic, part, part == MaskedPart.Header ? rule.Header : "", []);
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using ActorBroker.Harness;
+using ActorBroker.Model.Options;
 using ActorBroker.Mqtt.Hosting;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.Topics;
@@ -197,8 +198,8 @@ internal sealed class MqttFuzz(Random random)
             foreach (var rule in filters)
             {
                 var common = matched.Count(topic => Matches(rule.Split('/'), topic.Split('/')));
-                Require(common == matched.Count || !TopicFilters.Covers(rule, filter), $"{rule} does not cover {filter}");
-                Require(common == 0 || TopicFilters.Overlaps(rule, filter), $"{rule} overlaps {filter}");
+                Require(common == matched.Count || !MqttFilter.Covers(rule, filter), $"{rule} does not cover {filter}");
+                Require(common == 0 || MqttFilter.Overlaps(rule, filter), $"{rule} overlaps {filter}");
             }
         }
 

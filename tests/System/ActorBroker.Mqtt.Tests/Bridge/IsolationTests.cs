@@ -48,12 +48,12 @@ public sealed class IsolationTests : RawTest
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task The_messages_behind_a_denied_one_do_not_count_as_a_fault_of_the_cluster()
+    public async Task The_messages_behind_a_refused_one_do_not_count_as_a_fault_of_the_cluster()
     {
-        await StartAsync("permissions=deny publish secret");
+        await StartAsync("max-topic-levels=2");
         var device = await ConnectAsync(new(4));
 
-        await device.SendAsync(new Message("secret").Encode(4, 1), new Message(Topic).Encode(4, 2));
+        await device.SendAsync(new Message("far/too/deep").Encode(4, 1), new Message(Topic).Encode(4, 2));
 
         await device.ExpectClosedAsync();
         await Cluster.ExpectDroppedAsync("rejected", 2);
@@ -68,22 +68,5 @@ public sealed class IsolationTests : RawTest
 
         Assert.Equal(0x97, await client.TryPublishAsync(new(new('/', 100), "deep", Retain: true)));
         Assert.Equal(0, await client.TryPublishAsync(new(new('a', 100), "flat", Retain: true)));
-    }
-
-    [Fact]
-    [Trait("Category", "Slow")]
-    public async Task Deleted_records_do_not_take_the_room_of_new_ones_in_a_full_queue()
-    {
-        await StartAsync("max-queued-messages=3");
-        var login = await OfflineSubscriberAsync(Topic);
-        await OfflineAsync(1);
-        await PublishAsync(Numbered(3));
-        await Eventually.Holds(() => Cluster.Metric("queued") == 3);
-
-        (await Kafka.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("mqtt", 0)] = 3 }))[0].ThrowIfFailed();
-        await Cluster.ExpectDroppedAsync("retention", 3);
-        await PublishAsync(new Message(Topic, "new"));
-
-        Assert.Equal("new", await (await ConnectAsync(login)).DrainTextAsync());
     }
 }

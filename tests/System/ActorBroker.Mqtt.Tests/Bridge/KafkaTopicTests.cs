@@ -106,7 +106,7 @@ public sealed class KafkaTopicTests : RawTest
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task Waiting_messages_that_retention_deletes_are_counted_and_the_rest_arrives()
+    public async Task Waiting_messages_outlive_the_deletion_of_their_records()
     {
         await StartAsync("cache-size=1024");
         var login = await OfflineSubscriberAsync(Topic);
@@ -116,8 +116,9 @@ public sealed class KafkaTopicTests : RawTest
 
         (await Kafka.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("mqtt", 0)] = 6 }))[0].ThrowIfFailed();
 
-        Assert.Equal(["6", "7", "8", "9"], (await (await ConnectAsync(login)).DrainAsync()).Select(static one => one.Payload.Trim()));
-        await Cluster.ExpectDroppedAsync("retention", 6);
+        var received = await (await ConnectAsync(login)).DrainAsync();
+        Assert.Equal(messages.Select(static one => one.Payload), received.Select(static one => one.Payload));
+        Assert.Equal(0, Cluster.Metric("dropped", "retention"));
     }
 
     [Fact]

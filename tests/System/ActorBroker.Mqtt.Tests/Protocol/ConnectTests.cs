@@ -55,7 +55,7 @@ public sealed class ConnectTests(MqttClusters clusters) : RawTest(clusters.Singl
     [Theory]
     [InlineData("MQTT", 3)]
     [InlineData("MQTT", 6)]
-    [InlineData("MQIsdp", 3)]
+    [InlineData("MQIsdp", 2)]
     public async Task An_unsupported_version_is_rejected(string name, byte level)
     {
         var client = await DialAsync(4);

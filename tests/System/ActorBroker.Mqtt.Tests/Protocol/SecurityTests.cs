@@ -123,13 +123,16 @@ public sealed class SecurityTests : RawTest
         await client.PublishAsync(Topic, "m", 0);
         Assert.Equal(
             (0x87, 0x87), (await client.TryPublishAsync(new(Topic, "m", 1, true)), await client.TryPublishAsync(new(Topic, "m", 2))));
-        await old.SendAsync(new Message(Topic).Encode(4));
-        await old.ExpectClosedAsync();
-        Assert.Equal((0x87, 5),
-            (await RejectionOfAsync(As("alice") with { Will = will }), await RejectionOfAsync(As("alice", 4) with { Will = will })));
+        await old.PublishAsync(new Message(Topic));
+        Assert.Equal(0x87, await RejectionOfAsync(As("alice") with { Will = will }));
+        var withWill = As("alice", 4) with { Will = will };
+        await ConnectAsync(withWill);
+
+        // The takeover would wait until the will is published.
+        await ConnectAsync(withWill with { Will = null });
 
         Assert.Empty(await Kafka.RecordsAsync("mqtt"));
-        await Cluster.ExpectDroppedAsync("rejected", 4);
+        await Cluster.ExpectDroppedAsync("rejected", 5);
     }
 
     [Fact]
@@ -172,14 +175,15 @@ public sealed class SecurityTests : RawTest
             Assert.Equal((topic, code), (topic, await alice.TryPublishAsync(new(topic))));
         }
 
-        foreach (var filter in new[] { "#", "users/+/a", "users/#", "devices/d1", "users/alice/private", "$share/g/users/bob/#" })
+        foreach (var filter in new[] { "users/bob/#", "$share/g/users/#", "devices/d1", "users/alice/private", "$share/g/users/bob/#" })
         {
             Assert.True(await alice.TrySubscribeAsync(filter) >= 0x80, filter);
         }
 
         Assert.Equal(0x87, await RejectionOfAsync(As("alice") with { Will = new("users/bob/status") }));
         await admin.PublishAsync("users/alice/private", "retained", retain: true);
-        await alice.SubscribeAsync("users/alice/#");
+        await alice.SubscribeAsync("users/#");
+        await admin.PublishAsync("users/bob/public", "not hers");
         await admin.PublishAsync("users/alice/private", "live");
         await admin.PublishAsync("users/alice/public", "public");
         Assert.Equal("public", (await alice.ReceiveAsync()).Payload);
@@ -205,7 +209,14 @@ public sealed class SecurityTests : RawTest
                 Assert.Equal((login, topic, 0x87), (login, topic, await client.TryPublishAsync(new(topic))));
             }
 
-            foreach (var filter in topics.Concat(["u/+/#", "u/#", "c/+/#", "c/#", "+/status"]))
+            // A wide filter is accepted where it overlaps the rule for a plain name.
+            string[] wide = login switch
+            {
+                { User: "+" or "#" or "bob/a" or "/" } => ["u/+/#", "u/#"],
+                { Id: "+" or "#" or "bob/a" or "/" } => ["c/+/#", "c/#", "+/status"],
+                _ => [],
+            };
+            foreach (var filter in topics.Concat(wide))
             {
                 Assert.Equal((login, filter, 0x87), (login, filter, await client.TrySubscribeAsync(filter)));
             }

@@ -95,6 +95,8 @@ internal sealed record Login(int Version = 5)
 
     public bool IsClean { get; init; } = true;
 
+    public bool IsBridge { get; init; }
+
     public int KeepAlive { get; init; }
 
     public long? Expiry { get; init; }
@@ -114,7 +116,8 @@ internal sealed record Login(int Version = 5)
         var flags = (IsClean ? 2 : 0) | (User is null ? 0 : 128) | (Password is null ? 0 : 64)
             | (Will is null ? 0 : 4 | (Will.Qos << 3) | (Will.Retain ? 32 : 0));
         return Packets.Frame(
-            0x10, Packets.Text("MQTT"), [(byte)Version, (byte)flags], Packets.Number(KeepAlive),
+            0x10, Packets.Text(Version == 3 ? "MQIsdp" : "MQTT"), [(byte)(Version | (IsBridge ? 128 : 0)), (byte)flags],
+            Packets.Number(KeepAlive),
             Packets.Properties(Version, [Expiry is { } seconds ? Prop.SessionExpiry.Of(seconds) : [], .. Properties]), Packets.Text(Id),
             Will is null ? [] : Packets.Properties(Version, Will.Properties),
             Packets.Join(new[] { Will?.Topic, Will?.Payload, User, Password }.OfType<string>().Select(Packets.Text)));

@@ -35,6 +35,9 @@ internal static class DevicePackets
     public static byte[] Subscribe(bool isVersion5, string filter, int qos) =>
         Packet(0x82, [.. Number(ushort.MaxValue), .. Properties(isVersion5), .. Text(filter), (byte)qos]);
 
+    public static byte[] Unsubscribe(bool isVersion5, string filter) =>
+        Packet(0xA2, [.. Number(ushort.MaxValue), .. Properties(isVersion5), .. Text(filter)]);
+
     public static byte[] Acknowledge(int type, int id) => Packet((type << 4) | (type == 6 ? 2 : 0), Number(id));
 
     /// <summary>Removes the first packet from the input; null if it is incomplete.</summary>

@@ -91,6 +91,21 @@ public sealed class SessionActorTests
         Assert.DoesNotContain(new LinkClosed(), replies);
     }
 
+    [Fact]
+    public void A_monitor_gets_the_statistics_and_then_their_changes()
+    {
+        devices[0].Send(DevicePackets.Subscribe(true, "$SYS/#", 2));
+
+        RunUntil(() => ValuesOf("uptime").Count == 3);
+
+        Assert.Equal(["0 seconds", "10 seconds", "20 seconds"], ValuesOf("uptime"));
+        var node = cluster.Nodes[Connections.Single(static one => one.Session!.ClientId == "d0").Services.Context.NodeId];
+        Assert.Equal(["0", $"{node.Sockets.Count}"], ValuesOf("clients/connected"));
+
+        List<string> ValuesOf(string name) =>
+            [.. devices[0].Received.Where(one => one.Message.Topic == $"$SYS/broker/{name}").Select(static one => one.Message.Payload)];
+    }
+
     private void Produce(int count) => cluster.Partitions[0].Add(Enumerable.Range(0, count).Select(static index =>
         new MqttMessage("t", "t"u8.ToArray(), Encoding.ASCII.GetBytes($"{index}"), 2, false) { KafkaTopic = "mqtt" }));
 

@@ -27,6 +27,11 @@ internal sealed class SimulatedCluster
 
     public long ProducerIds { get; set; }
 
+    public int ServicesVersion { get; set; } = 1;
+
+    /// <summary>Gets the records of the topic of waiting messages.</summary>
+    public Dictionary<long, byte[]> Copies { get; } = [];
+
     /// <summary>Gets or sets the share of requests to a partition that time out.</summary>
     public double RequestLoss { get; set; }
 

@@ -43,7 +43,18 @@ internal sealed class SimulatedDevice(SimulatedCluster cluster, DeviceProfile pr
     /// <summary>Gets when the device has given up waiting for CONNACK. Such an attempt can still take over a later connection.</summary>
     public List<long> AbandonedMs { get; } = [];
 
+    /// <summary>Gets the ends of the partitions when the device first lowered or removed its subscription.</summary>
+    public int[]? WithdrawnAt { get; private set; }
+
+    /// <summary>Gets or sets whether the device lowers or removes its subscription whenever it resumes its session.</summary>
+    public bool Withdraws { get; set; }
+
+    /// <summary>Gets or sets the time until which the device acknowledges nothing.</summary>
+    public long BusyUntilMs { get; set; }
+
     private SimulatedTime Time => cluster.Time;
+
+    public void Send(byte[] packet) => socket!.Send(packet);
 
     public void Tick()
     {
@@ -173,7 +184,7 @@ internal sealed class SimulatedDevice(SimulatedCluster cluster, DeviceProfile pr
                 Assert.True(outgoing.Remove(id, out var completed) && completed.IsReleased, "PUBCOMP follows PUBREL");
                 break;
             case 9:
-                Assert.Equal(2, body[^1]);
+                Assert.Equal(WithdrawnAt is null ? 2 : 0, body[^1]);
                 SubscribedAt ??= [.. cluster.Partitions.Select(static partition => partition.Records.Count)];
                 break;
         }
@@ -204,6 +215,11 @@ internal sealed class SimulatedDevice(SimulatedCluster cluster, DeviceProfile pr
         if (profile.Filter is not null && (!isPresent || SubscribedAt is null))
         {
             socket!.Send(Subscribe(profile.IsVersion5, profile.Filter, 2));
+        }
+        else if (Withdraws)
+        {
+            WithdrawnAt ??= [.. cluster.Partitions.Select(static partition => partition.Records.Count)];
+            Send(Time.Chance(0.5) ? Subscribe(profile.IsVersion5, profile.Filter!, 0) : Unsubscribe(profile.IsVersion5, profile.Filter!));
         }
     }
 
@@ -259,7 +275,7 @@ internal sealed class SimulatedDevice(SimulatedCluster cluster, DeviceProfile pr
     private void Answer(int type, int id)
     {
         var own = socket;
-        answeredMs = Math.Max(answeredMs, Time.Ms + Time.Latency());
+        answeredMs = Math.Max(answeredMs, Math.Max(Time.Ms, BusyUntilMs) + Time.Latency());
         Time.After(answeredMs - Time.Ms, () =>
         {
             if (socket == own)

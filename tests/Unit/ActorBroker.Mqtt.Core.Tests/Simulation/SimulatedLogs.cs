@@ -15,6 +15,11 @@ internal sealed class SimulatedPartition
     /// <summary>Gets the records by offset. A marker is null.</summary>
     public List<MqttMessage?> Records { get; } = [];
 
+    /// <summary>Gets or sets the first offset that retention has left. The checks still see the earlier records.</summary>
+    public int Start { get; set; }
+
+    public HashSet<long> Compacted { get; } = [];
+
     public HashSet<string?> Payloads { get; } = [];
 
     public List<Action> Waiting { get; } = [];
@@ -58,7 +63,23 @@ internal sealed class SimulatedPartition
 /// <summary>A node's view of the topic. Requests can fail, and a write can arrive long after its sender has given up or died.</summary>
 internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
 {
+    public Dictionary<(Guid TopicId, int Partition), long> Holds { get; private set; } = [];
+
     private SimulatedTime Time => cluster.Time;
+
+    public void Hold(IReadOnlyDictionary<(Guid TopicId, int Partition), long> offsets) => Holds = new(offsets);
+
+    public Task<long> WriteCopyAsync(long id, byte[] value) => Call(SimulatedNode.Promise<long>(), () =>
+    {
+        cluster.Copies.Add(id, value);
+        return 0;
+    });
+
+    public Task<ReadOnlyMemory<byte>?> ReadCopyAsync(MessageCopy copy) => Call(
+        SimulatedNode.Promise<ReadOnlyMemory<byte>?>(),
+        () => cluster.Copies.TryGetValue(copy.Id, out var value) ? new ReadOnlyMemory<byte>(value) : default(ReadOnlyMemory<byte>?));
+
+    public Task DeleteCopiesAsync(IReadOnlyList<long> ids) => Call(SimulatedNode.Promise<int>(), () => ids.Count(cluster.Copies.Remove));
 
     public Task<long> ValidateAsync(TopicPartition partition, LogPosition position) =>
         Call(SimulatedNode.Promise<long>(), () => cluster.Partitions[partition.Partition].Validate(position));
@@ -85,17 +106,22 @@ internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
                 return new LogBlock(offset, valid, []);
             }
 
+            if (offset < partition.Start)
+            {
+                return new LogBlock(offset, partition.Start, []) { IsGone = true };
+            }
+
             var (end, omitted) = (Math.Max(offset, Math.Min(partition.Records.Count, offset + Time.Random.Next(1, 30))), 0);
             List<MqttMessage> messages = [];
             for (var at = offset; at < end; at++)
             {
-                if (partition.Records[(int)at] is { } stored)
+                if (partition.Records[(int)at] is { } stored && !partition.Compacted.Contains(at))
                 {
                     List<RecordHeader> headers = [];
-                    MessageRecords.AddHeaders(stored, headers);
+                    MessageOrder.AddHeaders(stored, headers);
                     var record = new SourceRecord(
                         stream.Topic, new(stream.Number, at), stored.TimestampMs, stored.TopicBytes, stored.Payload, headers);
-                    messages.Add(MessageRecords.Decode(record, int.MaxValue, ref omitted)!);
+                    messages.Add(MessageOrder.Decode(record, int.MaxValue, ref omitted)!);
                 }
             }
 
@@ -106,29 +132,30 @@ internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
     public Task<long> FindEndAsync(TopicPartition partition, bool isStable) =>
         Call(SimulatedNode.Promise<long>(), () => cluster.Partitions[partition.Partition].Records.Count);
 
-    public Task<long> FindStartAsync(TopicPartition partition)
+    public Task<long> FindStartAsync(TopicPartition partition) =>
+        Call(SimulatedNode.Promise<long>(), () => cluster.Partitions[partition.Partition].Start);
+
+    public TopicFacts? Describe(string topic)
     {
-        if (cluster.HasCoordinatorFault)
+        if (cluster.HasCoordinatorFault && cluster.Nodes.Values.Any(node => node.Logs == this && node.Engine.Coordinator?.IsReady == true))
         {
             cluster.HasCoordinatorFault = false;
             throw new InjectedFaultException();
         }
 
-        return Call(SimulatedNode.Promise<long>(), static () => 0L);
+        return new(Guid.Empty, "origin", cluster.Partitions.Length, new Dictionary<int, long>());
     }
-
-    public TopicFacts? Describe(string topic) => new(Guid.Empty, "origin", cluster.Partitions.Length, new Dictionary<int, long>());
 
     public Task CreateAsync(string topic) => throw new InvalidOperationException("The topic exists.");
 
     public Task<long> NewProducerIdAsync() => Call(SimulatedNode.Promise<long>(), () => ++cluster.ProducerIds);
 
-    public Task<PublishRefusal?> AppendAsync(
+    public Task<PublishOutcome> AppendAsync(
         TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages) =>
-        Call(SimulatedNode.Promise<PublishRefusal?>(), () => messages.Any(static one => one.Payload.Span.StartsWith("bad"u8))
-            ? new(ReasonCode.PayloadFormatInvalid, "the topic refuses it")
+        Call(SimulatedNode.Promise<PublishOutcome>(), () => messages.Any(static one => one.Payload.Span.StartsWith("bad"u8))
+            ? new PublishOutcome(-1, new(ReasonCode.PayloadFormatInvalid, "the topic refuses it"))
             : cluster.Partitions[partition.Partition].TryAppend(producerId, sequence, messages)
-                ? null
+                ? new PublishOutcome(cluster.Partitions[partition.Partition].Records.Count - messages.Count)
                 : throw new StaleProducerException("fenced"));
 
     public Task FenceAsync(TopicPartition partition, long producerId) => Call(SimulatedNode.Promise<bool>(), () =>
@@ -174,6 +201,8 @@ internal sealed class SimulatedStateTopic(SimulatedTime time)
 
     public (int Node, int Epoch) Leader { get; private set; } = (1, 0);
 
+    public long WrittenBytes { get; private set; }
+
     public void Elect(int node)
     {
         foreach (var (records, done) in pending)
@@ -193,6 +222,7 @@ internal sealed class SimulatedStateTopic(SimulatedTime time)
     {
         foreach (var (key, value) in records)
         {
+            WrittenBytes += key.Length + (value?.Length ?? 0);
             Values.Remove(key);
             if (value is not null)
             {

@@ -18,8 +18,12 @@ internal sealed class SimulatedNode : IActorHost, IMqttCluster, ILogger
     public SimulatedNode(SimulatedCluster cluster, int id)
     {
         (this.cluster, Id) = (cluster, id);
-        var context = new EngineContext(cluster.Options, id, Time.Random.NextInt64(1, 1L << 62), Time, this, Fail);
-        Engine = new(context, this, new SimulatedLogs(cluster), this, Time.Random.Next(1, 4));
+        var context = new EngineContext(cluster.Options, id, Time.Random.NextInt64(1, 1L << 62), Time, this, Fail)
+        {
+            ServicesVersion = () => cluster.ServicesVersion,
+        };
+        Logs = new(cluster);
+        Engine = new(context, this, Logs, this, Time.Random.Next(1, 4));
         Post(Engine.Start);
         Tick();
     }
@@ -27,6 +31,8 @@ internal sealed class SimulatedNode : IActorHost, IMqttCluster, ILogger
     public int Id { get; }
 
     public MqttEngine Engine { get; }
+
+    public SimulatedLogs Logs { get; }
 
     public bool IsDead { get; private set; }
 

@@ -18,6 +18,11 @@ internal sealed class SimulationRun
     private readonly List<SimulatedDevice> devices;
     private readonly double faultRate;
 
+    /// <summary>It is offline while its messages are deleted from the log, and then gives up its subscription.</summary>
+    private readonly SimulatedDevice sleeper;
+    private readonly bool startsUpgraded;
+    private readonly bool compacts;
+
     public SimulationRun(int seed, Action<string>? trace = null)
     {
         time = new(seed);
@@ -36,6 +41,13 @@ internal sealed class SimulationRun
             Device("all", true, "#"), Device("some", true, "data/1/+"), Device("worker1", true, Shared),
             Device("worker2", time.Chance(0.5), Shared), Device("sensor", true, null), Device("clean", false, "data/#"),
         ];
+
+        sleeper = Device("sleeper", true, "data/#");
+        devices.Add(sleeper);
+        compacts = time.Chance(0.4);
+        startsUpgraded = time.Chance(0.75);
+        cluster.ServicesVersion = startsUpgraded ? 1 : 0;
+        time.After(time.Random.Next(10_000), () => cluster.ServicesVersion = 1);
 
         SimulatedDevice Device(string id, bool isPersistent, string? filter)
         {
@@ -80,6 +92,7 @@ internal sealed class SimulationRun
             Step();
         }
 
+        WakeSleeper();
         Settle(FindDebt);
         CheckLog();
         devices.ForEach(CheckDeliveries);
@@ -96,6 +109,36 @@ internal sealed class SimulationRun
     {
         devices.ForEach(static device => device.Tick());
         time.RunFor(StepMs);
+        if (time.Chance(0.2))
+        {
+            SimulatedCleaner.Clean(cluster, compacts);
+        }
+
+        if (sleeper is { SubscribedAt: not null, Withdraws: false, IsConnected: true } && time.Chance(0.1))
+        {
+            sleeper.Drop(isNoticed: true);
+            sleeper.AwayUntilMs = long.MaxValue;
+        }
+    }
+
+    private void WakeSleeper()
+    {
+        cluster.ServicesVersion = 1;
+        if (faultRate > 0)
+        {
+            cluster.StateTopics[cluster.Options.SessionTopic].Elect(cluster.Live is [] ? -1 : time.Pick(cluster.Live));
+        }
+
+        sleeper.Withdraws = true;
+        sleeper.AwayUntilMs = 0;
+        for (var steps = 0; steps < 20; steps++)
+        {
+            Step();
+            if (sleeper.IsConnected && time.Chance(0.3))
+            {
+                sleeper.Drop(isNoticed: true);
+            }
+        }
     }
 
     private void Settle(Func<string?> findDebt)
@@ -194,6 +237,7 @@ internal sealed class SimulationRun
             }
 
             if (Log.FirstOrDefault(one => one.Offset >= since[one.Partition] && one.Message.Qos > 0 && one.Message.Qos <= maxQos
+                && !(one.Offset >= device.WithdrawnAt?[one.Partition])
                 && TopicFilters.Matches(TopicFilters.PatternOf(device.Profile.Filter!)!, one.Message.Topic)
                 && !received.Contains(TextOf(one.Message)!)) is { Message: not null } lost)
             {
@@ -248,6 +292,17 @@ internal sealed class SimulationRun
         if (!device.Profile.IsPersistent || device.Profile.Filter == Shared)
         {
             return;
+        }
+
+        // A fault can suspend the order across partitions.
+        foreach (var publisher in devices.Where(one => one.Profile.IsPersistent && startsUpgraded && faultRate == 0))
+        {
+            var numbers = live.Select(static one => one.Message)
+                .Where(one => one.Qos > 0 && one.Topic.Split('/') is ["data", _, var id] && id == publisher.Profile.Id)
+                .Where(one => copies[one.Payload].Count() == 1).Select(static one => one.Payload.Split(' ')[^1].PadLeft(4)).Distinct();
+            Assert.True(
+                numbers.SequenceEqual(numbers.Order(StringComparer.Ordinal)),
+                $"{device.Profile.Id} got the messages of {publisher.Profile.Id} in the order{string.Concat(numbers)}");
         }
 
         // Only QoS 1 is repeated, and then with DUP.
