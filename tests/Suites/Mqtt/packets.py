@@ -10,7 +10,7 @@ from waiting import NotYet, require
 
 CONNECT_TIMEOUT_SECONDS = 8
 KEEP_ALIVE_SECONDS = 600
-SESSION_EXPIRY, WILL_DELAY = 0x11, 0x18
+SUBSCRIPTION_ID, SESSION_EXPIRY, WILL_DELAY = 0x0B, 0x11, 0x18
 
 
 class Kind(IntEnum):
@@ -23,6 +23,8 @@ class Kind(IntEnum):
     PUBCOMP = 7
     SUBSCRIBE = 8
     SUBACK = 9
+    UNSUBSCRIBE = 10
+    UNSUBACK = 11
     PINGREQ = 12
     PINGRESP = 13
     DISCONNECT = 14
@@ -41,6 +43,7 @@ class Packet(NamedTuple):
     code: int = 0
     """The reason code, or for CONNACK the return code. The id of a CONNACK is its sessionPresent flag."""
     message: Message | None = None
+    properties: bytes = b""
 
 
 def text(value):
@@ -83,17 +86,22 @@ class Connection:
         """Returns sessionPresent."""
         flags, payload = 0 if is_persistent else 2, text(client_id)
         if will:
-            flags |= 4 | will.qos << 3
+            flags |= 4 | will.qos << 3 | will.retain << 5
             payload += self._properties(struct.pack(">BI", WILL_DELAY, will_delay)) + text(will.topic) + text(will.payload)
         properties = self._properties(struct.pack(">BI", SESSION_EXPIRY, 86_400 if is_persistent else 0))
-        self._send(Kind.CONNECT, 0, text("MQTT") + struct.pack(">BBH", self.version, flags, KEEP_ALIVE_SECONDS) + properties + payload)
+        name = text("MQIsdp" if self.version == 3 else "MQTT")
+        self._send(Kind.CONNECT, 0, name + struct.pack(">BBH", self.version, flags, KEEP_ALIVE_SECONDS) + properties + payload)
         return bool(self.expect(Kind.CONNACK).id)
 
-    def subscribe(self, topic_filter, qos):
-        self._send(Kind.SUBSCRIBE, 2, struct.pack(">H", 0xFFFF) + self._properties() + text(topic_filter) + bytes([qos]))
+    def subscribe(self, topic_filter, options, identifier=0):
+        properties = self._properties(bytes([SUBSCRIPTION_ID]) + varint(identifier) if identifier else b"")
+        self._send(Kind.SUBSCRIBE, 2, struct.pack(">H", 0xFFFF) + properties + text(topic_filter) + bytes([options]))
+
+    def unsubscribe(self, topic_filter):
+        self._send(Kind.UNSUBSCRIBE, 2, struct.pack(">H", 0xFFFF) + self._properties() + text(topic_filter))
 
     def publish(self, message, packet_id, is_repeated=False):
-        body = text(message.topic) + struct.pack(">H", packet_id) + self._properties() + message.payload.encode()
+        body = text(message.topic) + (struct.pack(">H", packet_id) if message.qos else b"") + self._properties() + message.payload.encode()
         self._send(Kind.PUBLISH, is_repeated << 3 | message.qos << 1 | message.retain, body)
 
     def send(self, kind, packet_id=None):
@@ -108,7 +116,9 @@ class Connection:
         """Returns None at the timeout."""
         deadline = time.monotonic() + timeout_seconds
         while not (packet := self._take()):
-            if not select.select([self._socket], [], [], max(0, deadline - time.monotonic()))[0]:
+            poll = select.poll()
+            poll.register(self._socket, select.POLLIN)
+            if not poll.poll(1000 * max(0, deadline - time.monotonic())):
                 return None
             try:
                 data = self._socket.recv(65_536)
@@ -142,6 +152,8 @@ class Connection:
                 return self._decode_publish(header, body)
             case Kind.CONNACK:
                 return Packet(kind, body[0], body[1])
+            case Kind.UNSUBACK:
+                return Packet(kind, code=body[-1] if self.version == 5 else 0)
             case Kind.SUBACK | Kind.DISCONNECT:
                 return Packet(kind, code=body[-1] if kind == Kind.SUBACK else int.from_bytes(body[:1], "big"))
             case _:
@@ -152,4 +164,4 @@ class Connection:
         id_end = topic_end + (2 if qos else 0)
         payload_start = sum(read_varint(body, id_end)) if self.version == 5 else id_end
         message = Message(body[2:topic_end].decode(), body[payload_start:].decode(), qos, bool(header & 1))
-        return Packet(Kind.PUBLISH, int.from_bytes(body[topic_end:id_end], "big"), message=message)
+        return Packet(Kind.PUBLISH, int.from_bytes(body[topic_end:id_end], "big"), 0, message, body[id_end:payload_start])
