@@ -56,6 +56,10 @@ class Broker:
     def cpu_seconds(self) -> float:
         return sum(map(cpu_seconds, self.pids))
 
+    def written_bytes(self) -> int:
+        """Returns the bytes that the processes have passed to write calls."""
+        return sum(int(Path(f"/proc/{pid}/io").read_text().partition("wchar:")[2].split()[0]) for pid in self.pids)
+
     def resident_bytes(self) -> int:
         return sum(int(Path(f"/proc/{pid}/statm").read_text().split()[1]) for pid in self.pids) * os.sysconf("SC_PAGE_SIZE")
 
