@@ -34,7 +34,10 @@ internal sealed record HttpOptions
     [NodeSetting("max-request-rate")]
     public int MaxRequestRate { get; init; } = 200_000;
 
-    /// <summary>Maximum wrong passwords per minute from one IP address (429). The limit for all addresses is 20 times as high.</summary>
+    /// <summary>
+    /// Maximum wrong passwords per minute for one user from one IP address, over HTTP, AMQP and MQTT. A user's limit for all addresses is
+    /// 20 times as high.
+    /// </summary>
     [NodeSetting("max-failed-logins", Min = 1, Max = 1_000_000)]
     public int MaxFailedLogins { get; init; } = 10;
 

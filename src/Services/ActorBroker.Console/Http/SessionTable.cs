@@ -108,17 +108,19 @@ internal sealed class SessionTable(IServiceNode host, IConsoleNode node, bool as
 
         var address = http.Connection.RemoteIpAddress!;
         var from = address.ToString();
-        limit.Enter(from);
+        var name = login.Token is { Length: > 0 } && login.Password is null ? login.Token : login.User ?? "";
+        limit.Enter(from, name);
+        await limit.SlowDownAsync(from).ConfigureAwait(false);
         await CheckCountAsync().ConfigureAwait(false);
         if (UsesTransport)
         {
             var verified = await Credentials.VerifyAsync(host, access, login, address, http.RequestAborted).ConfigureAwait(false);
-            limit.Succeeded(from);
+            limit.Succeeded(from, name);
             return await BeginAsync(http, verified, null).ConfigureAwait(false);
         }
 
         var (user, ends) = await Credentials.LogInAsync(access, login, http.RequestAborted).ConfigureAwait(false);
-        limit.Succeeded(from);
+        limit.Succeeded(from, name);
         return await BeginAsync(http, ServiceAuthenticator.Permanent(user.Principal!) with { Expires = ends }, user).ConfigureAwait(false);
     }
 

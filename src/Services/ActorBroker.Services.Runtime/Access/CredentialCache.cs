@@ -26,13 +26,13 @@ internal sealed class CredentialCache(IServiceNode node)
 
     /// <param name="isRepeat">Whether the connection has already been accepted with this login.</param>
     /// <returns>The credential, or null if it is rejected, and the time at which to verify it again.</returns>
-    /// <exception cref="ServiceException">The address has too many failed logins.</exception>
+    /// <exception cref="ServiceException">The user has too many failed logins.</exception>
     public async ValueTask<(VerifiedCredential? Credential, long UntilMs)> VerifyAsync(ServiceLogin login, IPAddress from, bool isRepeat)
     {
         var (user, secret) = login;
         if (user is not null && !isRepeat)
         {
-            limit.ThrowIfReached(from.ToString()); // A cache hit would otherwise confirm a guess.
+            limit.ThrowIfReached(from.ToString(), user); // A cache hit would otherwise confirm a guess.
         }
 
         var text = $"{user?.Length}:{user}{secret}";
@@ -53,7 +53,13 @@ internal sealed class CredentialCache(IServiceNode node)
             }
         }
 
-        return (await entry.Result.ConfigureAwait(false), entry.StartedMs + AcceptedMs);
+        var credential = await entry.Result.ConfigureAwait(false);
+        if (credential is null)
+        {
+            await limit.SlowDownAsync(from.ToString()).ConfigureAwait(false);
+        }
+
+        return (credential, entry.StartedMs + AcceptedMs);
     }
 
     private async Task<VerifiedCredential?> CheckAsync(string? user, string secret, IPAddress address, bool isGuess)
@@ -69,13 +75,13 @@ internal sealed class CredentialCache(IServiceNode node)
         {
             if (isGuess)
             {
-                limit.ThrowIfReached(address.ToString());
+                limit.ThrowIfReached(address.ToString(), user);
             }
 
             var verified = await gateway.VerifyPasswordAsync(listener, user, secret, address, CancellationToken.None).ConfigureAwait(false);
             if (verified is null && isGuess)
             {
-                limit.Enter(address.ToString());
+                limit.Enter(address.ToString(), user);
             }
 
             return verified;

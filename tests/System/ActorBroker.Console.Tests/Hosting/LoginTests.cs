@@ -120,11 +120,12 @@ public sealed class LoginLimitTests
     {
         for (var i = 0; i < 10; i++)
         {
-            limit.Enter("10.0.0.1");
+            limit.Enter("10.0.0.1", "eve");
         }
 
-        Assert.Equal(429, Assert.Throws<ServiceException>(() => limit.Enter("10.0.0.1")).Status);
-        limit.Enter("10.0.0.2");
+        Assert.Equal(429, Assert.Throws<ServiceException>(() => limit.Enter("10.0.0.1", "eve")).Status);
+        limit.Enter("10.0.0.2", "eve");
+        limit.Enter("10.0.0.1", "bob");
     }
 
     [Fact]
@@ -132,8 +133,8 @@ public sealed class LoginLimitTests
     {
         for (var i = 0; i < 100; i++)
         {
-            limit.Enter("10.0.0.1");
-            limit.Succeeded("10.0.0.1");
+            limit.Enter("10.0.0.1", "eve");
+            limit.Succeeded("10.0.0.1", "eve");
         }
     }
 }

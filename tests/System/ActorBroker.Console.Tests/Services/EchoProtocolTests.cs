@@ -55,6 +55,20 @@ public sealed class EchoProtocolTests : IDisposable
     }
 
     [Fact]
+    public async Task Other_users_failures_do_not_reject_a_correct_password()
+    {
+        await using var kafka = await StartAsync(static options => options.User("admin", "a").Config("http.max-failed-logins", "1"));
+        await Task.WhenAll(Enumerable.Range(0, 25).Select(async number =>
+        {
+            using var retired = await ConnectAsync(plain);
+            Assert.Equal("SASL_AUTHENTICATION_FAILED", await retired.CallAsync($"device-{number} old"));
+        }));
+        using var client = await ConnectAsync(plain);
+
+        Assert.Equal("User:admin", await client.CallAsync("admin a"));
+    }
+
+    [Fact]
     public async Task The_connection_limit_covers_all_ports_and_frees_its_places()
     {
         await using var kafka = await StartAsync(static _ => { }, maxConnections: 2);
