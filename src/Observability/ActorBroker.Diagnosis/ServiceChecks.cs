@@ -8,6 +8,7 @@ namespace ActorBroker.Diagnosis;
 internal static partial class ServiceChecks
 {
     private const string EntryName = Model.Configs.ServiceProblemsEntry.Name;
+    private const string DoorsName = Model.Configs.OpenDoorsEntry.Name;
 
     /// <summary>Returns one finding for each problem, however many nodes report it.</summary>
     public static IEnumerable<Finding> Of(IEnumerable<(int Node, string Problem)> reports) =>
@@ -23,15 +24,18 @@ internal static partial class ServiceChecks
         KafkaAdmin admin, IEnumerable<BrokerAddress> brokers, CancellationToken cancellation)
     {
         List<(int Node, string Problem)> reports = [];
+        List<(int Node, string? Doors)> doors = [];
         foreach (var node in brokers.Select(static broker => broker.NodeId).Order())
         {
             var described = await admin.DescribeConfigsAsync(
-                [new(ConfigResourceType.Broker, $"{node}")], [EntryName], cancellation: cancellation);
-            var entry = described.SelectMany(static one => one.Entries).FirstOrDefault(static one => one.Name == EntryName);
+                [new(ConfigResourceType.Broker, $"{node}")], [EntryName, DoorsName], cancellation: cancellation);
+            var entries = described.SelectMany(static one => one.Entries).ToList();
+            doors.Add((node, entries.Find(static one => one.Name == DoorsName)?.Value));
+            var entry = entries.Find(static one => one.Name == EntryName);
             reports.AddRange(Model.Configs.ServiceProblemsEntry.Parse(entry?.Value).Select(problem => (node, problem)));
         }
 
-        return [.. Of(reports)];
+        return [.. Of(reports), .. OpenDoorChecks.Of(doors)];
     }
 
     private static Finding Of(string problem, int[] nodes)

@@ -51,6 +51,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             AddIfRequested(NodeHealthEntry.Name, ConfigType.List, () => NodeHealthEntry.Format(broker.Cluster.Health));
             AddIfRequested(
                 ServiceProblemsEntry.Name, ConfigType.String, () => ServiceProblemsEntry.Format(broker.ServiceProblems?.Invoke() ?? []));
+            AddIfRequested(OpenDoorsEntry.Name, ConfigType.List, () => string.Join(',', OpenDoorsEntry.Find(broker.Options)));
             AddIfRequested(InventoryEntry.Name, ConfigType.String, () => InventoryEntry.Format(Inventory.Of(broker.Options)));
             AddIfRequested(RemoteStoreEntries.Store, ConfigType.String, () => broker.Live.Current.Tiering.Store ?? "");
             AddIfRequested(RemoteStoreEntries.Problems, ConfigType.String, () => ServiceProblemsEntry.Format(broker.RemoteStoreProblems));

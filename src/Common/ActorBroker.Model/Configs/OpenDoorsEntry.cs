@@ -1,0 +1,43 @@
+using System.Net;
+using ActorBroker.Model.Options;
+
+namespace ActorBroker.Model.Configs;
+
+/// <summary>A broker's read-only entry that lists what strangers can use beyond loopback. It is returned only on request.</summary>
+internal static class OpenDoorsEntry
+{
+    public const string Name = "actorbroker.open.doors";
+
+    public const string ClusterPort = "cluster";
+
+    /// <summary>Returns <see cref="ClusterPort"/>, and the sections of the HTTP services that run code for anyone.</summary>
+    public static IEnumerable<string> Find(BrokerOptions options)
+    {
+        if (options.Cluster is { IsClustered: true, Cookie: "", Encryption: not PeerEncryption.Required } cluster
+            && (IsRemote(cluster.Listener) || IsRemote(cluster.Links.Listener)))
+        {
+            yield return ClusterPort;
+        }
+
+        var console = options.Console;
+        var isAnonymous = console.AllowRemoteAnonymous
+            && console.SelectListener(options.Listeners)
+                is { Sasl: null } and not { Tls.ClientAuthentication: ClientAuthentication.Required }
+            && (options.Authorizer is { Enabled: false } or { AllowEveryoneIfNoAclFound: true }
+                || options.Authorizer.SuperUsers.Contains("User:ANONYMOUS"));
+        if (options.Connect.Enabled && IsOpen(options.Connect.Listener))
+        {
+            yield return "connect";
+        }
+
+        if (options.Sql.Enabled && IsOpen(options.Sql.Listener))
+        {
+            yield return "sql";
+        }
+
+        bool IsOpen(HostPort? own) => isAnonymous && (IsRemote(own) || (console.Enabled && IsRemote(console.Listener)));
+    }
+
+    private static bool IsRemote(HostPort? address) =>
+        address is { Host: not "localhost" and var host } && !(IPAddress.TryParse(host, out var parsed) && IPAddress.IsLoopback(parsed));
+}

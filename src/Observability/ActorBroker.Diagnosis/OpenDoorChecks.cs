@@ -1,0 +1,19 @@
+namespace ActorBroker.Diagnosis;
+
+/// <summary>Warns about ports through which strangers can take over a node.</summary>
+internal static class OpenDoorChecks
+{
+    /// <param name="reports">Each broker's value of <see cref="Model.Configs.OpenDoorsEntry"/>.</param>
+    public static IEnumerable<Finding> Of(IEnumerable<(int Node, string? Doors)> reports) =>
+        from report in reports
+        from door in report.Doors?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? []
+        group report.Node by door into same
+        let nodes = $"{(same.Count() == 1 ? "node" : "nodes")} {string.Join(", ", same)}"
+        select same.Key == Model.Configs.OpenDoorsEntry.ClusterPort
+            ? Finding.Warning(
+                $"anyone who reaches the cluster ports of {nodes} can join the cluster, because cluster.cookie is empty",
+                "Set the same secret cookie on all nodes, or require cluster.tls")
+            : Finding.Warning(
+                $"anyone who reaches the HTTP ports of {nodes} can use the {same.Key} service without a login",
+                $"Turn on authentication, or set console.allow-remote-anonymous or {same.Key}.enabled to false");
+}
