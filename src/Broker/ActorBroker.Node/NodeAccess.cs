@@ -90,7 +90,7 @@ internal sealed class NodeAccess : IAsyncDisposable
         new(options.Authorizer, () => broker.Cluster.Image.Acls)
         {
             ProtectedTopics = [.. Inventory.Of(options).SensitiveTopics(), Inventory.StandbyTopic],
-            WriteProtectedPrefix = options.Queues.DelayTopicPrefix,
+            Queues = options.Queues,
         };
 
     private static AuditTrail StartAudit(AuditOptions options, NodeParts node, NodeEnvironment environment)

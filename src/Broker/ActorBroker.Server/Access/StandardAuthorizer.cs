@@ -19,8 +19,8 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
     /// </summary>
     internal string[] ProtectedTopics { get; init; } = [];
 
-    /// <summary>Gets the prefix of the delay topics, whose writers can reach any exchange. Only changes to them are protected.</summary>
-    internal string? WriteProtectedPrefix { get; init; }
+    /// <summary>Gets the names of the delay topics, which have all users' messages, and whose writers can reach any exchange.</summary>
+    internal QueueServiceOptions? Queues { get; init; }
 
     /// <summary>Gets the current ACLs. Decisions change only when this object is replaced.</summary>
     internal AclTable Acls => acls();
@@ -63,7 +63,7 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
             return new AccessExplanation(true, AccessReason.SuperUser);
         }
 
-        if (resource.Type == ResourceType.Topic && (IsProtected(resource.Name) || IsWriteProtected(operation, resource.Name))
+        if (resource.Type == ResourceType.Topic && (IsProtected(resource.Name) || IsProtectedDelay(principal, operation, resource.Name))
             && !IsGrantedByName(principal, operation, resource.Name)
             && !Explain(table, principal, host, AclOperation.Alter, Resource.Cluster).IsAllowed)
         {
@@ -83,9 +83,11 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
     private bool IsProtected(string name) =>
         Array.Exists(ProtectedTopics, topic => topic == Inventory.StandbyTopic ? name == topic : Inventory.IsCopyOf(name, topic));
 
-    private bool IsWriteProtected(AclOperation operation, string name) =>
-        operation is not (AclOperation.Read or AclOperation.Describe or AclOperation.DescribeConfigs)
-        && WriteProtectedPrefix is { } prefix && name.StartsWith(prefix, StringComparison.Ordinal);
+    /// <summary>A backup or a link that may read the queues' definitions needs their delayed messages too.</summary>
+    private bool IsProtectedDelay(Principal principal, AclOperation operation, string name) =>
+        Queues is not null && name.StartsWith(Queues.DelayTopicPrefix, StringComparison.Ordinal)
+        && !(operation is AclOperation.Read or AclOperation.Describe or AclOperation.DescribeConfigs
+            && IsGrantedByName(principal, AclOperation.Read, Queues.Topic));
 
     private bool IsGrantedByName(Principal principal, AclOperation operation, string topic) => Current().Of(principal).Any(acl =>
         acl is { Permission: AclPermission.Allow, ResourceType: ResourceType.Topic } && acl.ResourceName == topic
