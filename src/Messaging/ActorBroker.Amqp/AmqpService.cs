@@ -144,6 +144,7 @@ internal sealed class AmqpService(Func<ClientEndpoint, SerialMailbox, bool, IPum
         {
             HasCertificate = connection.HasCertificate,
             AdmitAsync = connection.AdmitAsync,
+            Identify = connection.Identify,
         };
         var pump = new ConnectionPump(stream, mailbox => create(endpoint, mailbox));
         (time, pumps[pump]) = (context.Time, true);

@@ -28,7 +28,7 @@ internal sealed partial class QueueSession
             DemandAlternateAccess(exchange);
         }
 
-        await service.Topology.ChangeAsync(new(exchange)).ConfigureAwait(false);
+        await ChangeRoutingAsync(new(exchange)).ConfigureAwait(false);
     }
 
     /// <summary>An alternate exchange needs the same permissions as a binding to it.</summary>
@@ -61,7 +61,7 @@ internal sealed partial class QueueSession
         }
 
         Permissions.DemandExchange(AclOperation.Delete, entity);
-        return service.Topology.ChangeAsync(new(new ExchangeDefinition(entity, "", false, false, false, FieldTable.Empty), true, ifUnused));
+        return ChangeRoutingAsync(new(new ExchangeDefinition(entity, "", false, false, false, FieldTable.Empty), true, ifUnused));
     }
 
     /// <summary>Adds a binding to a queue or an exchange. A topic at either end is then read or written as this user.</summary>
@@ -70,14 +70,25 @@ internal sealed partial class QueueSession
         var binding = await PrepareBindingAsync(source, destination, isToQueue, routingKey, arguments).ConfigureAwait(false);
         var isBridge = RequireTopic(source) | (!isToQueue && RequireTopic(destination));
         binding = Exchanges.TopicOf(source) is null ? binding : await service.Feeds.AddStartAsync(binding).ConfigureAwait(false);
-        await service.Topology.ChangeAsync(new(isBridge ? binding with { Owner = User } : binding)).ConfigureAwait(false);
+        await ChangeRoutingAsync(new(isBridge ? binding with { Owner = User } : binding)).ConfigureAwait(false);
     }
 
     /// <summary>Removes a binding, if it exists.</summary>
     public async Task UnbindAsync(string source, string destination, bool isToQueue, string routingKey, FieldTable arguments)
     {
         var binding = await PrepareBindingAsync(source, destination, isToQueue, routingKey, arguments).ConfigureAwait(false);
-        await service.Topology.ChangeAsync(new(binding, IsDeletion: true)).ConfigureAwait(false);
+        await ChangeRoutingAsync(new(binding, IsDeletion: true)).ConfigureAwait(false);
+    }
+
+    /// <summary>Clients repeat their declarations at every start, so the audit log gets only what has changed.</summary>
+    private async Task ChangeRoutingAsync(TopologyChange change)
+    {
+        var existed = RoutingAudit.Exists(await service.Topology.GetCurrentAsync().ConfigureAwait(false), change.Definition);
+        await service.Topology.ChangeAsync(change).ConfigureAwait(false);
+        if (existed == change.IsDeletion)
+        {
+            RoutingAudit.Record(caller, change);
+        }
     }
 
     private async Task<BindingDefinition> PrepareBindingAsync(

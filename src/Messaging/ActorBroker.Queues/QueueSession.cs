@@ -56,6 +56,7 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
         {
             // A handler that holds a job must still get its replies.
             SharesPrefetch = !isExclusive && !isAutoDelete,
+            Creator = isExclusive ? caller.Principal : null,
         };
         wanted = wanted with { Arguments = (await service.Topology.GetCurrentAsync().ConfigureAwait(false)).WithDefaultType(wanted) };
         QueueArguments.Validate(wanted);
@@ -154,6 +155,12 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
     public async Task<(QueueDelivery[] Messages, long Ready)> PeekAsync(string name, int maxCount)
     {
         var queue = await FindAsync(name, AclOperation.Read, ignoresOwner: true).ConfigureAwait(false);
+        if (queue.Connection is not null && queue.Creator != caller.Principal
+            && !caller.Allows(AclOperation.Alter, AclResourceType.Cluster))
+        {
+            throw QueueArguments.Locked(queue);
+        }
+
         var reply = await Queues.Of(queue).CallAsync(new PeekMessages(maxCount)).ConfigureAwait(false);
         return (QueueReceiver.Combine(reply.Messages, reply.Notes!, null), reply.Count);
     }
@@ -233,6 +240,12 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
     private void Remember(QueueDefinition queue)
     {
         Audit(queue.Topic, $"created for {queue.Name.AsQueue}");
+        if (queue.Arguments[QueueArguments.DeadLetterExchange] is string exchange)
+        {
+            var key = queue.Arguments[QueueArguments.DeadLetterRoutingKey] is string text ? $" with the key '{text}'" : "";
+            Audit(queue.Topic ?? ResourceNames.OfQueue(queue.Name), $"sends dead letters to {NameOf(exchange).AsExchange}{key}");
+        }
+
         if (queue.Connection is null)
         {
             return;

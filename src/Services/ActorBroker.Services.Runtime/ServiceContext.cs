@@ -68,8 +68,11 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
         Health.AddMany(name, check, () => problems().Select(text => $"the {name} service is unhealthy: {text}"), Stopping);
 
     /// <summary>Creates a caller for work that outlives a request. The service must dispose it.</summary>
-    public Caller CreateCaller(string principal, PrincipalGroups groups, IPAddress address, AdmittedUser? admission = null) =>
-        new(new CallerIdentity(principal, address) { Groups = groups, Listener = node.ClientListener.Name }, node.Gateway!, name)
+    public Caller CreateCaller(string principal, PrincipalGroups groups, IPAddress address) =>
+        CreateCaller(new(principal, address) { Groups = groups }, null);
+
+    public Caller CreateCaller(CallerIdentity identity, AdmittedUser? admission) =>
+        new(identity with { Listener = node.ClientListener.Name }, node.Gateway!, name)
         {
             Loggers = loggers,
             Admission = admission,

@@ -27,9 +27,16 @@ internal static class TunnelHeader
         writer.Write(caller.Principal);
         writer.Write(caller.Address.ToString());
         writer.Write(caller.Listener!);
-        if (!caller.Groups.IsEmpty)
+        if (!caller.Groups.IsEmpty || caller.Origin is not null)
         {
             writer.Write(caller.Groups.Text);
+        }
+
+        if (caller.Origin is { } origin)
+        {
+            writer.Write(origin.Protocol);
+            writer.Write(origin.Listener);
+            writer.Write(origin.ClientId ?? "");
         }
 
         return bytes.ToArray();
@@ -43,10 +50,13 @@ internal static class TunnelHeader
         {
             var (kind, principal, address, listener) = (reader.ReadByte(), reader.ReadString(), reader.ReadString(), reader.ReadString());
             var groups = PrincipalGroups.Parse(reader.BaseStream.Position < header.Length ? reader.ReadString() : null);
+            var origin = reader.BaseStream.Position < header.Length
+                ? new CallerOrigin(reader.ReadString(), reader.ReadString(), reader.ReadString() is not "" and var id ? id : null)
+                : null;
             return kind is CallerKind or NodeKind
                 ? new CallerIdentity(principal, IPAddress.Parse(address))
                 {
-                    Listener = listener, IsNode = kind == NodeKind, Groups = groups,
+                    Listener = listener, IsNode = kind == NodeKind, Groups = groups, Origin = origin,
                 }
                 : null;
         }

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Server.Access;
 
@@ -12,7 +13,13 @@ public readonly record struct AuditedClient(Principal Principal, IPAddress Host,
     /// <summary>Replaces the API key when a service checks a permission for an HTTP request.</summary>
     internal const ApiKey Http = (ApiKey)(-1);
 
-    internal string ApiName => Api == Http ? "HTTP" : Api.DisplayName();
+    internal string ApiName => ProtocolName ?? (Api == Http ? "HTTP" : Api.DisplayName());
+
+    private string? ProtocolName { get; init; }
+
+    /// <summary>Returns the client of another protocol for which a service acts, if there is one.</summary>
+    internal AuditedClient From(CallerOrigin? origin) =>
+        origin is null ? this : this with { ProtocolName = origin.Protocol, Listener = origin.Listener, ClientId = origin.ClientId };
 }
 
 /// <summary>One thing that a client changed, or tried to.</summary>

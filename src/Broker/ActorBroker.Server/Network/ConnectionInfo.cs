@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Services;
 using ActorBroker.Server.Access;
 
 namespace ActorBroker.Server.Network;
@@ -36,6 +37,9 @@ public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint
 
     /// <summary>Gets whether a service acts as the node itself, which has no quotas.</summary>
     internal bool IsNode { get; init; }
+
+    /// <inheritdoc cref="CallerIdentity.Origin"/>
+    internal CallerOrigin? Origin { get; init; }
 
     /// <summary>What the client calls itself in ApiVersions (KIP-511); null before, or from older clients.</summary>
     public string? ClientSoftwareName { get; set; }

@@ -47,7 +47,7 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
         var isAllowed = authorizer.Allows(principal, address, operation, resource);
         if (!isAllowed && audit)
         {
-            services.Auditor?.Refused(new AuditedClient(principal, address, listener.Name, null, AuditedClient.Http), operation, resource);
+            services.Auditor?.Refused(ClientOf(caller), operation, resource);
         }
 
         return isAllowed;
@@ -59,8 +59,10 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
             is { Acl: not null } found ? found.IsAllowed : null;
 
     public void AuditChange(CallerIdentity caller, string resource, string details) => services.Auditor?.Changed(
-        new AuditedClient(Principal.Of(caller), AddressQuotas.Plain(caller.Address), listener.Name, null, AuditedClient.Http),
-        new AuditedChange(resource, details, Protocol.ErrorCode.None));
+        ClientOf(caller), new AuditedChange(resource, details, Protocol.ErrorCode.None));
+
+    private AuditedClient ClientOf(CallerIdentity caller) => new AuditedClient(
+        Principal.Of(caller), AddressQuotas.Plain(caller.Address), listener.Name, null, AuditedClient.Http).From(caller.Origin);
 
     private void Record(IPAddress from, string? failure)
     {

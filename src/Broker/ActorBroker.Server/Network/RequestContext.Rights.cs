@@ -10,7 +10,8 @@ public sealed partial class RequestContext
     /// <summary>Whether there is anybody who may refuse a right.</summary>
     public bool IsRestricted => connection.Authorizer is not null;
 
-    private AuditedClient Client => new(Connection.Principal, Connection.Remote.Address, Connection.Listener.Name, ClientId, ApiKey);
+    private AuditedClient Client => new AuditedClient(
+        Connection.Principal, Connection.Remote.Address, Connection.Listener.Name, ClientId, ApiKey).From(Connection.Origin);
 
     /// <summary>None when the client may do that, else the error that it is to get: the refusal is told in the node's log.</summary>
     /// <exception cref="InvalidOperationException">The handler does not declare that it needs such a right.</exception>

@@ -65,9 +65,15 @@ internal sealed record CallerIdentity(string Principal, IPAddress Address)
     /// <summary>Gets the client listener to which the caller's connections are attributed.</summary>
     public string? Listener { get; init; }
 
+    /// <summary>Gets how the client has connected, for the audit log; null over HTTP.</summary>
+    public CallerOrigin? Origin { get; init; }
+
     /// <summary>Gets whether ACLs and quotas are bypassed.</summary>
     public bool IsNode { get; init; }
 }
+
+/// <param name="Listener">The setting of the port, such as <c>mqtt.listener</c>.</param>
+internal sealed record CallerOrigin(string Protocol, string Listener, string? ClientId);
 
 /// <summary>A successful authentication.</summary>
 /// <param name="IsCurrent">Returns false once the password is changed or the user is deleted. It is called for every request.</param>

@@ -114,6 +114,7 @@ internal sealed partial class AmqpConnection
     private async Task AuthenticateAsync(ConnectionStartOk method)
     {
         clientProperties = method.Properties;
+        endpoint.Identify?.Invoke("AMQP 0-9-1", clientProperties["connection_name"] as string);
         caller = await login.AuthenticateAsync(method.Mechanism, method.Response);
         (UserName, expected) = (AmqpLogin.UserNameOf(caller), MethodId.ConnectionTuneOk);
         Output.Method(0, MethodId.ConnectionTune).UInt16((ushort)options.MaxChannels).UInt32((uint)options.MaxFrameBytes)

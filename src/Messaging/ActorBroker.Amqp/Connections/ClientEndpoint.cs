@@ -21,5 +21,8 @@ internal sealed record ClientEndpoint(
     public Func<AdmittedUser, Task<Caller>> AdmitAsync { get; init; } = static _ =>
         throw new NotSupportedException("The transport admits no keys.");
 
+    /// <summary>Gets the action that names the protocol and the client for the audit log.</summary>
+    public Action<string, string?>? Identify { get; init; }
+
     public static IPEndPoint Unmap(IPEndPoint end) => end.Address.IsIPv4MappedToIPv6 ? new(end.Address.MapToIPv4(), end.Port) : end;
 }

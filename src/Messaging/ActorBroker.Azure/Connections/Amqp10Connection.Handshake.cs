@@ -10,6 +10,8 @@ namespace ActorBroker.Azure.Connections;
 
 internal sealed partial class Amqp10Connection
 {
+    private const string AuditName = "AMQP 1.0";
+
     private static readonly byte[] SaslHeader = [.. "AMQP"u8, 3, 1, 0, 0];
     private static readonly byte[] AmqpHeader = [.. "AMQP"u8, 0, 1, 0, 0];
 
@@ -85,6 +87,7 @@ internal sealed partial class Amqp10Connection
             return;
         }
 
+        endpoint.Identify?.Invoke(AuditName, null);
         await access.LoginAsync(mechanism, response ?? []);
         WriteSasl(new SaslOutcome { Code = SaslCode.Ok, AdditionalData = null });
         phase = Phase.Header;
@@ -106,6 +109,7 @@ internal sealed partial class Amqp10Connection
                 "AMQP 1.0 serves only the default virtual host. Remove the virtual host from the address.");
         }
 
+        endpoint.Identify?.Invoke(AuditName, open.ContainerId);
         await access.OpenAsync();
         (client, phase, host.Resolver.Sdk) = (open, Phase.Running, ClientSdks.Of(open));
         SendOpen();

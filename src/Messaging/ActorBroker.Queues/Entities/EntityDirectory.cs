@@ -64,6 +64,7 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
             name, Guid.NewGuid(), true, false, FieldTable.Empty, Topic: ResourceNames.OfQueue(name)) { Bus = settings };
         var created = (await service.Topology.ChangeAsync(new(wanted)).ConfigureAwait(false)).Queues.GetValueOrDefault(name) ?? wanted;
         caller.AuditChange($"Topic:{created.Topic}", $"created for {settings.Description}");
+        AuditAccess(created, null);
         await (settings.IdleTimeoutMs is null ? Task.CompletedTask : NotifyAsync(created)).ConfigureAwait(false);
         return created;
     }
@@ -95,6 +96,7 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
             }
 
             caller.AuditChange($"Topic:{current.Topic}", $"changed {after.Description}");
+            AuditAccess(updated, before);
             await (isOnlyRules ? Task.CompletedTask : NotifyAsync(updated)).ConfigureAwait(false);
             return updated;
         }
@@ -106,6 +108,23 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
         var entity = await FindAsync(path, AclOperation.Delete).ConfigureAwait(false) ?? throw QueueException.NoEntity(path);
         await service.Outlets.Queues.ForgetAsync(entity).ConfigureAwait(false);
         caller.AuditChange($"Topic:{entity.Topic}", "deleted");
+    }
+
+    /// <summary>Records changes of where an entity's messages go, and of its keys.</summary>
+    private void AuditAccess(QueueDefinition queue, BusEntity? before)
+    {
+        var entity = queue.Bus!;
+        if ((entity.ForwardTo, entity.ForwardDeadLettersTo) != (before?.ForwardTo, before?.ForwardDeadLettersTo))
+        {
+            caller.AuditChange(
+                $"Topic:{queue.Topic}", $"forwards to '{entity.ForwardTo}', dead letters to '{entity.ForwardDeadLettersTo}'");
+        }
+
+        if (!(entity.Keys ?? []).SequenceEqual(before?.Keys ?? []))
+        {
+            var keys = (entity.Keys ?? []).Select(static one => $"{one.Key.Name} ({one.Key.Rights})");
+            caller.AuditChange($"Topic:{queue.Topic}", $"changed its keys to [{string.Join(", ", keys)}]");
+        }
     }
 
     /// <summary>Gives the entity a turn. One that is unavailable reads its settings when it is loaded.</summary>

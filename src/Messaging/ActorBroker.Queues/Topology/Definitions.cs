@@ -70,6 +70,9 @@ internal sealed record QueueDefinition(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SharesPrefetch { get; init; }
 
+    /// <summary>Gets the principal that has declared an exclusive queue.</summary>
+    public string? Creator { get; init; }
+
     /// <summary>Gets the message TTLs that policies have replaced, oldest first; null if there are none.</summary>
     public EarlierTtl[]? EarlierTtls { get; init; }
 

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using ActorBroker.Model;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
+using ActorBroker.Model.Text;
 using ActorBroker.Services.Runtime.Access;
 using ActorBroker.Services.Runtime.Hosting;
 
@@ -21,6 +22,8 @@ internal sealed class ServiceConnection(
     private volatile bool isHttp;
     private volatile bool isAdmitted;
     private Caller? caller;
+    private string? protocol;
+    private string? clientId;
 
     /// <summary>Gets the decrypted bytes. One read and one write may be in progress concurrently.</summary>
     public Stream Stream => accepted.Stream;
@@ -58,6 +61,10 @@ internal sealed class ServiceConnection(
             accepted with { FirstBytes = firstBytes, Endpoint = accepted.Endpoint with { Service = service } });
     }
 
+    /// <summary>Names the client for the audit log. It applies to later authentications.</summary>
+    public void Identify(string protocolName, string? id) =>
+        (protocol, clientId) = (protocolName, id is null or "" ? null : TextInput.Excerpt(id));
+
     /// <summary>Authenticates the client and starts the service. A later call renews the credential of the same principal.</summary>
     /// <param name="login">Null to use the client certificate, or the anonymous user if the node requires no authentication.</param>
     /// <returns>The caller, which is disposed with the connection.</returns>
@@ -77,7 +84,7 @@ internal sealed class ServiceConnection(
 
         credential = verified;
         await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
-        return caller ??= instance.Context.CreateCaller(verified.Principal, verified.Groups, accepted.Address);
+        return caller ??= CreateCaller(verified.Principal, verified.Groups, null);
     }
 
     /// <summary>Accepts a principal that the service has verified itself, and starts the service. A connection can have several.</summary>
@@ -89,7 +96,7 @@ internal sealed class ServiceConnection(
         isAdmitted = true;
         await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
         return LazyInitializer.EnsureInitialized(ref admitted, static () => [])
-            .GetOrAdd(user, _ => instance.Context.CreateCaller(user.Principal, user.Groups, accepted.Address, user));
+            .GetOrAdd(user, _ => CreateCaller(user.Principal, user.Groups, user));
     }
 
     /// <summary>Closes only the sending side. Closing a socket with unread input resets it, and the client would lose output.</summary>
@@ -111,6 +118,12 @@ internal sealed class ServiceConnection(
         await (caller is null ? Task.CompletedTask : supervisor.CloseAsync(caller)).ConfigureAwait(false);
         await Task.WhenAll(admitted?.Values.Select(supervisor.CloseAsync) ?? []).ConfigureAwait(false);
         closing.Dispose();
+    }
+
+    private Caller CreateCaller(string principal, PrincipalGroups groups, AdmittedUser? admission)
+    {
+        var origin = new CallerOrigin(protocol ?? supervisor.Name.ToUpperInvariant(), ListenerSetting ?? supervisor.Name, clientId);
+        return instance.Context.CreateCaller(new(principal, accepted.Address) { Groups = groups, Origin = origin }, admission);
     }
 
     private void DemandCertificate()
