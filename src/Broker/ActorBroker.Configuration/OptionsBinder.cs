@@ -19,6 +19,7 @@ internal static class OptionsBinder
         ServiceBinder.Check(read, options.Sql);
         AuthorizerBinder.Check(read, options.Audit);
         GroupBinder.Check(read, options);
+        ProxyBinder.Check(read, options.Network);
         ServiceBinder.Check(read, options.Queues);
         BackupBinder.Check(read, options.Backup, options.Tiering);
         options = options with

@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Figures;
@@ -73,6 +75,13 @@ public sealed class BrokerNode : IAsyncDisposable
         : new NodeGateway(options, () => current?.GatewayTarget) { Clock = Clocks.Policy as ClusterClock };
 
     internal NodeWorkers Workers { get; }
+
+    /// <summary>Gets the options with the settings that were changed at run time; null while the node does not serve clients.</summary>
+    internal BrokerOptions? CurrentOptions => current?.GatewayTarget?.Broker.Live.Current;
+
+    /// <summary>Gets the admission of a connection to a service's port; null while the node does not serve clients.</summary>
+    internal Func<Socket, string, Task<(IPEndPoint Client, Action? Release)?>>? Admission =>
+        current?.GatewayTarget is { } target ? target.Host.Admission.AdmitAsync : null;
 
     /// <summary>Gets whether services can use <see cref="Gateway"/>.</summary>
     internal bool IsServing => current is { Listeners.Count: > 0 } or { WorkerTarget: not null };

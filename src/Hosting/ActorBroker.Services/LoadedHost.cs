@@ -1,9 +1,11 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using ActorBroker.Azure.Administration.Emulator;
 using ActorBroker.Http.Hosting;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Services;
+using ActorBroker.Network;
 using ActorBroker.Queues;
 using ActorBroker.Services.Actors;
 using ActorBroker.Services.Runtime.Hosting;
@@ -22,6 +24,7 @@ internal sealed class LoadedHost : IAsyncDisposable
     private readonly Lock gate = new();
     private readonly Dictionary<string, ProtocolHost> protocols = [];
     private readonly ServiceActors actors = new();
+    private readonly NodeServices owner;
     private readonly ServiceEntry[] catalog;
     private readonly ServiceHost services;
     private LoadedHttp? http;
@@ -30,7 +33,7 @@ internal sealed class LoadedHost : IAsyncDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     public LoadedHost(NodeServices owner, ServiceEntry[] catalog, ILoggerFactory loggers)
     {
-        this.catalog = catalog;
+        (this.owner, this.catalog) = (owner, catalog);
         var factories = catalog.Select(entry => (entry.Name, (Func<INodeService>)(() => (INodeService)entry.Create(owner.FindNode))));
         services = new ServiceHost(new ServiceNode(owner.Options, owner.Catalog, owner.Time, owner.FindNode), factories, loggers)
         {
@@ -79,6 +82,7 @@ internal sealed class LoadedHost : IAsyncDisposable
         var endpoint = new ServiceEndpoint(port.Address, port.Service, port.Encryption is { } tls ? tls.AcceptAsync : null)
         {
             Setting = port.Setting,
+            AdmitAsync = socket => AdmitAsync(socket, port.Setting ?? $"{port.Address}"),
         };
         if (port.Protocol is not { } protocol)
         {
@@ -173,6 +177,12 @@ internal sealed class LoadedHost : IAsyncDisposable
             protocol.Dispose();
         }
     }
+
+    /// <summary>A node that does not serve clients yet has no limits, but responds to health probes.</summary>
+    private async Task<(IPEndPoint Client, Action? Release)?> AdmitAsync(Socket socket, string listener) =>
+        owner.FindNode()?.Admission is { } admit
+            ? await admit(socket, listener).ConfigureAwait(false)
+            : (await new ProxyProtocol(owner.Options.Network).FindClientAsync(socket).ConfigureAwait(false), null);
 
     /// <summary>The only type that names the queue service, which loads its assembly.</summary>
     private static class LoadedQueues

@@ -185,7 +185,7 @@ internal sealed class NodeServices : IAsyncDisposable
             return null;
         }
 
-        encryptions.Add(new PortEncryption(tls, isHttp, Time, logger));
+        encryptions.Add(new PortEncryption(tls, new(Options, () => node?.CurrentOptions), isHttp, Time, logger));
         return encryptions[^1];
     }
 

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Services;
 
 /// <summary>Encrypts ports with a certificate, and reloads it when it changes.</summary>
-internal sealed class PortEncryption(TlsOptions options, bool isHttp, TimeProvider time, ILogger logger) : IDisposable
+internal sealed class PortEncryption(TlsOptions options, ListenerChanges changes, bool isHttp, TimeProvider time, ILogger logger) : IDisposable
 {
     /// <summary>HTTP/1.1 comes first, because only its responses to oversized or slow headers name the limit.</summary>
     private static readonly SslApplicationProtocol[] HttpVersions =
@@ -18,13 +18,38 @@ internal sealed class PortEncryption(TlsOptions options, bool isHttp, TimeProvid
     private readonly ReloadingCredentials credentials =
         new(options, time, static _ => { }, reason => WebTrace.ConsoleCertificate(logger, reason));
 
+    private readonly Lock gate = new();
+    private readonly TlsOptions started = options;
+    private TlsOptions? applied;
+
     /// <returns>The decrypted stream, and the principal of the client certificate if there is one.</returns>
     public async Task<(Stream Stream, string? Principal)> AcceptAsync(Stream plain)
     {
+        var isCurrent = TryFollowChanges();
         var (stream, name) = await EncryptedStream.AcceptAsync(plain, credentials.Current, isHttp ? HttpVersions : null)
             .ConfigureAwait(false);
+        if (name is not null && !isCurrent)
+        {
+            // The connection could outlast the start, with a certificate whose authority has been withdrawn.
+            await stream.DisposeAsync().ConfigureAwait(false);
+            throw new IOException("the node is starting, and does not know its current truststore yet");
+        }
+
         return (stream, name is not null && principals.Apply(name) is { Length: > 0 } user ? $"User:{user}" : null);
     }
 
     public void Dispose() => credentials.Dispose();
+
+    private bool TryFollowChanges()
+    {
+        lock (gate)
+        {
+            if (changes.ApplyTo(started) is { } latest && latest != applied)
+            {
+                credentials.Use(applied = latest);
+            }
+
+            return applied is not null;
+        }
+    }
 }

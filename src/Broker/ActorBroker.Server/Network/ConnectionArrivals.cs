@@ -68,6 +68,18 @@ internal sealed class ConnectionArrivals(NodeQuotas quotas, Func<LimitOptions> l
         return true;
     }
 
+    /// <summary>Counts a connection against its address's quota alone, and returns whether it is within that.</summary>
+    public bool TryEnter(IPAddress address)
+    {
+        if (quotas.Addresses?.LimitOf(address) is not { } limit || TryCount(address, limit, MonotonicTime.Of(time), out var throttleMs))
+        {
+            return true;
+        }
+
+        metrics.ConnectionThrottled("ip", throttleMs);
+        return false;
+    }
+
     private bool TryCount(IPAddress address, double limit, MonotonicTime now, out int throttleMs)
     {
         var name = address.ToString();

@@ -110,6 +110,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         Func<LimitOptions> currentLimits = live is null ? () => limits : () => live.Current.Limits;
         connections = new ConnectionRegistry(currentLimits);
         arrivals = new ConnectionArrivals(quotas, currentLimits, pauses, metrics, quotaTime);
+        Admission = new(new(network), currentLimits, arrivals, metrics, connectionLogger);
         handshakeTurns = new SemaphoreSlim(limits.TlsHandshakes > 0 ? limits.TlsHandshakes : Math.Max(1, Environment.ProcessorCount / 2));
         metrics.Observe(() => connections.Count, () => PausedCount, () => DelayedCount, this.buffers, limits.QueuedRequestMaxBytes);
     }
@@ -125,6 +126,8 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
 
     /// <summary>Gets or sets the limit past which all connections are closed; null for none. Set it before <see cref="Start"/>.</summary>
     internal MetadataAgeLimit? MetadataAge { get => services.MetadataAge; set => services.MetadataAge = value; }
+
+    internal ClientAdmission Admission { get; }
 
     /// <summary>Open connections.</summary>
     public int ConnectionCount => connections.Count;
@@ -313,7 +316,11 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
             throw new IOException($"{limit} connections are open, the maximum that {setting} allows");
         }
 
-        var info = new ConnectionInfo(connections.NextId(), listener, remote, stopping.Token) { IsNode = caller.IsNode };
+        var info = new ConnectionInfo(connections.NextId(), listener, remote, stopping.Token)
+        {
+            IsNode = caller.IsNode,
+            Origin = caller.Origin,
+        };
         if (Principal.Of(caller) is var principal && principal != Principal.Anonymous)
         {
             info.Authenticate(principal, new Authentication("HTTP"));
@@ -441,21 +448,42 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
                 continue;
             }
 
-            try
+            await AdmitAsync(listener, socket).ConfigureAwait(false);
+        }
+    }
+
+    private async Task AdmitAsync(Listener listener, Socket socket, bool mayWaitForHeader = false)
+    {
+        var name = listener.Bound.Name;
+        try
+        {
+            if (!TryKeep(socket, AddressQuotas.Plain(((IPEndPoint)socket.RemoteEndPoint!).Address), name))
             {
-                var remote = (IPEndPoint)socket.RemoteEndPoint!;
-                remote = new IPEndPoint(AddressQuotas.Plain(remote.Address), remote.Port);
-                if (TryKeep(socket, remote.Address, name)
-                    && await arrivals.EnterAsync(socket, remote.Address, name, stopping.Token).ConfigureAwait(false))
+                return;
+            }
+
+            if (!mayWaitForHeader && Admission.IsProxied(socket))
+            {
+                _ = AdmitAsync(listener, socket, mayWaitForHeader: true);
+            }
+            else if (await Admission.FindClientAsync(socket).ConfigureAwait(false) is not { } remote)
+            {
+                socket.Dispose();
+            }
+            else if (await arrivals.EnterAsync(socket, remote.Address, name, stopping.Token).ConfigureAwait(false))
+            {
+                // StopAsync takes the same lock, so it cannot miss this connection.
+                lock (listeners)
                 {
+                    stopping.Token.ThrowIfCancellationRequested();
                     Serve(listener, socket, remote);
                 }
             }
-            catch (Exception exception) when (exception is SocketException or ObjectDisposedException or OperationCanceledException)
-            {
-                // The client is already gone, or the node stops.
-                socket.Dispose();
-            }
+        }
+        catch (Exception exception) when (exception is SocketException or ObjectDisposedException or OperationCanceledException)
+        {
+            // The client is already gone, or the node stops.
+            socket.Dispose();
         }
     }
 

@@ -16,6 +16,9 @@ internal static partial class NetworkTrace
         + "advertised host and port of the listener to an address that clients can reach (advertised.listeners)")]
     public static partial void AdvertisedUnreachable(ILogger logger, string listener, string host, int port, string reason);
 
+    [LoggerMessage(1007, LogLevel.Warning, "closed a connection: {Reason}")]
+    public static partial void NoProxyHeader(ILogger logger, string reason);
+
     [LoggerMessage(1002, LogLevel.Error, "listener {Listener}: failed to accept a connection: {Reason}")]
     public static partial void AcceptFailed(ILogger logger, string listener, string reason);
 

@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace ActorBroker.Model.Options;
 
 /// <summary>One address on which the broker listens, and the address under which clients reach it.</summary>
@@ -59,6 +61,22 @@ public sealed record NetworkOptions
     /// <summary>The connection timeout for check-advertised.</summary>
     [NodeSetting("check-advertised-timeout", Min = 1)]
     public int CheckAdvertisedTimeoutMs { get; init; } = 2_000;
+
+    /// <summary>
+    /// The addresses or networks of load balancers, such as 10.0.0.0/24. Their connections must start with a PROXY protocol header of
+    /// version 1 or 2, whose address then counts for ACLs, limits and logs.
+    /// </summary>
+    [NodeSetting("proxy-protocol-sources")]
+    internal IReadOnlyList<string> ProxySources { get; init; } = [];
+
+    /// <summary>The ports on which proxy-protocol-sources applies; empty for all Kafka, HTTP, AMQP and MQTT ports.</summary>
+    [NodeSetting("proxy-protocol-ports")]
+    internal IReadOnlyList<string> ProxyPorts { get; init; } = [];
+
+    /// <summary>Parses an item of <see cref="ProxySources"/>; null if it is invalid.</summary>
+    internal static IPNetwork? ParseSource(string text) => IPNetwork.TryParse(text, out var network) ? network
+        : IPAddress.TryParse(text, out var address) ? new IPNetwork(address, 8 * address.GetAddressBytes().Length)
+        : null;
 }
 
 /// <summary>

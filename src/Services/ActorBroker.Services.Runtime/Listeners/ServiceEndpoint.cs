@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace ActorBroker.Services.Runtime.Listeners;
 
@@ -10,4 +11,8 @@ internal sealed record ServiceEndpoint(
 {
     /// <summary>Gets the setting that configures the port of an <see cref="IConnectionService"/>.</summary>
     public string? Setting { get; init; }
+
+    /// <summary>Gets the function that finds a client's address and applies its limits. It returns null to close the connection.</summary>
+    public Func<Socket, Task<(IPEndPoint Client, Action? Release)?>> AdmitAsync { get; init; } =
+        static socket => Task.FromResult<(IPEndPoint, Action?)?>(((IPEndPoint)socket.RemoteEndPoint!, null));
 }

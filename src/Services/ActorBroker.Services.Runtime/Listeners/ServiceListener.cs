@@ -66,13 +66,23 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
 
     private async Task ServeAsync(Socket socket, ServiceEndpoint endpoint, bool isOverLimit)
     {
+        Action? release = null;
         try
         {
+            if (await endpoint.AdmitAsync(socket).ConfigureAwait(false) is not { } admitted)
+            {
+                return;
+            }
+
+            release = admitted.Release;
             socket.NoDelay = true;
 
             // A client that has turned its protocol's heartbeats off, and then loses power, would stay connected forever.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            var plain = new AcceptedConnection(new NetworkStream(socket, ownsSocket: true), socket, endpoint, isOverLimit);
+            var plain = new AcceptedConnection(new NetworkStream(socket, ownsSocket: true), socket, endpoint, isOverLimit)
+            {
+                RemoteEndPoint = admitted.Client,
+            };
             if (await EncryptAsync(plain).ConfigureAwait(false) is { } connection)
             {
                 await using (connection.Stream.ConfigureAwait(false))
@@ -81,13 +91,14 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
                 }
             }
         }
-        catch (Exception error) when (error is SocketException or IOException)
+        catch (Exception error) when (error is SocketException or IOException or InvalidDataException)
         {
             ServiceTrace.AcceptFailed(logger, error.Message); // The client has already reset the connection.
         }
         finally
         {
             socket.Dispose();
+            release?.Invoke();
             lock (gate)
             {
                 (isOverLimit ? ref rejecting : ref open)--;
@@ -120,7 +131,7 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
 /// <param name="IsOverLimit">Whether the connection was accepted only to report that there are too many.</param>
 internal sealed record AcceptedConnection(Stream Stream, Socket Socket, ServiceEndpoint Endpoint, bool IsOverLimit)
 {
-    public IPEndPoint RemoteEndPoint { get; } = (IPEndPoint)Socket.RemoteEndPoint!;
+    public IPEndPoint RemoteEndPoint { get; init; } = (IPEndPoint)Socket.RemoteEndPoint!;
 
     /// <summary>Gets the client's address as ACLs and quotas name it.</summary>
     public IPAddress Address => RemoteEndPoint.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : RemoteEndPoint.Address;
