@@ -8,7 +8,6 @@ using ActorBroker.Queues;
 using ActorBroker.Queues.Entities;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
-using ActorBroker.Services.Runtime.Access;
 using static ActorBroker.Azure.Administration.Atom.AtomXml;
 
 namespace ActorBroker.Azure.Administration;

@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Queues.Topology;
-using ActorBroker.Services.Runtime.Access;
 
 namespace ActorBroker.Queues;
 

@@ -5,7 +5,6 @@ using ActorBroker.Model;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
-using ActorBroker.Services.Runtime.Access;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

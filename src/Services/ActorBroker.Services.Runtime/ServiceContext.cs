@@ -5,7 +5,6 @@ using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
-using ActorBroker.Services.Runtime.Access;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Services.Runtime;

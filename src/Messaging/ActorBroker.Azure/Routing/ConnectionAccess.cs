@@ -5,7 +5,6 @@ using ActorBroker.Azure.Security;
 using ActorBroker.Azure.Wire;
 using ActorBroker.Queues;
 using ActorBroker.Queues.Topology;
-using ActorBroker.Services.Runtime.Access;
 
 namespace ActorBroker.Azure.Routing;
 

@@ -1,5 +1,3 @@
-using ActorBroker.Services.Runtime.Access;
-
 namespace ActorBroker.Azure.Security;
 
 /// <summary>What a valid token or key permits.</summary>

@@ -71,8 +71,11 @@ internal sealed class ClientPort : IClientPort, ISharingOutput, IConnectionProto
     /// <summary>Closes the connection. Any thread may call it.</summary>
     public void Abort(ReasonCode code, string reason) => mailbox.Post(() => connection.Close(code, reason));
 
-    public Task<IClientIdentity> AuthenticateAsync(string? user, byte[]? password) =>
-        KafkaIdentity.AuthenticateAsync(accepted, user, password);
+    public Task<IClientIdentity> AuthenticateAsync(string clientId, string? user, byte[]? password)
+    {
+        accepted.Identify("MQTT", clientId);
+        return KafkaIdentity.AuthenticateAsync(accepted, user, password);
+    }
 
     public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 

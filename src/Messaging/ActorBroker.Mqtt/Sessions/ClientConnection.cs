@@ -437,7 +437,8 @@ internal sealed class ClientConnection
         IsBridge = packet.IsBridge;
         Writer.Adopt(packet.Properties, Context.Options.MaxTopicAliases);
         terms.Check();
-        var access = new SessionAccess(Services, await port.AuthenticateAsync(packet.UserName, packet.Password), terms.ClientId);
+        var identity = await port.AuthenticateAsync(terms.ClientId, packet.UserName, packet.Password);
+        var access = new SessionAccess(Services, identity, terms.ClientId);
         var sessionTerms = terms.ToSession(Services, access, port.Address);
         while (IsOpen && !Services.HasTopics)
         {

@@ -17,7 +17,7 @@ internal interface IClientPort : IBufferWriter<byte>
     int UnsentBytes { get; }
 
     /// <exception cref="MqttException">The client is rejected.</exception>
-    Task<IClientIdentity> AuthenticateAsync(string? user, byte[]? password);
+    Task<IClientIdentity> AuthenticateAsync(string clientId, string? user, byte[]? password);
 
     /// <summary>Starts sending what has been written.</summary>
     /// <param name="awaitsRoom">Whether to wake the connection when that is done.</param>

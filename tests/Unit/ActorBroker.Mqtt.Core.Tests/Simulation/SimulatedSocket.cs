@@ -89,7 +89,8 @@ internal sealed class SimulatedSocket : IClientPort, IClientIdentity
         }
     }
 
-    public Task<IClientIdentity> AuthenticateAsync(string? user, byte[]? password) => Task.FromResult<IClientIdentity>(this);
+    public Task<IClientIdentity> AuthenticateAsync(string clientId, string? user, byte[]? password) =>
+        Task.FromResult<IClientIdentity>(this);
 
     public bool? Allows(bool isWrite, string kafkaTopic) => FailIfDue(true);
 

@@ -1,7 +1,7 @@
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Security;
 
-namespace ActorBroker.Services.Runtime.Access;
+namespace ActorBroker.Services.Runtime;
 
 /// <summary>A user whose key or token a service has verified itself.</summary>
 /// <param name="HasEntityKey">Whether the key belongs to one Service Bus entity, and acts as the user who has set it.</param>
