@@ -2,8 +2,7 @@
 //   amqp_load.mjs rate PORT USER PASSWORD ADDRESS BYTES SECONDS   sends and accepts durable messages; prints the count each second
 //   amqp_load.mjs sessions PORT USER PASSWORD ADDRESS FIRST END   sends one message to each of these sessions
 //   amqp_load.mjs fill PORT USER PASSWORD ADDRESS FIRST END       sends messages with these ids, in Service Bus's batches
-//   amqp_load.mjs first PORT USER PASSWORD ADDRESS                waits for the port; reports the first delivery and the first confirmation
-import { connect as connectSocket } from "node:net";
+//   amqp_load.mjs first PORT USER PASSWORD ADDRESS                waits for the node; reports the first delivery and the first confirmation
 import { createRequire } from "node:module";
 
 const rhea = createRequire(new URL("../../tests/Suites/Azure/", import.meta.url))("rhea");
@@ -79,10 +78,8 @@ function fill(first, end) {
 }
 
 function awaitFirst() {
-    const probe = connectSocket(Number(port), "127.0.0.1").on("error", () => setTimeout(awaitFirst, 20));
-    probe.on("connect", () => {
-        probe.destroy();
-        const connection = connect();
+    const connection = connect().removeAllListeners("disconnected").once("disconnected", () => setTimeout(awaitFirst, 20));
+    connection.on("connection_open", () => {
         const receiver = connection.open_receiver({ source: address, credit_window: 0 });
         receiver.add_credit(1);
         receiver.on("message", () => {

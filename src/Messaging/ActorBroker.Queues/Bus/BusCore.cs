@@ -200,6 +200,7 @@ internal sealed class BusCore
     public void Advance(long nowMs)
     {
         IsWaiting = false;
+        store.Index.KnowsSchedules |= store.KnowsAll(Subqueue.Main, BusState.Scheduled);
         while (store.Settings.RequiresSession && MayMove && store.Index.FirstIn(BusLanes.Strays) is { } stray)
         {
             Locks.DeadLetter(stray, BusRecords.MissingSession);

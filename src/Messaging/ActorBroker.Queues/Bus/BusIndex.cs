@@ -29,13 +29,16 @@ internal sealed class BusIndex(PageSpace pages, BusLedger ledger, BusSessions se
     /// <summary>Gets or sets whether TTLs and schedules wait, because the clock may be wrong. Locks still end.</summary>
     public bool IsExpirySuspended { get; set; }
 
-    /// <summary>Gets the first end of a lock, a TTL or a schedule. Schedules keep their order by waiting for the whole backlog.</summary>
+    /// <summary>Gets or sets whether the unread backlog has no scheduled message. Until then, schedules wait to keep their order.</summary>
+    public bool KnowsSchedules { get; set; }
+
+    /// <summary>Gets the first end of a lock, a TTL or a schedule.</summary>
     public (long AtMs, long Offset) NextDue
     {
         get
         {
             var next = lockEnds.Count > 0 ? lockEnds.Min : (long.MaxValue, -1);
-            return IsExpirySuspended ? next : Earlier(ledger.IsLoaded ? Earlier(next, schedules) : next, expiries);
+            return IsExpirySuspended ? next : Earlier(KnowsSchedules ? Earlier(next, schedules) : next, expiries);
 
             static (long, long) Earlier((long AtMs, long Offset) one, PagedMap<bool> others) =>
                 others.First?.Key is var (atMs, offset) && atMs < one.AtMs ? (atMs, offset) : one;

@@ -130,10 +130,13 @@ internal sealed class BusStore : IProgressSource
 
     public bool IsDuplicate(PageKey identity, long nowMs) => messageIds.Find(identity, nowMs - Settings.DuplicateWindowMs) is not null;
 
+    /// <summary>Returns whether the unread backlog certainly has no record of a kind.</summary>
+    public bool KnowsAll(Subqueue part, BusState state) => KnowsTotals && Totals.UnreadOf(part, state) == 0;
+
     /// <summary>Returns whether a sequence number may belong to a record that has not been read yet.</summary>
     public bool MayBeUnread(long sequence) => !Ledger.IsLoaded && Index.Find(sequence) is null;
 
-    /// <summary>Returns a session's state. Null means that it has none only if the backlog is loaded.</summary>
+    /// <summary>Returns a session's state. Null means that it has none only if all states are known.</summary>
     public BusEntry? StateOf(long session) => Index.At(Sessions.Get(session).StateOffset);
 
     /// <summary>Applies the next record of the log's tail, whose note has been verified.</summary>

@@ -42,9 +42,9 @@ internal sealed class EntityQueries(QueueMailbox mailbox, EntityParts parts)
         var entries = lane is null ? [] : Store.Index.From(lane.Value, request.From);
 
         // Any unread record but an active message of the main subqueue can have a low sequence number.
-        var others = Store.Totals.UnreadOf(request.Part, BusState.Deferred) + Store.Totals.UnreadOf(request.Part, BusState.Scheduled);
-        var isKnown = Store.KnowsTotals && others == 0 && (Store.Totals.UnreadOf(request.Part, BusState.Active) == 0
-            || (request.Part == Subqueue.Main && PrecedeUnread(entries, request.MaxCount)));
+        var part = request.Part;
+        var isKnown = Store.KnowsAll(part, BusState.Deferred) && Store.KnowsAll(part, BusState.Scheduled)
+            && (Store.KnowsAll(part, BusState.Active) || (part == Subqueue.Main && PrecedeUnread(entries, request.MaxCount)));
         return isKnown ? Collect(entries, request.MaxCount) : null;
     }
 
@@ -169,8 +169,7 @@ internal sealed class EntityQueries(QueueMailbox mailbox, EntityParts parts)
     public PeerReply? GetState(Guid? session, long nowMs) =>
         Store.StateOf(parts.Core.RequireSession(session, nowMs).Session!.Number) is { } state
             ? new() { Messages = [parts.Log.Read(state) with { Note = null }] }
-            : Store.Ledger.IsLoaded || (Store.KnowsTotals && Store.Totals.UnreadOf(Subqueue.Main, BusState.SessionState) == 0) ? new()
-            : null;
+            : Store.KnowsAll(Subqueue.Main, BusState.SessionState) ? new() : null;
 
     public PeerReply? ListSessions(ListSessions request)
     {

@@ -165,6 +165,26 @@ public sealed class BusBacklogTests
         Assert.All(messages[3..], static one => Assert.Equal(0, one.Note.Returns));
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Without_its_index_file_an_entity_rejects_sends_and_can_still_be_emptied()
+    {
+        await using var cluster = await StartAsync();
+        var queue = await cluster.CreateAsync();
+        var shared = cluster.Amqp.QueuesOf().Shared;
+        Directory.CreateDirectory(Path.Combine(shared.Transients.SpillDirectory, "entity-indexes"));
+        await cluster.FillAsync(queue, Count);
+
+        var error = await Assert.ThrowsAsync<QueueException>(() => cluster.FillAsync(queue, 1));
+
+        Assert.Contains("azure.index-memory", error.Message);
+        await cluster.ReloadAsync(queue);
+        await using var client = cluster.CreateClient();
+        var receiver = client.CreateReceiver(queue, new ServiceBusReceiverOptions { ReceiveMode = ServiceBusReceiveMode.ReceiveAndDelete });
+        Assert.Equal(Count, (await receiver.NextAsync(Count))[^1].SequenceNumber);
+        await client.SendAsync(queue, "accepted");
+    }
+
     private static Task<AzureCluster> StartAsync() =>
         AzureCluster.StartAsync(1, static options => options.Config("azure.index-memory", $"{IndexBytes}"));
 

@@ -104,7 +104,7 @@ internal sealed class EntityWorld : IBusOutput
         {
             Assert.True(owners.TryAdd(session.Id, consumer), $"session {session.Id} has two owners");
             var state = Store.StateOf(session.Number) is { } entry ? Encoding.UTF8.GetString(leader.Read(entry).Body.Span) : null;
-            if (state is not null || Store.Ledger.IsLoaded)
+            if (state is not null || Store.KnowsAll(Subqueue.Main, BusState.SessionState))
             {
                 Assert.Contains(state, states.GetValueOrDefault(session.Id, [null]));
             }
