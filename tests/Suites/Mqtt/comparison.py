@@ -47,7 +47,7 @@ class Mosquitto:
         self.stop()
         config = Path(self.directory, "mosquitto.conf")
         config.write_text("\n".join([f"listener {self.port} 127.0.0.1", f"user {getpass.getuser()}", "allow_anonymous true",
-                                     "log_type error", "set_tcp_nodelay true", "max_inflight_messages 1000", "persistence true",
+                                     "log_dest none", "set_tcp_nodelay true", "max_inflight_messages 1000", "persistence true",
                                      f"persistence_location {self.directory}/", *settings, ""]))
         self.process = subprocess.Popen([MOSQUITTO, "-c", config])
         retry(probe, self.port)

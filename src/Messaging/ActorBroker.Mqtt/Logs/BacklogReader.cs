@@ -65,7 +65,7 @@ internal sealed class BacklogReader(EngineContext context, BacklogSource source,
         var isComplete = true;
         for (var next = 0; backlog.FirstFrom(next) is { Stream: var stream, First: var first }; next = stream + 1)
         {
-            if (FollowsClosedStream(backlog, stream))
+            if (FollowsClosedStream(backlog, stream) || FollowsOlderPartition(backlog, stream))
             {
                 continue;
             }
@@ -93,6 +93,10 @@ internal sealed class BacklogReader(EngineContext context, BacklogSource source,
         return closed is not [] && closed.Any(earlier => earlier < stream && backlog.FirstOf(earlier) is not null
             && streams[earlier].ToPartition() == streams.ElementAtOrDefault(stream)?.ToPartition());
     }
+
+    /// <summary>A Kafka producer's timestamps need not show that its keys have moved to an added partition.</summary>
+    private bool FollowsOlderPartition(OffsetBacklog backlog, int stream) => tail().Streams.ElementAtOrDefault(stream)?.After is { } ends
+        && ends.Any(end => backlog.FirstOf(end.Stream) < end.Offset && !Cache.IsStalled(end.Stream));
 
     /// <summary>Removes the records before an offset, and counts the messages that should have been among them.</summary>
     private void Skip(OffsetBacklog backlog, LogBlock block, StreamOffset end)

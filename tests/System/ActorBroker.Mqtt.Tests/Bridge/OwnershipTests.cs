@@ -55,7 +55,7 @@ public sealed class OwnershipTests : RawTest
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task Copied_messages_outlive_their_topic()
+    public async Task Copied_messages_outlive_their_topic_until_they_are_delivered()
     {
         await StartAsync();
         var login = await OfflineSubscriberAsync(Topic);
@@ -67,6 +67,7 @@ public sealed class OwnershipTests : RawTest
         await Kafka.Nodes[0].StartAsync();
 
         Assert.Equal("0", await (await ConnectAsync(login)).DrainTextAsync());
+        await Eventually.Holds(async () => await Kafka.RecordsAsync("_actorbroker-mqtt-sessions-waiting") is [.., { Value: null }]);
     }
 
     [Theory]
@@ -110,15 +111,16 @@ public sealed class OwnershipTests : RawTest
         var login = await OfflineSubscriberAsync("pump/+");
         var messages = Enumerable.Range(0, 1030).Select(static index => new Message($"pump/{index % 30}", $"{index}")).ToList();
         await (await ConnectAsync()).PublishAllAsync(messages[..1000]);
-        var witness = await SubscriberAsync("probe");
+        var witness = await SubscriberAsync("pump/imported");
         (await Kafka.Admin.CreatePartitionsAsync([new NewPartitions("mqtt", 8)]))[0].ThrowIfFailed();
         await Cluster.SyncAsync();
         await using var producer = new KafkaProducer(new() { BootstrapServers = Kafka.BootstrapServers });
-        await producer.ProduceAsync(new("mqtt", "probe", "") { Partition = 7 });
+        await producer.ProduceAsync(new("mqtt", "pump/imported", "old timestamp") { Partition = 7, TimestampMs = 1 });
         await witness.ReceiveAsync();
 
         await (await ConnectAsync()).PublishAllAsync(messages[1000..]);
 
+        messages.Insert(1000, new("pump/imported", "old timestamp"));
         var received = await (await ConnectAsync(login)).ReceiveAsync(messages.Count);
         Assert.Equal(messages.Select(static one => one.Payload), received.Select(static one => one.Payload));
     }
