@@ -94,8 +94,8 @@ public sealed class StoredFormatTests
 
     [Fact]
     public void Backlog() => Check(
-        MqttJson.Default.StoredBacklog, new([new(1, 2, 9, 4, 50)], [0, 12]),
-        """{"ranges":[{"stream":1,"first":2,"end":9,"count":4,"bytes":50}],"indexed":[0,12]}""");
+        MqttJson.Default.StoredBacklog, new([new(1, 2, 9, 4, 50, true)], [0, 12]),
+        """{"ranges":[{"stream":1,"first":2,"end":9,"count":4,"bytes":50,"isUncopied":true}],"indexed":[0,12]}""");
 
     [Fact]
     public void Copy()

@@ -90,14 +90,17 @@ internal sealed record MqttOptions
 
     /// <summary>
     /// The maximum number of messages that wait for an offline or slow session, or for a shared subscription. Newer ones are dropped and
-    /// counted. They wait on disk, whatever the retention of their Kafka topic is.
+    /// counted. They wait on disk.
     /// </summary>
     [NodeSetting("max-queued-messages", Min = 1)]
     public int MaxQueuedMessages { get; init; } = 10_000_000;
 
-    /// <summary>The maximum total size of the messages that wait for one session or shared subscription.</summary>
-    [NodeSetting("max-queued-size", Min = 1024)]
-    public long MaxQueuedBytes { get; init; } = 1L << 30;
+    /// <summary>
+    /// The size of the waiting messages that are copied for one session or shared subscription, so that they outlast retention and
+    /// compaction. Further messages wait for as long as their Kafka topic has them.
+    /// </summary>
+    [NodeSetting("max-copied-size", Min = 1024)]
+    public long MaxCopiedBytes { get; init; } = 1L << 30;
 
     /// <summary>The maximum number of retained messages. At the limit, a retained publish to another topic is rejected.</summary>
     [NodeSetting("max-retained-messages", Min = 1)]

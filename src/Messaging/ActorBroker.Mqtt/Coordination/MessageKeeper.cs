@@ -94,7 +94,7 @@ internal sealed class MessageKeeper(CoordinatorParts parts, SubscriptionIndex in
         {
             for (var next = 0; backlog.FirstFrom(next) is { } range; next = range.Stream + 1)
             {
-                Include(range.Stream, range.First, backlog.EndOf(range.Stream));
+                Include(range.Stream, range.First, backlog.CopiedEndOf(range.Stream));
             }
         }
 

@@ -149,7 +149,7 @@ internal sealed class SharedGroup : IndexedBacklog
         }
 
         var position = found.Position;
-        Backlog.Take(position, found.Size);
+        parts.Store.Reader.Take(Backlog, found);
         Array.Resize(ref next, Math.Max(next.Length, position.Stream + 1));
         next[position.Stream] = position.Offset + 1;
         return position;

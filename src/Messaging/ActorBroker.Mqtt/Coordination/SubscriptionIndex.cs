@@ -98,9 +98,9 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         }
     }
 
-    /// <summary>Returns whether a message is in a backlog.</summary>
+    /// <summary>Returns whether a backlog needs a copy of a message.</summary>
     public bool IsWaiting(MqttMessage message) => entries.Match(message.Topic).Exists(matching => matching.Any(entry =>
-        entry.Owner.Backlog.Contains(message.Position) && entry.Accepts(message)
+        entry.Owner.Backlog.NeedsCopy(message.Position) && entry.Accepts(message)
         && (entry.Session?.FullFrom is not { } full || message.Position.IsBefore(full))));
 
     public void Remove(CoordinatedSession session, string filter)
@@ -271,7 +271,7 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         var (backlog, position) = (entry.Owner.Backlog, message.Position);
         if (!backlog.IsFull(parts.Context.Options))
         {
-            backlog.Add(position, message.Size);
+            backlog.Add(position, message.Size, parts.Context.Options.MaxCopiedBytes);
         }
         else if (entry.Session is { Holder: not null } session)
         {

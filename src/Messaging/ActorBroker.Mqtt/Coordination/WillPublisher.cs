@@ -84,7 +84,7 @@ internal sealed class WillPublisher(CoordinatorParts parts)
             var write = new WillWrite(will.Message.ToMessage() with { TimestampMs = context.NowMs }, parts.Writer);
             if (parts.Store.Tail.Order is { IsNeeded: true } order)
             {
-                write.Follow(order.Next(await order.FindEndsAsync()));
+                write.Follow(order.Next(write.Message, await order.FindEndsAsync()));
             }
 
             var writer = writers.For(write.Message.KafkaTopic, write.Message.TopicBytes.Span);

@@ -12,7 +12,7 @@ internal enum MessageDrop
     /// <summary>A record's key is not a valid topic name.</summary>
     InvalidKey,
 
-    /// <summary>A session or shared subscription was at mqtt.max-queued-messages or mqtt.max-queued-size.</summary>
+    /// <summary>A session or shared subscription was at mqtt.max-queued-messages.</summary>
     QueueFull,
 
     /// <summary>A waiting message was deleted from its Kafka topic, and has no copy.</summary>

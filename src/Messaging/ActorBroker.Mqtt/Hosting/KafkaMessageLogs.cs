@@ -81,7 +81,7 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
                 var source = new SourceRecord(
                     stream.Topic, new(stream.Number, record.Offset), record.TimestampMs, record.Key, record.Value
                         ?? default, record.Headers);
-                if (MessageOrder.Decode(source, context.Options.Mqtt.MaxTopicLevels, ref omitted) is { } message)
+                if (MessageOrder.Decode(source, stream.Origin, context.Options.Mqtt.MaxTopicLevels, ref omitted) is { } message)
                 {
                     messages.Add(message);
                 }

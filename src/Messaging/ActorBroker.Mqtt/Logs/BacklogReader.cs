@@ -21,8 +21,15 @@ internal sealed class BacklogReader(EngineContext context, BacklogSource source,
             return;
         }
 
-        backlog.Add(message.Position, message.Size);
+        backlog.Add(message.Position, message.Size, context.Options.MaxCopiedBytes);
         Cache.KeepNewest();
+    }
+
+    /// <summary>Removes the message that has just been peeked.</summary>
+    public void Take(OffsetBacklog backlog, MqttMessage message)
+    {
+        var range = backlog.FirstFrom(message.Position.Stream)!.Value;
+        CountLoss(backlog, range, backlog.Take(message.Position, message.Size));
     }
 
     /// <summary>Returns false while a message is being read. It is null if its record has been deleted.</summary>
@@ -101,9 +108,26 @@ internal sealed class BacklogReader(EngineContext context, BacklogSource source,
     /// <summary>Removes the records before an offset, and counts the messages that should have been among them.</summary>
     private void Skip(OffsetBacklog backlog, LogBlock block, StreamOffset end)
     {
-        var removed = backlog.TrimBelow(end.Stream, end.Offset);
+        var range = backlog.FirstFrom(end.Stream)!.Value;
         var isExact = backlog.ExactFrom is { } from && end.Offset > from.ElementAtOrDefault(end.Stream);
-        context.Counters.Drop(MessageDrop.Retention, block.IsGone || (block.IsThinned && isExact) ? removed : 0);
+        if (end.Offset > range.First && (block.IsGone || (block.IsThinned && (isExact || range.IsUncopied))))
+        {
+            (backlog.Damaged ??= []).Add(end.Stream);
+        }
+
+        CountLoss(backlog, range, backlog.TrimBelow(end.Stream, end.Offset));
+    }
+
+    private void CountLoss(OffsetBacklog backlog, BacklogRange range, long missing)
+    {
+        if (backlog.Damaged?.Contains(range.Stream) == true)
+        {
+            context.Counters.Drop(MessageDrop.Retention, missing);
+            if (!(backlog.FirstOf(range.Stream) < range.End))
+            {
+                backlog.Damaged.Remove(range.Stream);
+            }
+        }
     }
 
     private MqttMessage? Peek(OffsetBacklog backlog, int stream, Predicate<MqttMessage> isWanted, Action wake)

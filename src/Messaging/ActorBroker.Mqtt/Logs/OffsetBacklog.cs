@@ -5,8 +5,9 @@ namespace ActorBroker.Mqtt.Logs;
 
 /// <summary>Offsets from the first up to the end, which is excluded.</summary>
 /// <param name="Count">How many of them are waiting messages, at most; 0 if that is unknown.</param>
-/// <param name="Bytes">The size of those messages.</param>
-internal readonly record struct BacklogRange(int Stream, long First, long End, int Count, long Bytes = 0);
+/// <param name="Bytes">The size of those messages, unless they are uncopied.</param>
+/// <param name="IsUncopied">Whether they are beyond mqtt.max-copied-size.</param>
+internal readonly record struct BacklogRange(int Stream, long First, long End, int Count, long Bytes = 0, bool IsUncopied = false);
 
 /// <summary>Where a subscriber's waiting messages are, as a bounded number of offset ranges.</summary>
 /// <remarks>A short backlog is exact. In a longer one, ranges are merged and include other records, which the reader skips.</remarks>
@@ -25,7 +26,7 @@ internal sealed class OffsetBacklog
     /// <summary>Gets the number of messages, which is an estimate after ranges have been merged.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Gets the size of the messages, which is an estimate like their number.</summary>
+    /// <summary>Gets the size of the messages that get copies, which is an estimate like their number.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Gets or sets the offsets from which the counts are exact; null if none are.</summary>
@@ -34,22 +35,33 @@ internal sealed class OffsetBacklog
     /// <summary>Gets the first message that the reader has found in each stream, so that its block need not stay in memory.</summary>
     public Dictionary<int, (StreamOffset At, long Stamp)> Heads => field ??= [];
 
-    public bool IsFull(MqttOptions options) => Count >= options.MaxQueuedMessages || Bytes >= options.MaxQueuedBytes;
+    /// <summary>Gets or sets the streams whose first ranges have lost records. A merged range shows only at its end how many.</summary>
+    public HashSet<int>? Damaged { get; set; }
+
+    public bool IsFull(MqttOptions options) => Count >= options.MaxQueuedMessages;
 
     /// <summary>Returns a stream's first offset; null if it has none.</summary>
     public long? FirstOf(int stream) => FirstFrom(stream) is { } range && range.Stream == stream ? range.First : null;
 
     /// <summary>Returns the end of a stream's last range; 0 if it has none.</summary>
-    public long EndOf(int stream) =>
-        IndexOf(stream + 1) is > 0 and var index && ranges[index - 1].Stream == stream ? ranges[index - 1].End : 0;
+    public long EndOf(int stream) => LastOf(stream)?.End ?? 0;
+
+    /// <summary>Returns the end of a stream's last range that gets copies; 0 if it has none.</summary>
+    public long CopiedEndOf(int stream) => LastOf(stream) is { IsUncopied: true }
+        ? ranges.FindLast(range => range.Stream == stream && !range.IsUncopied).End
+        : EndOf(stream);
 
     public bool StartsBefore(long[] offsets) => !IsEmpty && offsets.Index().Any(one => FirstOf(one.Index) < one.Item);
 
-    public bool Contains(StreamOffset position) => IndexOf(position.Stream, position.Offset) is var index && index < ranges.Count
-        && ranges[index].Stream == position.Stream && ranges[index].First <= position.Offset;
+    public bool NeedsCopy(StreamOffset position) => IndexOf(position.Stream, position.Offset) is var index && index < ranges.Count
+        && ranges[index].Stream == position.Stream && ranges[index].First <= position.Offset && !ranges[index].IsUncopied;
 
-    public void Add(StreamOffset position, int bytes = 0) =>
-        Add(new BacklogRange(position.Stream, position.Offset, position.Offset + 1, 1, bytes));
+    public void Add(StreamOffset position, int bytes = 0, long maxCopiedBytes = long.MaxValue)
+    {
+        // Copying resumes only at half the limit, because the two kinds of ranges cannot be merged.
+        var isUncopied = Bytes >= maxCopiedBytes || (Bytes >= maxCopiedBytes / 2 && LastOf(position.Stream) is { IsUncopied: true });
+        Add(new BacklogRange(position.Stream, position.Offset, position.Offset + 1, 1, isUncopied ? 0 : bytes, isUncopied));
+    }
 
     /// <summary>Adds the part of a range that follows its stream's last range, so that a replay adds nothing twice.</summary>
     public void Add(BacklogRange range)
@@ -63,7 +75,8 @@ internal sealed class OffsetBacklog
 
         Count += range.Count;
         Bytes += range.Bytes;
-        if (range.First <= last?.End)
+        range = range.Count == 0 && last is { IsUncopied: true } ? range with { IsUncopied = true } : range;
+        if (range.First <= last?.End && range.IsUncopied == last.Value.IsUncopied)
         {
             ranges[index - 1] = Merge(last.Value, range);
             return;
@@ -83,7 +96,8 @@ internal sealed class OffsetBacklog
     public BacklogRange? FirstFrom(int stream) => IndexOf(stream) is var index && index < ranges.Count ? ranges[index] : null;
 
     /// <summary>Removes a message, and everything before it in its stream.</summary>
-    public void Take(StreamOffset position, int bytes = 0) => TrimBelow(position.Stream, position.Offset + 1, bytes);
+    /// <returns>The number of messages that were expected before it, but not found.</returns>
+    public long Take(StreamOffset position, int bytes = 0) => Math.Max(0, TrimBelow(position.Stream, position.Offset + 1, bytes) - 1);
 
     /// <summary>Removes a stream's offsets below the given one, and returns by how much that lowers <see cref="Count"/>.</summary>
     /// <param name="takenBytes">The size of the one message that is known to be among them; null if none is.</param>
@@ -115,6 +129,9 @@ internal sealed class OffsetBacklog
         Bytes = first.Bytes + second.Bytes,
     };
 
+    private BacklogRange? LastOf(int stream) =>
+        IndexOf(stream + 1) is > 0 and var index && ranges[index - 1].Stream == stream ? ranges[index - 1] : null;
+
     /// <summary>Returns the index of the first range that ends after a position.</summary>
     private int IndexOf(int stream, long offset = -1)
     {
@@ -138,7 +155,7 @@ internal sealed class OffsetBacklog
         for (var index = 1; index < ranges.Count; index++)
         {
             var (last, next) = (ranges[kept], ranges[index]);
-            if (last.Stream == next.Stream && next.First - last.End <= median)
+            if (last.Stream == next.Stream && last.IsUncopied == next.IsUncopied && next.First - last.End <= median)
             {
                 ranges[kept] = Merge(last, next);
             }

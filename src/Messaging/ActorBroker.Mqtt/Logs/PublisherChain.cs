@@ -56,7 +56,7 @@ internal sealed class PublisherChain(EngineContext context, TailOrder order, boo
     {
         if (after is not null)
         {
-            write.Follow(order.Next(after));
+            write.Follow(order.Next(write.Message, after));
         }
 
         current = writer;

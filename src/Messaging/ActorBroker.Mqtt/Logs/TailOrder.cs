@@ -20,7 +20,12 @@ internal sealed class TailOrder(EngineContext context, IMessageLogs logs, Messag
     public bool IsNeeded =>
         context.Options.KeepsPublisherOrder && tail.Streams.Count - tail.View.Closed.Length > 1 && context.IsUpgraded;
 
-    public MessageOrder Next(StreamOffset[] after) => new(lastStamp = Math.Max(lastStamp, context.NowMs * 1000) + 1, after);
+    public MessageOrder Next(MqttMessage message, StreamOffset[] after)
+    {
+        lastStamp = Math.Max(lastStamp, context.NowMs * 1000) + 1;
+        var origin = tail.StreamsOf(message.KafkaTopic) is [var stream, ..] ? stream.Origin : "";
+        return new(lastStamp, after, MessageOrder.ChecksumOf(origin, message.TopicBytes.Span));
+    }
 
     /// <summary>Keeps new stamps above those in the logs, although the nodes' clocks differ.</summary>
     public void Observe(LogBlock block)
@@ -78,7 +83,7 @@ internal sealed class TailOrder(EngineContext context, IMessageLogs logs, Messag
         return null;
     }
 
-    /// <summary>Lets a stream wait for others, unless they stall or do not have the positions, as with an imported header.</summary>
+    /// <summary>Lets a stream wait for others, unless they stall or do not have the positions, as after a truncation.</summary>
     public async Task ReachAsync(int stream, StreamOffset[] positions)
     {
         foreach (var position in positions)

@@ -89,7 +89,7 @@ internal sealed class SessionOutbox(ClientSession session)
         from stream in backlog.Ranges.Select(static range => range.Stream).Distinct()
         from subscription in session.Subscriptions.Unshared
         where subscription is { HasMatched: true, Value.Qos: > 0 }
-        select new WaitingFilter(subscription.Value.Filter, stream, backlog.FirstOf(stream)!.Value, backlog.EndOf(stream));
+        select new WaitingFilter(subscription.Value.Filter, stream, backlog.FirstOf(stream)!.Value, backlog.CopiedEndOf(stream));
 
     /// <summary>Lets a subscription that ends keep the retained messages that it waits for.</summary>
     public void KeepReplays(MqttSubscription ended)
@@ -289,7 +289,7 @@ internal sealed class SessionOutbox(ClientSession session)
             return false;
         }
 
-        backlog.Take(message.Position, message.Size);
+        Services.Reader.Take(backlog, message);
         return true;
     }
 

@@ -121,7 +121,7 @@ internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
                     MessageOrder.AddHeaders(stored, headers);
                     var record = new SourceRecord(
                         stream.Topic, new(stream.Number, at), stored.TimestampMs, stored.TopicBytes, stored.Payload, headers);
-                    messages.Add(MessageOrder.Decode(record, int.MaxValue, ref omitted)!);
+                    messages.Add(MessageOrder.Decode(record, stream.Origin, int.MaxValue, ref omitted)!);
                 }
             }
 

@@ -120,9 +120,9 @@ public sealed class WaitingMessageTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_size_limit_bounds_the_copies_and_counts_its_drops(bool isConnected)
+    public void A_full_queue_bounds_the_copies_and_counts_its_drops(bool isConnected)
     {
-        Start(new() { MaxQueuedBytes = 10_000, MaxInFlight = 1 });
+        Start(new() { MaxQueuedMessages = 10, MaxInFlight = 1 });
         var device = isConnected ? Subscribe("a") : Leave(Subscribe("a"));
         device.BusyUntilMs = time.Ms + 20_000;
         for (var index = 0; index < 100; index++)
@@ -205,14 +205,48 @@ public sealed class WaitingMessageTests
     }
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(77)]
-    public void An_imported_order_does_not_stop_a_partition(int stream)
+    [InlineData(1, "origin", "a", 2000)]
+    [InlineData(77, "origin", "a", 12_000)]
+    [InlineData(77, "another topic", "a", 450)]
+    [InlineData(77, "origin", "another key", 450)]
+    public void A_copied_order_is_ignored_and_an_impossible_one_times_out(int stream, string origin, string key, int maxMs)
     {
         Start(partitions: 2);
         var device = Subscribe("a");
-        Produce("a", 0, 50, order: new(1, [new(stream, 1000)]));
-        Expect(device, Enumerable.Range(0, 50));
+        var startedMs = time.Ms;
+        Produce("a", 0, 3, order: new(1, [new(stream, 1000)], MessageOrder.ChecksumOf(origin, Encoding.ASCII.GetBytes(key))));
+        Expect(device, Enumerable.Range(0, 3));
+        Assert.InRange(time.Ms - startedMs, 0, maxMs);
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(true, 333)]
+    [InlineData(true, 600)]
+    [InlineData(false, 333)]
+    public void Beyond_the_size_limit_only_retention_drops_messages_and_they_are_counted(bool isPersistent, int deleted)
+    {
+        Start(new() { MaxCopiedBytes = 10_000, MaxInFlight = 1 });
+        var device = isPersistent ? Leave(Subscribe("a")) : Subscribe("a", isPersistent: false);
+        device.BusyUntilMs = time.Ms + 30_000;
+        for (var index = 0; index < 600; index++)
+        {
+            Produce("a", index, 1, size: 1000);
+            Produce("b", 0, 1);
+        }
+
+        RunFor(20_000);
+        Assert.InRange(CopiedBytes, 10_000, 11_000);
+        Log.Start = 2 * deleted;
+        if (isPersistent)
+        {
+            Restart();
+        }
+
+        var kept = isPersistent ? 10 : 11;
+        Expect(device, Enumerable.Range(0, 600).Where(index => index < kept || index >= deleted));
+        RunFor(1000);
+        Assert.Equal(Math.Max(0, deleted - kept), Dropped(MessageDrop.Retention));
     }
 
     private void Start(MqttOptions? options = null, int version = 1, int partitions = 1) =>
