@@ -15,7 +15,7 @@ namespace ActorBroker.Node.Gateway;
 /// <summary>Removes finished messages from this node's replicas of queues. Leaders and followers read the same stored progress.</summary>
 internal sealed class QueueLogCleaner(Broker broker, ShareStates states, StorageMetrics metrics, ILogger logger) : IQueueCleaner
 {
-    /// <summary>Every this many calls, the progress of all logs with closed segments is read. Otherwise only that of growing ones.</summary>
+    /// <summary>Every this many calls, the progress of all logs with closed segments is read. Otherwise, of growing ones.</summary>
     private const int CallsInRound = 5;
 
     private readonly BandwidthLimit bandwidth =
