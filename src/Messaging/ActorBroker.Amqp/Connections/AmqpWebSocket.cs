@@ -13,10 +13,12 @@ internal static class AmqpWebSocket
     /// <param name="serve">Serves the client's unwrapped bytes.</param>
     public static async Task ServeAsync(ServiceConnection connection, WebSocketRequest request, Func<Stream, Task> serve)
     {
-        // Clients outside browsers send no origin, or the server's own.
-        var host = request.Headers["Host"].FirstOrDefault();
-        var (isAccepted, response) = request.Respond(
-            "amqp", ["amqp", "AMQPWSB10"], [$"http://{host}", $"https://{host}", .. connection.Context.Options.Amqp.WebSocketOrigins]);
+        // Clients outside browsers send no origin, or the server's own. Without TLS, a site could point its name to this node.
+        var own = $"{(connection.IsEncrypted ? "https" : "http")}://{request.Headers["Host"].FirstOrDefault()}";
+        var isTrusted = connection.IsEncrypted
+            || (Uri.TryCreate(own, UriKind.Absolute, out var url) && (url.IsLoopback || url.HostNameType != UriHostNameType.Dns));
+        var listed = connection.Context.Options.Amqp.WebSocketOrigins;
+        var (isAccepted, response) = request.Respond("amqp", ["amqp", "AMQPWSB10"], isTrusted ? [own, .. listed] : listed);
         await connection.Stream.WriteAsync(Encoding.ASCII.GetBytes(response), connection.Closing).ConfigureAwait(false);
         if (!isAccepted)
         {

@@ -43,6 +43,19 @@ public sealed class WebSocketTests(AzureClusters clusters)
     }
 
     [Fact]
+    public async Task A_site_whose_name_resolves_to_the_node_is_rejected()
+    {
+        using var socket = new ClientWebSocket();
+        using var http = clusters.Single.CreateHttp();
+        socket.Options.SetRequestHeader("Host", "page.invalid");
+        socket.Options.SetRequestHeader("Origin", "http://page.invalid");
+
+        var connecting = socket.ConnectAsync(new($"ws://127.0.0.1:{clusters.Single.PortOf()}/"), http, default);
+
+        Assert.Contains("403", (await Assert.ThrowsAsync<WebSocketException>(() => connecting)).Message);
+    }
+
+    [Fact]
     public async Task The_administration_port_upgrades_for_listed_origins_and_known_subprotocols()
     {
         var port = FreePorts.One();
