@@ -24,7 +24,7 @@ internal sealed class SessionPublisher(QueueService service, string virtualHost,
     {
         message = Validate(message);
         var state = service.Topology.State;
-        if (TopicAddress.Parse(message.RoutingKey) is { } reply && (message.Exchange is "" || message.Exchange == reply.Exchange)
+        if (TopicAddress.Parse(message.Exchange, message.RoutingKey) is { } reply
             && service.Context.FindTopic(reply.Topic) is not null && !state.Queues.ContainsKey(new(virtualHost, message.RoutingKey)))
         {
             message = message with { Exchange = reply.Exchange, RoutingKey = reply.Key };

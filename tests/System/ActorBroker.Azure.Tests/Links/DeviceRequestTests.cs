@@ -50,14 +50,15 @@ public sealed class DeviceRequestTests : IAsyncLifetime
             .WithResponseTopic(responseTopic).WithCorrelationData(Convert.FromHexString(correlation)).Build());
         var (first, second) = (await GetAsync(queue), await bus.CreateReceiver(entity).NextAsync());
         await PublishAsync("", first.ReplyTo!, new() { CorrelationId = first.CorrelationId });
+        await PublishAsync(first.ReplyTo!.Split('/')[0], first.ReplyTo.Split('/', 2)[1], new() { CorrelationId = first.CorrelationId });
         await bus.SendAsync(second.ReplyTo, new ServiceBusMessage { CorrelationId = second.CorrelationId });
 
         Assert.Equal((Json, Json, Json), (first.ContentType, second.ContentType, second.ApplicationProperties["mqtt.content-type"]));
         Assert.All([int.Parse(first.Expiration!), second.TimeToLive.TotalMilliseconds], ms => Assert.InRange(ms, 400_000, 600_000));
         Assert.All(
-            [await NextAsync(), await NextAsync()],
+            [await NextAsync(), await NextAsync(), await NextAsync()],
             reply => Assert.Equal((responseTopic, correlation), (reply.Topic, Convert.ToHexString(reply.CorrelationData))));
-        Assert.Equal(2, (await cluster.Kafka.RecordsAsync("commands")).Count);
+        Assert.Equal(3, (await cluster.Kafka.RecordsAsync("commands")).Count);
     }
 
     [Fact]
