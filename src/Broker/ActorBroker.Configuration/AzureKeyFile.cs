@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using ActorBroker.Hocon;
 using ActorBroker.Model.Security;
 using ActorBroker.Model.Text;
@@ -5,12 +6,14 @@ using ActorBroker.Model.Text;
 namespace ActorBroker.Configuration;
 
 /// <summary>The keys of azure.keys-file. A use reads the file again after a second. An invalid file leaves the keys unchanged.</summary>
-internal sealed class AzureKeyFile(string path, TimeProvider time) : IKeySource
+internal sealed partial class AzureKeyFile(string path, TimeProvider time) : IKeySource
 {
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
     private volatile Reading? last;
+
+    public event Action<string>? Failed;
 
     public string? Problem => Current.Problem;
 
@@ -19,6 +22,10 @@ internal sealed class AzureKeyFile(string path, TimeProvider time) : IKeySource
     private Reading? Recent => last is { } reading && time.GetElapsedTime(reading.Timestamp) < MaxAge ? reading : null;
 
     public SharedAccessKey? Find(string name) => Current.Keys.GetValueOrDefault(name);
+
+    /// <summary>Matches a line up to a comment that touches an unquoted value.</summary>
+    [GeneratedRegex("""^(?>"[^"\n]*"|[^"#/\n]|/(?!/))*(?<=[A-Za-z0-9])//""", RegexOptions.Multiline)]
+    private static partial Regex CutValue();
 
     private Reading Reload()
     {
@@ -31,6 +38,11 @@ internal sealed class AzureKeyFile(string path, TimeProvider time) : IKeySource
 
             string? problem = null;
             var keys = Read(found => problem ??= $"{path}: {found}");
+            if (problem is not null && problem != last?.Problem)
+            {
+                Failed?.Invoke(problem);
+            }
+
             return last = new(problem is null ? keys : last?.Keys ?? [], problem, time.GetTimestamp());
         }
     }
@@ -40,6 +52,11 @@ internal sealed class AzureKeyFile(string path, TimeProvider time) : IKeySource
         try
         {
             var text = TextInput.ReadText(path);
+            if (CutValue().Match(text) is { Success: true } cut)
+            {
+                report($"the // in line {text.AsSpan(0, cut.Index).Count('\n') + 1} would start a comment. Put the key in double quotes.");
+            }
+
             if (!string.IsNullOrWhiteSpace(text))
             {
                 return AzureKeysBinder.Parse(HoconDocument.Parse(HoconSource.In(Path.GetDirectoryName(path)!, text, "")), report);

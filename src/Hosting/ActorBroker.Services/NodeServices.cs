@@ -36,6 +36,7 @@ internal sealed class NodeServices : IAsyncDisposable
             return;
         }
 
+        options.Azure.LiveKeys?.Failed += problem => WebTrace.KeysNotReloaded(logger, problem);
         if (options.Console.Enabled && Open(() => OpenHttp(options.Console.Listener, null)) is { } reason)
         {
             WebTrace.NoConsole(logger, ConsoleListener.AddressOf(options), reason);
@@ -90,7 +91,7 @@ internal sealed class NodeServices : IAsyncDisposable
             .. host is { IsCompletedSuccessfully: true } loaded
                 ? loaded.Result.GetProblems()
                 : PortProblems.ConvertAll(static problem => problem.Text),
-            .. Options.Azure.LiveKeys?.Problem is { } problem ? [$"azure.keys-file keeps its earlier keys: {problem}"] : (string[])[],
+            .. Options.Azure.LiveKeys?.Problem is { } problem ? [$"the keys are unchanged: {problem.TrimEnd('.')}"] : (string[])[],
         ],
     };
 

@@ -25,6 +25,9 @@ internal static partial class WebTrace
     [LoggerMessage(907, LogLevel.Warning, "The HTTP port at {Url} receives passwords unencrypted. Set console.tls = true")]
     public static partial void ConsoleInPlainText(ILogger logger, string url);
 
+    [LoggerMessage(929, LogLevel.Error, "Failed to reload azure.keys-file; keeping the previous keys: {Reason}")]
+    public static partial void KeysNotReloaded(ILogger logger, string reason);
+
     [LoggerMessage(922, LogLevel.Warning, "The {Service} port on {Address} receives passwords unencrypted. Enable TLS for it")]
     public static partial void ServiceInPlainText(ILogger logger, string service, HostPort address);
 

@@ -55,4 +55,17 @@ public sealed class AzureKeysTests
         Assert.Contains("azure.keys", problem, StringComparison.Ordinal);
         Assert.DoesNotContain("hush", problem, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_file_does_not_cut_a_key_at_a_comment()
+    {
+        var file = Path.GetTempFileName();
+        var sources = new SettingSources { Sets = [$"azure.keys-file={file}"] };
+
+        File.WriteAllText(file, "# see a//b\napp = \"ab//cd=\" // or x//y");
+        Assert.Equal("ab//cd=", OptionsLoader.Load(sources).Options.Azure.FindKey("app")!.Primary.Value);
+        File.WriteAllText(file, "\napp = ab//cd=");
+        Assert.Contains("// in line 2", Assert.Throws<OptionsException>(() => OptionsLoader.Load(sources)).Problems[0]);
+        File.Delete(file);
+    }
 }

@@ -44,6 +44,9 @@ internal sealed record SharedAccessKey(string Name, Secret Primary, Secret? Seco
 /// <summary>Keys that can change while the node runs. Implementations are thread-safe.</summary>
 internal interface IKeySource
 {
+    /// <summary>Occurs when there is a new <see cref="Problem"/>.</summary>
+    event Action<string>? Failed;
+
     /// <summary>Gets why the last change could not be applied; null if it was.</summary>
     string? Problem { get; }
 
