@@ -34,7 +34,10 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
     /// <summary>Gets the session that the request is about; null for none. Go's SDK names only its link.</summary>
     private string? OptionalSessionId => fields.OptionalText(SessionId) ?? bus.FindSessionId(entity.Queue, LinkName);
 
-    private QueueReceiver? OptionalSession => OptionalSessionId is { } id ? bus.FindSession(entity.Queue, id, LinkName) : null;
+    /// <summary>Gets the receiver of that session. JavaScript's SDK names a message's session even where there are no sessions.</summary>
+    private QueueReceiver? OptionalSession => entity.Queue.Bus!.RequiresSession && part == Subqueue.Main && OptionalSessionId is { } id
+        ? bus.FindSession(entity.Queue, id, LinkName)
+        : null;
 
     public Task<NodeResponse> RunAsync()
     {
@@ -133,6 +136,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
         }
 
         var (properties, session) = (FieldValues.ReadTable(changed), OptionalSession);
+        user.Tier?.CheckProperties(properties);
         var settlements = Array.ConvertAll(fields.Guids(LockTokens), token => new LockSettlement(token, outcome, properties));
         return ChangeAsync(
             async () => _ = await entity.SettleAsync(settlements, session) is [] ? 0 : throw EntitySource.LockLost(),

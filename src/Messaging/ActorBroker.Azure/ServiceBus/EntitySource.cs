@@ -122,9 +122,11 @@ internal sealed class EntitySource(
 
         try
         {
-            collected.Add((SettlementOf(delivery, outcome), delivery, isSettled ? null : EchoOf(outcome)));
+            var settlement = SettlementOf(delivery, outcome);
+            User.Tier?.CheckProperties(settlement.Properties);
+            collected.Add((settlement, delivery, isSettled ? null : EchoOf(outcome)));
         }
-        catch (ConditionException error) when (!isSettled)
+        catch (Exception error) when (error is ConditionException or QueueException && !isSettled)
         {
             delivery.Report(bus.Errors.Reject(error));
         }

@@ -120,6 +120,16 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
                 $"Topic:{queue.Topic}", $"forwards to '{entity.ForwardTo}', dead letters to '{entity.ForwardDeadLettersTo}'");
         }
 
+        foreach (var rule in before?.Rules.Except(entity.Rules) ?? [])
+        {
+            caller.AuditChange($"Topic:{queue.Topic}", $"removed the rule '{rule.Name}'");
+        }
+
+        foreach (var rule in entity.Rules.Except(before?.Rules ?? []))
+        {
+            caller.AuditChange($"Topic:{queue.Topic}", $"added the rule '{rule.Name}': {rule.Sql?.Text ?? "a correlation filter"}");
+        }
+
         if (!(entity.Keys ?? []).SequenceEqual(before?.Keys ?? []))
         {
             var keys = (entity.Keys ?? []).Select(static one => $"{one.Key.Name} ({one.Key.Rights})");

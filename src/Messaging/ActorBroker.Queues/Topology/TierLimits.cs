@@ -33,6 +33,7 @@ internal sealed class TierLimits(AzureTier tier)
         Require(entity.IdleTimeoutMs is null or >= 300_000, "AutoDeleteOnIdle must be at least five minutes");
         Require(entity.LockDurationMs >= 5000, "LockDuration must be at least five seconds");
         Require(entity.TtlMs is null or >= 1000, "DefaultMessageTimeToLive must be at least one second");
+        Require(tier != AzureTier.Basic || !(entity.TtlMs > 14 * 86_400_000), "DefaultMessageTimeToLive can be at most 14 days");
         Require(before is null || IsPartitioned(before) == IsPartitioned(entity), "EnablePartitioning cannot be changed");
         Require(
             entity.MaxSizeMegabytes % 1024 == 0
@@ -56,23 +57,32 @@ internal sealed class TierLimits(AzureTier tier)
     public void CheckMessages(BusEntity? entity, IReadOnlyList<QueueMessage> messages)
     {
         Require(messages.Count <= 4500, "a batch can have at most 4,500 messages", QueueError.TooLarge);
+        Require(
+            entity is null || !IsPartitioned(entity) || !(entity.RequiresSession || entity.DetectsDuplicates)
+                || messages.DistinctBy(static one => one.Properties.GroupId ?? one.RoutingKey).Count() <= 1,
+            "a batch for a partitioned entity with sessions or duplicate detection needs one partition key", QueueError.NotAllowed);
         var bytes = 0L;
         foreach (var (_, partitionKey, properties, body) in messages)
         {
             Require(
                 Array.TrueForAll([properties.MessageId, partitionKey], static id => !(id?.Length > MaxIdLength)),
                 $"a MessageId or a PartitionKey can have at most {MaxIdLength} characters");
-            var sizes = (properties.Headers ?? FieldTable.Empty).Fields.Select(static field => SizeOf(field.Key) + SizeOf(field.Value))
-                .Concat([SizeOf(properties.Subject), SizeOf(properties.To), SizeOf(properties.CorrelationId), SizeOf(properties.Sections)])
-                .ToList();
-            Require(
-                sizes.Max() <= MaxPropertyBytes && sizes.Sum() <= MaxHeaderBytes,
-                "a property can have at most 32 KiB, and all properties 64 KiB", QueueError.TooLarge);
-            bytes += body.Length + sizes.Sum();
+            bytes += body.Length + CheckProperties(properties.Headers, properties.Subject, properties.To, properties.CorrelationId);
         }
 
         Require(messages.Count == 1 || bytes <= MaxBatchBytes, "a batch can have at most 1 MiB", QueueError.TooLarge);
         CheckSize(entity, bytes);
+    }
+
+    /// <summary>Checks the properties of a message or a settlement, and returns their size.</summary>
+    public int CheckProperties(FieldTable? application, params string?[] system)
+    {
+        var sizes = (application ?? FieldTable.Empty).Fields.Select(static field => SizeOf(field.Key) + SizeOf(field.Value))
+            .Concat(system.Select(SizeOf)).ToList();
+        Require(
+            sizes.TrueForAll(static size => size <= MaxPropertyBytes) && sizes.Sum() <= MaxHeaderBytes,
+            "a property can have at most 32 KiB, and all properties 64 KiB", QueueError.TooLarge);
+        return sizes.Sum();
     }
 
     public void CheckSize(BusEntity? entity, long bytes) => Require(
@@ -91,13 +101,13 @@ internal sealed class TierLimits(AzureTier tier)
 
     private static bool IsPartitioned(BusEntity entity) => entity.Annotations["EnablePartitioning"] is true;
 
+    /// <summary>Returns at most the encoded size, so that a batch which the SDK has filled passes.</summary>
     private static int SizeOf(object? value) => value switch
     {
         null => 0,
         string text => Encoding.UTF8.GetByteCount(text),
-        TypedText typed => SizeOf(typed.Text),
         byte[] bytes => bytes.Length,
-        _ => sizeof(long),
+        _ => 1,
     };
 
     private void CheckCounts(BusEntity entity, bool isNew, TopologyState state)

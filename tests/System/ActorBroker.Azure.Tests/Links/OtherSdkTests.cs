@@ -159,4 +159,21 @@ public sealed class OtherSdkTests(AzureClusters clusters)
             return (Map)response.Body;
         };
     }
+
+    [Fact]
+    public async Task A_settlement_may_name_its_messages_session_in_a_queue_without_sessions()
+    {
+        var queue = await clusters.Single.CreateAsync();
+        await using var sdk = clusters.Single.CreateClient();
+        using var client = await RawLinkClient.OpenAsync(clusters.Single.PortOf());
+        await sdk.CreateSender(queue).SendMessageAsync(new() { SessionId = "cart" });
+        Guid[] tokens = [Guid.Parse((await sdk.CreateReceiver(queue).NextAsync()).LockToken)];
+
+        var manage = await client.OpenRequestsAsync($"{queue}/$management");
+        await manage(
+            new() { ["operation"] = "com.microsoft:update-disposition" },
+            new Map { ["lock-tokens"] = tokens, ["disposition-status"] = "completed", ["session-id"] = "cart" });
+
+        Assert.Empty(await sdk.PeekAsync(queue));
+    }
 }

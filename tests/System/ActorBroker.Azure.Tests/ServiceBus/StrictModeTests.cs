@@ -27,6 +27,14 @@ public sealed class StrictModeTests
             .FailsAsync(MessageSizeExceeded);
         await client.SendAsync("q", new ServiceBusMessage { ApplicationProperties = { ["trace"] = new string('x', 33_000) } })
             .FailsAsync(MessageSizeExceeded);
+        var (sender, receiver) = (client.CreateSender("q"), client.CreateReceiver("q"));
+        using var batch = await sender.CreateMessageBatchAsync();
+        var flags = new ServiceBusMessage();
+        Enumerable.Range(0, 200).ToList().ForEach(number => flags.ApplicationProperties[$"{number}"] = true);
+        Assert.InRange(Enumerable.Repeat(flags, 4000).TakeWhile(batch.TryAddMessage).Count(), 100, 3999);
+        await sender.SendMessagesAsync(batch);
+        var trace = new Dictionary<string, object> { ["trace"] = new string('x', 33_000) };
+        await receiver.DeadLetterMessageAsync(await receiver.NextAsync(), trace).FailsAsync(MessageSizeExceeded);
         await admin.CreateQueueAsync("two words").IsRejectedAsync("azure.strict");
         await admin.CreateQueueAsync(new CreateQueueOptions("small") { MaxSizeInMegabytes = 10 }).IsRejectedAsync("MaxSizeInMegabytes");
         var large = admin.CreateQueueAsync(new CreateQueueOptions("large") { MaxMessageSizeInKilobytes = 2048 });
