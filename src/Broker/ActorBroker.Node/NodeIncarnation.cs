@@ -438,7 +438,7 @@ internal sealed class NodeIncarnation : IDisposable
     /// <summary>Loads nothing of logins where nobody logs in.</summary>
     private IReadOnlyDictionary<string, SaslServers> LoginsOf(Broker broker) =>
         options.Listeners.Any(static listener => listener.Sasl is not null)
-            ? broker.CreateSaslServers(options.Listeners, environment.Loggers, options.Azure)
+            ? broker.CreateSaslServers(options.Listeners, environment.Loggers, options)
             : new Dictionary<string, SaslServers>();
 
     private void OnReady(NodeStart start, Action ready)

@@ -40,19 +40,19 @@ public sealed partial class Broker
         CreateSaslServers(listeners, loggers, null);
 
     internal IReadOnlyDictionary<string, SaslServers> CreateSaslServers(
-        IEnumerable<ListenerOptions> listeners, ILoggerFactory loggers, AzureOptions? azure)
+        IEnumerable<ListenerOptions> listeners, ILoggerFactory loggers, BrokerOptions? node)
     {
         var users = new ImageScramUsers(cluster, DelegationTokens, new ScramDecoys(cluster.ClusterId + cookie));
         var log = loggers.CreateLogger("ActorBroker.Network");
         return listeners.Where(static listener => listener.Sasl is not null)
-            .ToDictionary(static listener => listener.Name, listener => Create(listener, users, log, azure));
+            .ToDictionary(static listener => listener.Name, listener => Create(listener, users, log, node));
     }
 
-    private SaslServers Create(ListenerOptions listener, ImageScramUsers users, ILogger log, AzureOptions? azure)
+    private SaslServers Create(ListenerOptions listener, ImageScramUsers users, ILogger log, BrokerOptions? node)
     {
         try
         {
-            return new SaslServers(listener.Sasl!, users, log, time) { Azure = azure };
+            return new SaslServers(listener.Sasl!, users, log, time) { Node = node };
         }
         catch (SaslException problem)
         {

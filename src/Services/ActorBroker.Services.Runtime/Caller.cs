@@ -3,6 +3,7 @@ using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Access;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using Microsoft.Extensions.Logging;
@@ -33,6 +34,9 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
     /// <summary>Gets the key or token of an Azure client, whose rights narrow the ACLs; null for any other caller.</summary>
     public AdmittedUser? Admission { get; init; }
+
+    /// <summary>Gets the services, whose own topics need a key with all rights.</summary>
+    public Inventory? Services { private get; init; }
 
     /// <summary>Gets the value for <see cref="ClientOptions.BootstrapServers"/>.</summary>
     public string BootstrapServers => gateway.BootstrapServers;
@@ -77,7 +81,7 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
     /// <summary>Checks a permission without writing to the audit log, for filtering lists.</summary>
     public bool Allows(AclOperation operation, AclResourceType type, string name = "") =>
-        Admission?.Rights.HasFlag(RightFor(operation)) != false && Authorize(operation, type, name, audit: false);
+        Admission?.Rights.HasFlag(RightFor(operation, name)) != false && Authorize(operation, type, name, audit: false);
 
     /// <inheritdoc cref="INodeGateway.FindAcl"/>
     public bool? FindAcl(AclOperation operation, AclResourceType type, string name) =>
@@ -87,7 +91,7 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     /// <exception cref="ServiceException">The permission is denied (403).</exception>
     public void Demand(AclOperation operation, AclResourceType type, string name = "")
     {
-        Admission?.Demand(RightFor(operation));
+        Admission?.Demand(RightFor(operation, name));
         if (!Authorize(operation, type, name, audit: true))
         {
             var kind = JsonNamingPolicy.SnakeCaseUpper.ConvertName(type.ToString());
@@ -115,8 +119,9 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     }
 
     /// <summary>Over AMQP, Alter changes only a subscription's rules, which Azure allows to its listeners.</summary>
-    private static KeyRights RightFor(AclOperation operation) => operation switch
+    private KeyRights RightFor(AclOperation operation, string topic) => operation switch
     {
+        _ when Admission!.Rights == KeyRights.Manage || Services?.IsInternal(topic) == true => KeyRights.Manage,
         AclOperation.Describe => KeyRights.None,
         AclOperation.Write => KeyRights.Send,
         AclOperation.Read or AclOperation.Alter => KeyRights.Listen,

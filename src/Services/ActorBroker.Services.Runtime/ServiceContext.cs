@@ -75,6 +75,7 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
         {
             Loggers = loggers,
             Admission = admission,
+            Services = Inventory,
         };
 
     /// <summary>Returns the schema registry, and starts it if necessary; null if it is disabled.</summary>

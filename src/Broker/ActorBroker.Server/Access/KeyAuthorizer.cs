@@ -1,15 +1,18 @@
 using System.Net;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Security;
 
 namespace ActorBroker.Server.Access;
 
 /// <summary>Limits a connection to producing, to consuming or to both, by the rights of its shared access key.</summary>
+/// <param name="services">Names the services' own topics, through which a client could gain more rights.</param>
 /// <param name="acls">Null if the cluster has no ACLs.</param>
-internal sealed class KeyAuthorizer(KeyRights rights, IAuthorizer? acls) : IAuthorizer
+internal sealed class KeyAuthorizer(KeyRights rights, Inventory services, IAuthorizer? acls) : IAuthorizer
 {
     public bool Allows(Principal principal, IPAddress host, AclOperation operation, Resource resource) =>
-        Permits(operation, resource.Type) && acls?.Allows(principal, host, operation, resource) != false;
+        Permits(operation, resource.Type) && !(resource.Type == ResourceType.Topic && services.IsInternal(resource.Name))
+        && acls?.Allows(principal, host, operation, resource) != false;
 
     public bool AllowsOnAny(Principal principal, IPAddress host, AclOperation operation, ResourceType type) =>
         Permits(operation, type) && acls?.AllowsOnAny(principal, host, operation, type) != false;

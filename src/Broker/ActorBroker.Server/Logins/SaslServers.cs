@@ -31,8 +31,8 @@ public sealed class SaslServers
 
     public SaslOptions Options { get; }
 
-    /// <summary>Gets the shared access keys, which PLAIN accepts in connection strings.</summary>
-    internal AzureOptions? Azure { get; init; }
+    /// <summary>Gets the node's options, whose shared access keys PLAIN accepts in connection strings.</summary>
+    internal BrokerOptions? Node { get; init; }
 
     /// <summary>Gets the token validator; null unless OAUTHBEARER is enabled.</summary>
     internal ITokenValidator? TokenValidator => Options.EnabledMechanisms.Contains(SaslMechanisms.OAuthBearer) ? tokens.Value : null;
@@ -40,7 +40,7 @@ public sealed class SaslServers
     /// <summary>The server's side of a new login; null when the mechanism is not enabled.</summary>
     public ISaslServer? Create(string mechanism) => !Options.EnabledMechanisms.Contains(mechanism) ? null : mechanism switch
     {
-        SaslMechanisms.Plain => new PlainServer(plainUsers) { Azure = Azure },
+        SaslMechanisms.Plain => new PlainServer(plainUsers) { Azure = Node?.Azure },
         SaslMechanisms.ScramSha256 => new ScramServer(ScramMechanism.Sha256, scramUsers),
         SaslMechanisms.ScramSha512 => new ScramServer(ScramMechanism.Sha512, scramUsers),
         SaslMechanisms.OAuthBearer => new OAuthBearerServer(tokens.Value),

@@ -222,7 +222,7 @@ internal sealed class KafkaConnection
     public void OnLoggedIn(Principal principal, Authentication authentication)
     {
         Authorizer = authentication.KeyRights is { } rights and not KeyRights.Manage
-            ? new KeyAuthorizer(rights, services.Authorizer)
+            ? new KeyAuthorizer(rights, Info.Sasl!.Services, services.Authorizer)
             : null;
         Info.Authenticate(principal, authentication);
         services.Metrics.LoggedIn();

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 using ActorBroker.Sasl;
 using ActorBroker.Server.Access;
@@ -80,6 +81,9 @@ internal sealed class SaslConversation(SaslServers servers, TimeProvider time)
     }
 
     public IReadOnlyList<string> Mechanisms => servers.Options.EnabledMechanisms;
+
+    /// <summary>Gets the services of a node that accepts shared access keys.</summary>
+    public Inventory Services => Inventory.Of(servers.Node!);
 
     public int MaxReceiveBytes => servers.Options.MaxReceiveBytes;
 

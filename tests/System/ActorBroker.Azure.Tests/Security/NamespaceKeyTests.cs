@@ -44,9 +44,13 @@ public sealed class NamespaceKeyTests : IDisposable
         await using var reader = CreateProducer(kafka, "reader", "r");
         await using var admin = new KafkaAdmin(new() { BootstrapServers = kafka.BootstrapServers, Security = Login(kafka, "writer", "w") });
         await using var events = new EventHubProducerClient(ConnectionString(kafka, "reader", "r"), "events");
+        await using var sender = new ServiceBusClient(ConnectionString(kafka, "writer", "w"));
         await using var bus = new ServiceBusClient(ConnectionString(kafka, "reader", "r"));
 
         await SendAsync(writer);
+        await sender.SendAsync("amq.kafka.mqtt/valve", "open");
+        await FailsAsync(ErrorCode.TopicAuthorizationFailed, SendAsync(writer, "_actorbroker-queues"));
+        await Assert.ThrowsAsync<UnauthorizedAccessException>(() => sender.SendAsync("amq.kafka._actorbroker-queues/key", "forged"));
         await Assert.ThrowsAnyAsync<KafkaException>(() => SendAsync(reader));
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => events.SendAsync([new("event")]));
         await Assert.ThrowsAsync<UnauthorizedAccessException>(() => bus.SendAsync("amq.kafka.events/key", "reply"));
@@ -64,7 +68,8 @@ public sealed class NamespaceKeyTests : IDisposable
     private static KafkaProducer CreateProducer(TestKafka kafka, string name, string key) =>
         new(new ProducerOptions { BootstrapServers = kafka.BootstrapServers, Security = Login(kafka, name, key) });
 
-    private static async Task SendAsync(KafkaProducer producer) => await producer.ProduceAsync(new("events", null, new byte[1]));
+    private static async Task SendAsync(KafkaProducer producer, string topic = "events") =>
+        await producer.ProduceAsync(new(topic, null, new byte[1]));
 
     private static async Task FailsAsync(ErrorCode code, Task call) =>
         Assert.Equal(code, (await Assert.ThrowsAnyAsync<KafkaException>(() => call)).Error);
@@ -72,6 +77,7 @@ public sealed class NamespaceKeyTests : IDisposable
     private Task<TestKafka> StartAsync(string keys)
     {
         File.WriteAllText(file, keys);
-        return TestKafka.StartAsync(options => options.User("admin", "a").Topic("events").Config("azure.keys-file", file).Amqp = true);
+        return TestKafka.StartAsync(options =>
+            options.User("admin", "a").Topic("events").Topic("mqtt").Config("azure.keys-file", file).Amqp = true);
     }
 }
