@@ -10,6 +10,8 @@ namespace ActorBroker.Azure.Tests.Security;
 [Collection(nameof(AzureClusters))]
 public sealed class EntityKeyTests(AzureClusters clusters)
 {
+    private static readonly EventHubProducerClientOptions HubOptions = new() { RetryOptions = { MaximumRetries = 0 } };
+
     private readonly string name = AzureCluster.UniqueName();
 
     [Fact]
@@ -20,7 +22,7 @@ public sealed class EntityKeyTests(AzureClusters clusters)
         await cluster.Administer().CreateQueueAsync($"{name}/other");
         await cluster.Kafka.Admin.CreateTopicsAsync([new(name)]);
         await using var partner = cluster.CreateClient(0, "partner", rule.SecondaryKey);
-        await using var hub = new EventHubProducerClient(cluster.ConnectionString(0, "partner", rule.PrimaryKey), name);
+        await using var hub = new EventHubProducerClient(cluster.ConnectionString(0, "partner", rule.PrimaryKey), name, HubOptions);
         await using var owner = cluster.CreateClient();
         using var generic = await Links.RawLinkClient.DialAsync(cluster.PortOf(), usesSasl: true);
 

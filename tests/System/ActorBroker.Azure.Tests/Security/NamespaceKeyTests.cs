@@ -9,6 +9,9 @@ namespace ActorBroker.Azure.Tests.Security;
 
 public sealed class NamespaceKeyTests : IDisposable
 {
+    private static readonly EventHubProducerClientOptions HubOptions = new() { RetryOptions = { MaximumRetries = 0 } };
+    private static readonly ServiceBusClientOptions BusOptions = new() { RetryOptions = { MaxRetries = 0 } };
+
     private readonly string file = Path.GetTempFileName();
 
     public void Dispose() => File.Delete(file);
@@ -18,7 +21,7 @@ public sealed class NamespaceKeyTests : IDisposable
     public async Task A_file_rotates_a_key_on_both_ports_and_survives_a_mistake()
     {
         await using var kafka = await StartAsync("app { primary = \"one=\", secondary = two }");
-        await using var events = new EventHubProducerClient(ConnectionString(kafka, "app", "one="), "events");
+        await using var events = new EventHubProducerClient(ConnectionString(kafka, "app", "one="), "events", HubOptions);
         await using var dropped = CreateProducer(kafka, "app", "one=");
         await using var kept = CreateProducer(kafka, "app", "two");
         await Task.WhenAll(events.SendAsync([new("event")]), SendAsync(dropped), SendAsync(kept));
@@ -43,9 +46,9 @@ public sealed class NamespaceKeyTests : IDisposable
         await using var writer = CreateProducer(kafka, "writer", "w");
         await using var reader = CreateProducer(kafka, "reader", "r");
         await using var admin = new KafkaAdmin(new() { BootstrapServers = kafka.BootstrapServers, Security = Login(kafka, "writer", "w") });
-        await using var events = new EventHubProducerClient(ConnectionString(kafka, "reader", "r"), "events");
-        await using var sender = new ServiceBusClient(ConnectionString(kafka, "writer", "w"));
-        await using var bus = new ServiceBusClient(ConnectionString(kafka, "reader", "r"));
+        await using var events = new EventHubProducerClient(ConnectionString(kafka, "reader", "r"), "events", HubOptions);
+        await using var sender = new ServiceBusClient(ConnectionString(kafka, "writer", "w"), BusOptions);
+        await using var bus = new ServiceBusClient(ConnectionString(kafka, "reader", "r"), BusOptions);
 
         await SendAsync(writer);
         await sender.SendAsync("amq.kafka.mqtt/valve", "open");

@@ -64,6 +64,7 @@ public sealed class TokenCredentialTests : IDisposable
 
     private static ServiceBusClient Connect(AzureCluster cluster, TokenCredential credential) => new("127.0.0.1", credential, new()
     {
+        RetryOptions = { MaxRetries = 0 },
         CustomEndpointAddress = cluster.CustomEndpoint(),
         CertificateValidationCallback = cluster.TrustsCertificate,
     });
