@@ -383,7 +383,8 @@ internal sealed class EntityWorld : IBusOutput
             entries[name].ToList().ForEach(entry => CheckPlace(entry, promise));
         }
 
-        var outgoing = inherited.Where(static one => one.State == BusState.Outgoing).Select(entry => NameOf(leader.Read(entry))).ToHashSet();
+        var outgoing = inherited.Where(static one => one.State == BusState.Outgoing)
+            .Select(entry => NameOf(leader.Read(entry))).ToHashSet();
         foreach (var (id, settled) in transactions)
         {
             Assert.Equal(outgoing.Contains($"{id}"), loaded.FindOrigin(id) is not null);
