@@ -67,6 +67,7 @@ internal sealed class CoordinatedSession(CoordinatorParts parts, string clientId
     public bool Accepts(MqttSubscription subscription, MqttMessage message) =>
         message.Qos > 0 && subscription.Qos > 0 && subscription.AppliesAt(message.Position)
         && !(subscription.NoLocal && message.ClientId.Span.SequenceEqual(clientIdBytes ??= Encoding.UTF8.GetBytes(clientId)))
+        && (Holder is not null || Progress.Unreadable?.Contains(message.KafkaTopic) != true)
         && Stored.Terms.Readable?.Allows(message.Topic) != false;
 
     /// <summary>Reads the session's other records.</summary>
@@ -145,6 +146,11 @@ internal sealed class CoordinatedSession(CoordinatorParts parts, string clientId
         foreach (var (stream, offset) in Backlog.IsEmpty ? [] : (progress.Next ?? []).Index())
         {
             Backlog.TrimBelow(stream, offset);
+        }
+
+        foreach (var remaining in progress.Remaining ?? [])
+        {
+            Backlog.Reconcile(remaining);
         }
 
         FullFrom = Backlog.IsFull(parts.Context.Options) ? FullFrom : null;

@@ -43,7 +43,7 @@ internal sealed class MessageKeeper(CoordinatorParts parts, SubscriptionIndex in
         reported = new();
         filters.ForEach(filter => reported.Add(filter.Filter, filter));
 
-        var version = parts.Writer.Batches + reportedRounds;
+        var version = parts.Writer.Batches + reportedRounds + index.Expirations;
         (long First, long End)[]? spans = null;
         foreach (var stream in parts.Store.Tail.Streams.Take(matched.Length))
         {

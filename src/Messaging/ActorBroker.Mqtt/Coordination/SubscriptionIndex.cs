@@ -26,6 +26,9 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
     private readonly Dictionary<(CoordinatedSession, string), IndexEntry> own = [];
     private readonly Dictionary<string, IndexEntry> groups = [];
     private readonly HashSet<int> catchingUp = [];
+
+    /// <summary>The backlogs that may have messages with an expiry.</summary>
+    private readonly HashSet<IndexedBacklog> expiring = [];
     private HashSet<IndexedBacklog> changed = [];
     private long credit;
     private long[] positions = [];
@@ -34,6 +37,9 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
     public IEnumerable<SharedGroup> Groups => groups.Values.Select(static entry => entry.Group!);
 
     public bool IsCurrent => positions.Index().All(one => !IsBehind(one.Index));
+
+    /// <summary>Gets how often a backlog has lost expired messages.</summary>
+    public long Expirations { get; private set; }
 
     private MessageTail Tail => parts.Store.Tail;
 
@@ -170,9 +176,12 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
 
     public async Task StoreCheckpointsAsync()
     {
+        expiring.UnionWith(own.Values.Concat(groups.Values).Select(static entry => entry.Owner));
         for (var writer = parts.Writer; !writer.IsStopped;)
         {
             await parts.Context.DelayAsync(CheckpointMs);
+            expiring.RemoveWhere(static owner => owner.IsEnded || owner.Backlog.Ranges.All(static range => range.ExpiresMs == 0));
+            expiring.ToList().ForEach(RemoveExpired);
             changed.RemoveWhere(static owner => owner.IsEnded);
             if (!hasMoved || (parts.Context.IsUpgraded && changed.Sum(static one => one.RecordBytes) > credit + SmallCheckpointBytes))
             {
@@ -256,6 +265,19 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
         }
     }
 
+    /// <summary>Frees the room and the copies of expired messages. A connected session's node does that itself.</summary>
+    private void RemoveExpired(IndexedBacklog owner)
+    {
+        if (owner is not CoordinatedSession { Holder: not null }
+            && owner.Backlog.RemoveExpired(parts.Context.ExpiryNowMs) is > 0 and var count)
+        {
+            parts.Context.Counters.Drop(MessageDrop.Expired, count);
+            changed.Add(owner);
+            hasMoved = true;
+            Expirations++;
+        }
+    }
+
     private void Drop(IndexedBacklog owner, StreamOffset position)
     {
         // A replay reads the streams in another order, and would choose other messages for a backlog that has become full.
@@ -269,9 +291,19 @@ internal sealed class SubscriptionIndex(CoordinatorParts parts)
     private bool TryAdd(IndexEntry entry, MqttMessage message)
     {
         var (backlog, position) = (entry.Owner.Backlog, message.Position);
+        if (backlog.IsFull(parts.Context.Options) && expiring.Contains(entry.Owner))
+        {
+            RemoveExpired(entry.Owner);
+        }
+
         if (!backlog.IsFull(parts.Context.Options))
         {
-            backlog.Add(position, message.Size, parts.Context.Options.MaxCopiedBytes);
+            var expiresMs = message.ExpirySeconds is { } seconds ? message.TimestampMs + (1000L * Math.Max(1, seconds)) : 0;
+            backlog.Add(position, message.Size, parts.Context.Options.MaxCopiedBytes, expiresMs);
+            if (expiresMs > 0)
+            {
+                expiring.Add(entry.Owner);
+            }
         }
         else if (entry.Session is { Holder: not null } session)
         {

@@ -137,7 +137,7 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
 
     public Task<long> NewProducerIdAsync() => GuardAsync(() => ClientOf(new("", 0), isWriter: true).NewProducerIdAsync(stopping), stopping);
 
-    public Task<PublishOutcome> AppendAsync(
+    public Task<MqttAppend> AppendAsync(
         TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages) =>
         GuardAsync(
             async () =>
@@ -147,7 +147,7 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
                 {
                     var stored = await ClientOf(partition, isWriter: true).AppendAsync(partition, batch, () => attempts++, stopping)
                         .ConfigureAwait(false);
-                    return new PublishOutcome(stored.BaseOffset);
+                    return new MqttAppend(stored.BaseOffset);
                 }
                 catch (KafkaException error) when (attempts == 1 && error.Error is ErrorCode.InvalidProducerEpoch
                     or ErrorCode.ProducerFenced or ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId)
@@ -159,7 +159,7 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
                 {
                     var code =
                         error.Error == ErrorCode.InvalidRecord ? ReasonCode.PayloadFormatInvalid : ReasonCode.ImplementationSpecificError;
-                    return new PublishOutcome(-1, new(code, error.Message));
+                    return new MqttAppend(-1, new(code, error.Message));
                 }
             },
             stopping);

@@ -68,7 +68,7 @@ internal sealed class BacklogReader(EngineContext context, BacklogSource source,
     /// <summary>Compares the first messages of all streams. Returns null until they have been read, or if there are none.</summary>
     private StreamOffset? FindOldest(OffsetBacklog backlog, Predicate<MqttMessage> isWanted, Action wake)
     {
-        (StreamOffset At, long Stamp)? oldest = null;
+        List<(StreamOffset At, long Stamp, StreamOffset[]? After)> heads = [];
         var isComplete = true;
         for (var next = 0; backlog.FirstFrom(next) is { Stream: var stream, First: var first }; next = stream + 1)
         {
@@ -85,13 +85,17 @@ internal sealed class BacklogReader(EngineContext context, BacklogSource source,
                     continue;
                 }
 
-                backlog.Heads[stream] = head = (message.Position, message.Stamp);
+                backlog.Heads[stream] = head = (message.Position, message.Stamp, message.Order?.After);
             }
 
-            oldest = oldest?.Stamp <= head.Stamp ? oldest : head;
+            heads.Add(head);
         }
 
-        return isComplete ? oldest?.At : null;
+        // A record with a timestamp far ahead hides the stamps behind it, so a known predecessor takes precedence.
+        return isComplete && heads is not [] ? heads.MinBy(head => (IsPreceded(head.At, head.After), head.Stamp)).At : null;
+
+        bool IsPreceded(StreamOffset at, StreamOffset[]? after) =>
+            after?.Any(end => end.Stream != at.Stream && backlog.FirstOf(end.Stream) < end.Offset) == true;
     }
 
     private bool FollowsClosedStream(OffsetBacklog backlog, int stream)

@@ -30,7 +30,7 @@ internal interface IMessageLogs
     Task<long> NewProducerIdAsync();
 
     /// <summary>Appends one idempotent batch with acks=all, and retries it for a while. After an exception, it may be stored.</summary>
-    Task<PublishOutcome> AppendAsync(TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages);
+    Task<MqttAppend> AppendAsync(TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages);
 
     /// <summary>Makes a partition reject all further batches of a producer.</summary>
     Task FenceAsync(TopicPartition partition, long producerId);
@@ -119,7 +119,7 @@ internal sealed record LogBlock(long Start, long End, MqttMessage[] Messages)
 }
 
 /// <param name="Refusal">Why the topic refuses a batch; null if it is replicated.</param>
-internal readonly record struct PublishOutcome(long BaseOffset, PublishRefusal? Refusal = null);
+internal readonly record struct MqttAppend(long BaseOffset, PublishRefusal? Refusal = null);
 
 /// <summary>Why a message is certainly not stored.</summary>
 internal sealed record PublishRefusal(ReasonCode Code, string Reason);

@@ -7,13 +7,18 @@ namespace ActorBroker.Mqtt.Logs;
 /// <param name="Count">How many of them are waiting messages, at most; 0 if that is unknown.</param>
 /// <param name="Bytes">The size of those messages, unless they are uncopied.</param>
 /// <param name="IsUncopied">Whether they are beyond mqtt.max-copied-size.</param>
-internal readonly record struct BacklogRange(int Stream, long First, long End, int Count, long Bytes = 0, bool IsUncopied = false);
+/// <param name="ExpiresMs">The time by which all of them have expired; 0 if some never do.</param>
+internal readonly record struct BacklogRange(
+    int Stream, long First, long End, int Count, long Bytes = 0, bool IsUncopied = false, long ExpiresMs = 0);
 
 /// <summary>Where a subscriber's waiting messages are, as a bounded number of offset ranges.</summary>
 /// <remarks>A short backlog is exact. In a longer one, ranges are merged and include other records, which the reader skips.</remarks>
 internal sealed class OffsetBacklog
 {
     private const int MaxRanges = 128;
+
+    /// <summary>A range expires and is counted as a whole, so merging leaves at least this many.</summary>
+    private const int MinMergedRanges = 16;
 
     /// <summary>In the order of streams, and then of offsets.</summary>
     private readonly List<BacklogRange> ranges = [];
@@ -33,7 +38,7 @@ internal sealed class OffsetBacklog
     public long[]? ExactFrom { get; set; }
 
     /// <summary>Gets the first message that the reader has found in each stream, so that its block need not stay in memory.</summary>
-    public Dictionary<int, (StreamOffset At, long Stamp)> Heads => field ??= [];
+    public Dictionary<int, (StreamOffset At, long Stamp, StreamOffset[]? After)> Heads => field ??= [];
 
     /// <summary>Gets or sets the streams whose first ranges have lost records. A merged range shows only at its end how many.</summary>
     public HashSet<int>? Damaged { get; set; }
@@ -56,11 +61,11 @@ internal sealed class OffsetBacklog
     public bool NeedsCopy(StreamOffset position) => IndexOf(position.Stream, position.Offset) is var index && index < ranges.Count
         && ranges[index].Stream == position.Stream && ranges[index].First <= position.Offset && !ranges[index].IsUncopied;
 
-    public void Add(StreamOffset position, int bytes = 0, long maxCopiedBytes = long.MaxValue)
+    public void Add(StreamOffset position, int bytes = 0, long maxCopiedBytes = long.MaxValue, long expiresMs = 0)
     {
         // Copying resumes only at half the limit, because the two kinds of ranges cannot be merged.
         var isUncopied = Bytes >= maxCopiedBytes || (Bytes >= maxCopiedBytes / 2 && LastOf(position.Stream) is { IsUncopied: true });
-        Add(new BacklogRange(position.Stream, position.Offset, position.Offset + 1, 1, isUncopied ? 0 : bytes, isUncopied));
+        Add(new BacklogRange(position.Stream, position.Offset, position.Offset + 1, 1, isUncopied ? 0 : bytes, isUncopied, expiresMs));
     }
 
     /// <summary>Adds the part of a range that follows its stream's last range, so that a replay adds nothing twice.</summary>
@@ -76,7 +81,7 @@ internal sealed class OffsetBacklog
         Count += range.Count;
         Bytes += range.Bytes;
         range = range.Count == 0 && last is { IsUncopied: true } ? range with { IsUncopied = true } : range;
-        if (range.First <= last?.End && range.IsUncopied == last.Value.IsUncopied)
+        if (range.First <= last?.End && range.IsUncopied == last.Value.IsUncopied && range.ExpiresMs == last.Value.ExpiresMs)
         {
             ranges[index - 1] = Merge(last.Value, range);
             return;
@@ -122,11 +127,52 @@ internal sealed class OffsetBacklog
         return before - Count;
     }
 
+    /// <summary>Returns one range for each stream, with the number of its messages below the given ends.</summary>
+    public BacklogRange[] Summarize(long[] ends) =>
+    [
+        .. ranges.GroupBy(static range => range.Stream).Select(same => same.Aggregate(Merge))
+            .Select(all => new BacklogRange(all.Stream, all.First, ends.ElementAtOrDefault(all.Stream), all.Count)),
+    ];
+
+    /// <summary>Lowers the count of a stream's first range, which trimming can only estimate, by the reader's summary.</summary>
+    public void Reconcile(BacklogRange remaining)
+    {
+        var first = IndexOf(remaining.Stream);
+        var excess = -(long)remaining.Count;
+        for (var index = first; index < ranges.Count && ranges[index].Stream == remaining.Stream; index++)
+        {
+            excess += Math.Max(0, ranges[index].Count - Math.Max(0, ranges[index].End - remaining.End));
+        }
+
+        if (excess > 0 && ranges[first] is { Count: > 1 } range)
+        {
+            var count = (int)Math.Min(excess, range.Count - 1);
+            var bytes = range.Bytes / range.Count * count;
+            ranges[first] = range with { Count = range.Count - count, Bytes = range.Bytes - bytes };
+            Count -= count;
+            Bytes -= bytes;
+        }
+    }
+
+    /// <summary>Removes the ranges whose messages have all expired, and returns the number of those.</summary>
+    public long RemoveExpired(long nowMs)
+    {
+        var before = Count;
+        if (ranges.RemoveAll(range => range.ExpiresMs > 0 && range.ExpiresMs <= nowMs) > 0)
+        {
+            Count = ranges.Sum(static range => (long)range.Count);
+            Bytes = ranges.Sum(static range => range.Bytes);
+        }
+
+        return before - Count;
+    }
+
     private static BacklogRange Merge(BacklogRange first, BacklogRange second) => first with
     {
         End = second.End,
         Count = (int)Math.Min(int.MaxValue, (long)first.Count + second.Count),
         Bytes = first.Bytes + second.Bytes,
+        ExpiresMs = first.ExpiresMs == 0 || second.ExpiresMs == 0 ? 0 : Math.Max(first.ExpiresMs, second.ExpiresMs),
     };
 
     private BacklogRange? LastOf(int stream) =>
@@ -155,7 +201,8 @@ internal sealed class OffsetBacklog
         for (var index = 1; index < ranges.Count; index++)
         {
             var (last, next) = (ranges[kept], ranges[index]);
-            if (last.Stream == next.Stream && last.IsUncopied == next.IsUncopied && next.First - last.End <= median)
+            if (last.Stream == next.Stream && last.IsUncopied == next.IsUncopied && next.First - last.End <= median
+                && (long)last.Count + next.Count <= Count / MinMergedRanges)
             {
                 ranges[kept] = Merge(last, next);
             }
@@ -166,6 +213,6 @@ internal sealed class OffsetBacklog
         }
 
         ranges.RemoveRange(kept + 1, ranges.Count - kept - 1);
-        limit = Math.Max(MaxRanges, 2 * ranges.Count);
+        limit = Math.Max(MaxRanges, ranges.Count + (MaxRanges / 2));
     }
 }

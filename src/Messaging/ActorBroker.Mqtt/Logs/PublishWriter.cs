@@ -101,7 +101,7 @@ internal sealed class PublishWriter(EngineContext context, MessageStore store, T
         return Math.Max(1, messages.Count / 2);
     }
 
-    private async Task<PublishOutcome> AppendAsync(long producerId, List<MqttMessage> messages)
+    private async Task<MqttAppend> AppendAsync(long producerId, List<MqttMessage> messages)
     {
         try
         {

@@ -83,7 +83,7 @@ internal sealed class TailOrder(EngineContext context, IMessageLogs logs, Messag
         return null;
     }
 
-    /// <summary>Lets a stream wait for others, unless they stall or do not have the positions, as after a truncation.</summary>
+    /// <summary>Lets a stream wait for others, unless they stall or cannot reach the positions, as in an open transaction.</summary>
     public async Task ReachAsync(int stream, StreamOffset[] positions)
     {
         foreach (var position in positions)
@@ -121,7 +121,7 @@ internal sealed class TailOrder(EngineContext context, IMessageLogs logs, Messag
         try
         {
             return tail.Streams.ElementAtOrDefault(position.Stream) is not { } stream
-                || await logs.FindEndAsync(stream.ToPartition(), isStable: false) >= position.Offset;
+                || await logs.FindEndAsync(stream.ToPartition(), isStable: true) >= position.Offset;
         }
         catch (IOException)
         {

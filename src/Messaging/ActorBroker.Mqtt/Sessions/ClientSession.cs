@@ -74,7 +74,11 @@ internal sealed class ClientSession
         Subscriptions.Restore(claimed.Subscriptions ?? []);
     }
 
-    public SessionProgress Progress() => new(Outbox.Next(), Window.Snapshot(), Inbox.Snapshot(), Outbox.Replays(), Outbox.LastAssignment);
+    public SessionProgress Progress() => new(Outbox.Next(), Window.Snapshot(), Inbox.Snapshot(), Outbox.Replays(), Outbox.LastAssignment)
+    {
+        Remaining = Services.Context.IsUpgraded ? Outbox.Remaining() : null,
+        Unreadable = Services.Context.IsUpgraded ? Access.Unreadable : null,
+    };
 
     /// <summary>Counts bytes against a quota, and wakes the connection at the end of a pause that they cause.</summary>
     public void Charge(ConnectionQuota quota, long bytes)

@@ -19,6 +19,9 @@ internal sealed class SessionAccess(SessionShare services, IClientIdentity ident
 
     public IClientIdentity Identity => identity;
 
+    /// <summary>Gets the Kafka topics whose last check for Read has failed; null if none has.</summary>
+    public string[]? Unreadable { get; private set; }
+
     public ReadRules? ReadRules => permissions.ToReadRules();
 
     public static TopicPermissions PermissionsOf(MqttPermission[] rules, string principal, IEnumerable<string> groups, string clientId) =>
@@ -93,6 +96,10 @@ internal sealed class SessionAccess(SessionShare services, IClientIdentity ident
         if (result is { } isAllowed)
         {
             cached.Add((isWrite, topic, isAllowed));
+            if (!isWrite && isAllowed == (Unreadable?.Contains(topic) == true))
+            {
+                Unreadable = isAllowed ? [.. Unreadable!.Except([topic])] : [.. Unreadable ?? [], topic];
+            }
         }
 
         return result;

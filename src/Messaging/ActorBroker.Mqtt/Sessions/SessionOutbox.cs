@@ -85,6 +85,8 @@ internal sealed class SessionOutbox(ClientSession session)
         routed.ElementAtOrDefault(one.Index)
             >= Math.Min(one.Item, Services.Tail.Streams.ElementAtOrDefault(one.Index)?.End ?? one.Item));
 
+    public BacklogRange[]? Remaining() => backlog.IsEmpty ? null : backlog.Summarize(Routed());
+
     public IEnumerable<WaitingFilter> ListWaiting() =>
         from stream in backlog.Ranges.Select(static range => range.Stream).Distinct()
         from subscription in session.Subscriptions.Unshared
@@ -159,9 +161,9 @@ internal sealed class SessionOutbox(ClientSession session)
         {
             Deliver(isAdmitted, message, chosen);
         }
-        else if (session.Access.MayRead(message) == false)
+        else if (!IsHeld && session.Access.MayRead(message) == false)
         {
-            // A wide filter must not fill the backlog with the messages of other users.
+            // A wide filter must not fill the backlog with other users' messages. Before SUBACK, a match is not certain yet.
             Counters.Drop(MessageDrop.Denied);
             Deliver(isAdmitted: false, message, chosen);
         }

@@ -25,6 +25,12 @@ internal sealed record SessionProgress(
     long[]? Next, InFlightDelivery[]? InFlight, ReceivedId[]? Received, RetainedReplay[]? Replays, long LastAssignment)
 {
     public static readonly SessionProgress None = new(null, null, null, null, 0);
+
+    /// <summary>Gets the number of messages in the holder's backlog, with one range for each stream.</summary>
+    public BacklogRange[]? Remaining { get; init; }
+
+    /// <summary>Gets the Kafka topics that the client's ACLs did not let it read.</summary>
+    public string[]? Unreadable { get; init; }
 }
 
 internal readonly record struct InFlightDelivery(ushort Id, StreamOffset At, byte Qos)

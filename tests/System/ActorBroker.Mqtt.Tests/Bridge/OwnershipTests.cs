@@ -91,6 +91,20 @@ public sealed class OwnershipTests : RawTest
         Assert.Empty(waiting.SelectMany(static one => one.UserProperties));
     }
 
+    [Fact]
+    public async Task A_record_from_the_future_does_not_reorder_a_publisher()
+    {
+        await StartAsync("rules=edge/0=even");
+        var login = await OfflineSubscriberAsync("edge/#");
+        await using var producer = new KafkaProducer(new() { BootstrapServers = Kafka.BootstrapServers });
+        var futureMs = DateTimeOffset.UtcNow.AddMinutes(10).ToUnixTimeMilliseconds();
+        await producer.ProduceAsync(new("even", "edge/0", "future") { TimestampMs = futureMs });
+        await PublishAsync([.. Enumerable.Range(0, 4).Select(static index => new Message($"edge/{index % 2}", $"{index}"))]);
+
+        var received = await (await ConnectAsync(login)).ReceiveAsync(5);
+        Assert.Equal(["future", "0", "1", "2", "3"], received.Select(static one => one.Payload));
+    }
+
     [Theory]
     [InlineData("true", 1)]
     [InlineData("false", 0)]

@@ -159,6 +159,21 @@ public sealed class SecurityTests : RawTest
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Messages_of_an_unreadable_Kafka_topic_do_not_fill_an_offline_session()
+    {
+        await StartSecuredAsync(static options =>
+            options.Acl(Allow("own", AclOperation.Read)).Config("mqtt.rules", "own=own").Config("mqtt.max-queued-messages", "3"));
+        var login = await OfflineSubscriberAsync("#", 1, As("alice") with { IsClean = false, Expiry = 1000 });
+        await OfflineAsync(1);
+        var admin = await ConnectAsync(As("admin"));
+        await admin.PublishAllAsync([.. Numbered(5), new("own", "hers")]);
+        await admin.UnsubscribeAsync("none");
+
+        Assert.Equal("hers", (await (await ConnectAsync(login)).ReceiveAsync()).Payload);
+    }
+
+    [Fact]
     public async Task Permissions_confine_a_device_to_its_own_topics()
     {
         await StartSecuredAsync(static options => options.Config(

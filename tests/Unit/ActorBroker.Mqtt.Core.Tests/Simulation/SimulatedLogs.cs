@@ -150,12 +150,12 @@ internal sealed class SimulatedLogs(SimulatedCluster cluster) : IMessageLogs
 
     public Task<long> NewProducerIdAsync() => Call(SimulatedNode.Promise<long>(), () => ++cluster.ProducerIds);
 
-    public Task<PublishOutcome> AppendAsync(
+    public Task<MqttAppend> AppendAsync(
         TopicPartition partition, long producerId, int sequence, IReadOnlyList<MqttMessage> messages) =>
-        Call(SimulatedNode.Promise<PublishOutcome>(), () => messages.Any(static one => one.Payload.Span.StartsWith("bad"u8))
-            ? new PublishOutcome(-1, new(ReasonCode.PayloadFormatInvalid, "the topic refuses it"))
+        Call(SimulatedNode.Promise<MqttAppend>(), () => messages.Any(static one => one.Payload.Span.StartsWith("bad"u8))
+            ? new MqttAppend(-1, new(ReasonCode.PayloadFormatInvalid, "the topic refuses it"))
             : cluster.Partitions[partition.Partition].TryAppend(producerId, sequence, messages)
-                ? new PublishOutcome(cluster.Partitions[partition.Partition].Records.Count - messages.Count)
+                ? new MqttAppend(cluster.Partitions[partition.Partition].Records.Count - messages.Count)
                 : throw new StaleProducerException("fenced"));
 
     public Task FenceAsync(TopicPartition partition, long producerId) => Call(SimulatedNode.Promise<bool>(), () =>

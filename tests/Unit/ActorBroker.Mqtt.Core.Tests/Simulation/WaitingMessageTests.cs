@@ -249,6 +249,52 @@ public sealed class WaitingMessageTests
         Assert.Equal(Math.Max(0, deleted - kept), Dropped(MessageDrop.Retention));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_partly_drained_session_has_exactly_the_room_that_it_has_freed(bool restarts)
+    {
+        Start(new() { MaxQueuedMessages = 1000, MaxInFlight = 1 });
+        var device = Leave(Subscribe("a"));
+        for (var index = 0; index < 1000; index++)
+        {
+            Produce("a", index, 1);
+            Produce("b", 0, 5);
+        }
+
+        RunFor(20_000);
+        device.AwayUntilMs = 0;
+        RunUntil(() => device.Received.Count >= 530);
+        var freed = Leave(device).Received.Count;
+        if (restarts)
+        {
+            Restart();
+        }
+
+        Produce("a", 1000, freed + 10);
+        RunFor(20_000);
+
+        // One more message may have been on its way.
+        Assert.InRange(Dropped(MessageDrop.QueueFull), 9, 10);
+    }
+
+    [Fact]
+    public void Expired_messages_free_their_room_and_their_copies()
+    {
+        Start(new() { MaxQueuedMessages = 100 });
+        var device = Leave(Subscribe("a"));
+        var message = new MqttMessage("a", "a"u8.ToArray(), new byte[100], 1, false) { KafkaTopic = "mqtt", ExpirySeconds = 20 };
+        Produce("a", 0, 1);
+        Log.Add(Enumerable.Repeat(message with { TimestampMs = time.GetUtcNow().ToUnixTimeMilliseconds() }, 99));
+        UntilDeleted();
+
+        RunUntil(() => CopiedBytes < 100);
+        Produce("a", 1, 99);
+
+        Expect(device, Enumerable.Range(0, 100));
+        Assert.Equal(99, Dropped(MessageDrop.Expired));
+    }
+
     private void Start(MqttOptions? options = null, int version = 1, int partitions = 1) =>
         cluster = new(time, (options ?? new()) with { Listener = new("localhost", 1883), CacheBytes = 1024 }, partitions)
         {
