@@ -51,7 +51,8 @@ internal sealed class BusSessions(PageSpace pages, BusLedger ledger)
 
     public void Wait(BusConsumer consumer, long untilMs)
     {
-        consumer.Waiting = waiting.AddLast(consumer);
+        // The latest request gets the next session, because its client is the least likely to have given up.
+        consumer.Waiting = waiting.AddFirst(consumer);
         SetDeadline(consumer, untilMs);
     }
 
