@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using ActorBroker.Records;
 
@@ -44,6 +45,7 @@ internal sealed class Page(int bytes)
 
     public Span<long> Items(int index, int count) => words.AsSpan(HeaderWords + (index * Width), count * Width);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public PageKey KeyAt(int index)
     {
         var start = HeaderWords + (index * Width);
@@ -58,7 +60,12 @@ internal sealed class Page(int bytes)
         var low = isLeaf ? 0 : 1;
         var high = Count;
 
-        // Most keys are appended, so the last item is tried first.
+        if (low + 1 < high && key.IsBelow(KeyAt(low + 1)))
+        {
+            high = low + 1;
+        }
+
+        // Most keys are taken from the front or appended, so those places are tried first.
         for (var probe = high - 1; low < high; probe = (low + high) >>> 1)
         {
             if (key.IsBelow(KeyAt(probe)))
