@@ -89,10 +89,27 @@ internal sealed class KeptQueues(ServiceClient client) : IKeptService
         await client.SendAsync(HttpMethod.Put, $"{Api}/policies/shop/brief", new { pattern = "^aged$", definition });
     }
 
-    /// <summary>Returns the messages of <see cref="CreateBacklogAsync"/> with their redelivered flags.</summary>
-    public async Task<string> GetBacklogAsync(int count, string ackmode)
+    /// <summary>Stores a cleaned log whose finished messages leave more gaps than <c>queues.priority-window</c> = 1 allows.</summary>
+    public async Task CreateGapsAsync(string program)
     {
-        var messages = await client.SendAsync(HttpMethod.Post, $"{Api}/queues/shop/aged/get", new { count, ackmode, encoding = "auto" });
+        const string Topic = "vhost.shop.queue.gaps";
+        var arguments = new JsonObject { ["x-max-priority"] = 1 };
+        await client.SendAsync(HttpMethod.Put, $"{Api}/queues/shop/gaps", new { durable = true, arguments });
+        client.Run(program, "configs", "--alter", "--topic", Topic, "--add-config", "segment.bytes=1048576");
+        foreach (var name in (string[])["a", "b", "c", "d"])
+        {
+            await PublishAsync("amq.default", "gaps", name, []);
+            await PublishAsync("amq.default", "gaps", new string('x', 600_000), new() { ["priority"] = 1 });
+            await GetBacklogAsync(1, "ack_requeue_false", "gaps");
+        }
+
+        await Nodes.Await("the queue's log is cleaned", async () => (await client.ConsumeAsync(Topic)).Count < 8);
+    }
+
+    /// <summary>Returns the messages of <see cref="CreateBacklogAsync"/> with their redelivered flags.</summary>
+    public async Task<string> GetBacklogAsync(int count, string ackmode, string queue = "aged")
+    {
+        var messages = await client.SendAsync(HttpMethod.Post, $"{Api}/queues/shop/{queue}/get", new { count, ackmode, encoding = "auto" });
         return string.Join(", ", messages.AsArray().Select(static one => $"{one!["payload"]} {one["redelivered"]}"));
     }
 

@@ -1,4 +1,6 @@
 using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Model;
 using ActorBroker.Harness;
 using ActorBroker.Upgrade.Kept;
 using MQTTnet.Exceptions;
@@ -15,6 +17,7 @@ internal static class MqttFixture
     private const string ClusterName = "mqtt";
     private const uint SoonSeconds = 30;
     private const uint TenYearsSeconds = 315_360_000;
+    private const int CopiedCount = 60;
     private const ushort UnreleasedId = 7;
 
     /// <summary>Lets the release store the state, and moves it to <paramref name="kept"/>. The view is the packet ids in flight.</summary>
@@ -22,6 +25,7 @@ internal static class MqttFixture
     {
         var nodes = NodesOf(work, release);
         await StartAsync(nodes, program);
+        await (release.HasCheckpoints ? LeaveCopiesAsync(nodes) : Task.CompletedTask);
         foreach (var (clientId, filter) in ((string, string)[])[("worker", "$share/workers/jobs/#"), ("watcher", "wills/+")])
         {
             using var subscriber = await ConnectAsync(nodes.MqttPort(2), Persistent(clientId));
@@ -87,6 +91,16 @@ internal static class MqttFixture
             using var successor = await ConnectAsync(nodes.MqttPort(2), new() { ClientId = "distant", CleanSession = true });
             return $"{due}; {await ReadAsync(watcher, 1)}";
         });
+        if (release.HasCheckpoints)
+        {
+            var copied = string.Join("; ", Enumerable.Range(0, CopiedCount).Select(static number => $"old/0 {number}"));
+            await AddAsync("waiting messages outlive their records and their subscription", copied, async () =>
+            {
+                using var archive = await ConnectAsync(nodes.MqttPort(1), Persistent("archive"));
+                return (await ReadAsync(archive, CopiedCount)).Replace(" (repeated)", "", StringComparison.Ordinal);
+            });
+        }
+
         nodes.Stop();
 
         async Task AddAsync(string check, string expected, Func<Task<string>> read)
@@ -104,6 +118,32 @@ internal static class MqttFixture
             var detail = found == expected ? found : $"expected {expected}; found {found}";
             report.Add($"{release.Name} MQTT: {check}", found == expected, detail);
         }
+    }
+
+    /// <summary>Stores pages of subscriptions and deliveries, a retired subscription, and messages that exist only as copies.</summary>
+    private static async Task LeaveCopiesAsync(Nodes nodes)
+    {
+        var connect = Persistent("archive");
+        connect.ReceiveMaximum = 40;
+        using var publisher = await ConnectAsync(nodes.MqttPort(2), new() { ClientId = "camera", CleanSession = true });
+        using (var archive = await ConnectAsync(nodes.MqttPort(1), connect))
+        {
+            for (var number = 0; number < 40; number++)
+            {
+                await archive.SubscribeAsync($"old/{number}", 1);
+            }
+
+            for (var number = 0; number < CopiedCount; number++)
+            {
+                await publisher.PublishAsync(Message("old/0", $"{number}", 1));
+            }
+
+            await ReadAsync(archive, connect.ReceiveMaximum);
+            await archive.CallAsync<MqttUnsubAckPacket>(new MqttUnsubscribePacket { PacketIdentifier = 1, TopicFilters = ["old/0"] });
+        }
+
+        await using var admin = nodes.CreateAdmin();
+        (await admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("mqtt", 0)] = -1 }))[0].ThrowIfFailed();
     }
 
     /// <summary>Leaves one delivery between PUBREL and PUBCOMP, and one before PUBREC. Returns their packet ids.</summary>

@@ -12,11 +12,16 @@ internal static class QueueFixture
     public static async Task KeepAsync(string program, string work, Release release, string kept)
     {
         var nodes = NodesOf(work, release);
-        await StartAsync(nodes, program);
+        await StartAsync(nodes, program, release.HasCheckpoints ? ["queues.priority-window=1"] : []);
         using var client = new ServiceClient(nodes);
         var queues = new KeptQueues(client);
         await queues.CreateAsync();
-        await (release.HasCheckpoints ? queues.CreateBacklogAsync() : Task.CompletedTask);
+        if (release.HasCheckpoints)
+        {
+            await queues.CreateBacklogAsync();
+            await queues.CreateGapsAsync(program);
+        }
+
         await queues.WriteAsync(1);
         if (await queues.FindDifferenceAsync(queues.Expect(1)) is { } difference)
         {
@@ -43,6 +48,8 @@ internal static class QueueFixture
         {
             var backlog = await queues.GetBacklogAsync(9, "ack_requeue_false");
             report.Add($"{release.Name} queues: a backlog keeps its deadlines and flags", backlog == "seen true, unseen false", backlog);
+            backlog = await queues.GetBacklogAsync(9, "ack_requeue_false", "gaps");
+            report.Add($"{release.Name} queues: a cleaned log keeps what waits", backlog == "a false, b false, c false, d false", "");
         }
         else
         {
@@ -64,6 +71,6 @@ internal static class QueueFixture
     private static Nodes NodesOf(string work, Release release) =>
         new(Path.Combine(work, $"{release.Name}-{ClusterName}"), 3, Nodes.FreePort());
 
-    private static Task StartAsync(Nodes nodes, string program) =>
-        nodes.StartAsync(program, [.. KeptData.Settings, "log.retention.ms=-1", Nodes.HttpSetting, Nodes.AmqpSetting]);
+    private static Task StartAsync(Nodes nodes, string program, params string[] settings) =>
+        nodes.StartAsync(program, [.. KeptData.Settings, "log.retention.ms=-1", Nodes.HttpSetting, Nodes.AmqpSetting, .. settings]);
 }

@@ -53,6 +53,7 @@ internal sealed class ServiceFixture : IDisposable
                 + "UseDevelopmentEmulator=true";
             settings.AddRange(Nodes.AmqpSetting, $"azure.keys.azure={AzureKey}");
             services.AddRange(new KeptEntities(connection), new KeptHub(client, connection));
+            services.AddRange(release.HasCheckpoints ? [new KeptEntityKey(connection)] : []);
         }
 
         if (release.HasRestores)
