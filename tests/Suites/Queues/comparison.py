@@ -242,6 +242,8 @@ class Client:
         """The order in which a closing channel returns messages to a quorum queue is unspecified, so they are requeued first."""
         while self.consumers:
             self.cancel(0)
+            if self.consumers:  # The next single active consumer gets messages now, and pika would requeue them unseen.
+                self.connections[1].sleep(self.pause)
         for queue, _, tag in self.held:
             if queue in self.quorum:
                 self.receiver.basic_reject(tag)

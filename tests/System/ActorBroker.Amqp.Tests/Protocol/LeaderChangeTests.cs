@@ -56,6 +56,31 @@ public sealed class LeaderChangeTests(AmqpClusters clusters)
     }
 
     [Fact]
+    public async Task A_crash_flags_no_more_than_the_prefetch_of_a_fast_consumer()
+    {
+        const int Count = 400, Acknowledged = 200, Prefetch = 10;
+        await using var cluster = await AmqpCluster.StartAsync();
+        await using var before = await cluster.ConnectAsync();
+        var channel = await before.ConfirmingAsync();
+        var queue = await channel.DurableAsync();
+        await channel.FillAsync(queue, Count);
+        await channel.BasicQosAsync(0, Prefetch, global: false);
+        var inbox = await channel.ConsumeAsync(queue);
+        for (var taken = 0; taken < Acknowledged; taken += Prefetch)
+        {
+            await channel.BasicAckAsync((await inbox.TakeAsync(Prefetch))[^1].Tag, multiple: true);
+        }
+
+        var held = await inbox.TakeAsync(Prefetch);
+        await cluster.Kafka.Nodes[0].KillAsync();
+        await cluster.Kafka.Nodes[0].StartAsync();
+
+        await using var after = await cluster.ConnectAsync();
+        var received = await (await (await after.CreateChannelAsync()).ConsumeAsync(queue)).TakeAsync(Count - Acknowledged);
+        Assert.Equal(held.Select(static one => one.Text), received.Where(static one => one.IsRedelivered).Select(static one => one.Text));
+    }
+
+    [Fact]
     [Trait("Category", "Slow")]
     public async Task Publishes_in_flight_are_stored_once_and_not_flagged()
     {
