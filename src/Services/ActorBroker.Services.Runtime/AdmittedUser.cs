@@ -4,7 +4,7 @@ using ActorBroker.Model.Security;
 namespace ActorBroker.Services.Runtime;
 
 /// <summary>A user whose key or token a service has verified itself.</summary>
-/// <param name="HasEntityKey">Whether the key belongs to one Service Bus entity, and acts as the user who has set it.</param>
+/// <param name="HasEntityKey">Whether the key belongs to one Service Bus entity, and acts as the user that set it.</param>
 internal sealed record AdmittedUser(
     string Principal, PrincipalGroups Groups, KeyRights Rights = KeyRights.Manage, bool HasEntityKey = false)
 {

@@ -32,7 +32,7 @@ internal sealed class SharedAccessKeys(ServiceContext context)
         : token?.Contains(' ', StringComparison.Ordinal) == false && token.AsSpan().Count('.') == 2 ? VerifyJwtAsync(token, from)
         : VerifySignatureAsync(token, path);
 
-    /// <summary>Returns the grants of a key that a client presents as a password; empty if it is no key.</summary>
+    /// <summary>Returns the grants of a key that a client presents as a password; empty if no key matches.</summary>
     public async Task<List<AccessGrant>> VerifyPasswordAsync(string name, string password) =>
         keys.FindInNamespace(name, key => key.Match(password)) is { } grant ? [grant]
         : password.Length == BusKey.ValueLength ? await keys.FindInEntitiesAsync(name, null, key => key.Match(password))

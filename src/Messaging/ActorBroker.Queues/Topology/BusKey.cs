@@ -3,7 +3,7 @@ using ActorBroker.Model.Security;
 namespace ActorBroker.Queues.Topology;
 
 /// <summary>An authorization rule of a Service Bus queue or topic.</summary>
-/// <param name="Owner">The user who has last changed the key, and as whom it acts.</param>
+/// <param name="Owner">The user that last changed the key. The key acts as this user.</param>
 internal sealed record BusKey(SharedAccessKey Key, BindingOwner Owner, long CreatedMs, long UpdatedMs)
 {
     /// <summary>Azure's limit for an entity.</summary>
