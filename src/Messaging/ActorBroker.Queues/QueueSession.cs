@@ -56,7 +56,7 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
         {
             // A handler that holds a job must still get its replies.
             SharesPrefetch = !isExclusive && !isAutoDelete,
-            Creator = isExclusive ? caller.Principal : null,
+            Creator = caller.Principal,
         };
         wanted = wanted with { Arguments = (await service.Topology.GetCurrentAsync().ConfigureAwait(false)).WithDefaultType(wanted) };
         QueueArguments.Validate(wanted);

@@ -15,6 +15,11 @@ internal sealed class QuotasCommand(CommandContext context)
         ["consumer_byte_rate"] = "bytes/s for each node",
         ["request_percentage"] = "% of a thread for each node",
         ["controller_mutation_rate"] = "partitions/s",
+        ["max_connections"] = "connections for each node",
+        ["max_queues"] = "queues and entities",
+        ["max_partitions"] = "partitions",
+        ["max_memory_bytes"] = "bytes for each node",
+        ["max_stored_bytes"] = "bytes for each node",
         ["connection_creation_rate"] = "connections/s for each node",
     };
 

@@ -44,8 +44,10 @@ internal sealed record ClientQuotas(QuotaTable Table, string User, string? Clien
 /// <summary>The quotas of users and client ids in one image.</summary>
 internal sealed class QuotaTable(ClusterImage image, QuotaMeters meters)
 {
+    private static readonly QuotaKey[] Rates = [QuotaKey.ProducerByteRate, QuotaKey.ConsumerByteRate, QuotaKey.RequestPercentage];
+
     public static bool IsNeeded(ClusterImage image) =>
-        image.Quotas.Any(static entry => entry.Key.Ip is null && entry.Value.Keys.Any(static key => key != QuotaKey.ControllerMutationRate.Name));
+        image.Quotas.Any(static entry => entry.Key.Ip is null && Array.Exists(Rates, key => entry.Value.ContainsKey(key.Name)));
 
     public ClientQuotas Find(string user, string? clientId) => new(
         this, user, clientId, Find(QuotaKey.ProducerByteRate, user, clientId), Find(QuotaKey.ConsumerByteRate, user, clientId), Find(QuotaKey.RequestPercentage, user, clientId));
@@ -53,7 +55,7 @@ internal sealed class QuotaTable(ClusterImage image, QuotaMeters meters)
     /// <summary>What clients use of their quotas, of each quota those that have most.</summary>
     public IEnumerable<QuotaFigures> Used(int most, MonotonicTime now)
     {
-        foreach (var key in (QuotaKey[])[QuotaKey.ProducerByteRate, QuotaKey.ConsumerByteRate, QuotaKey.RequestPercentage])
+        foreach (var key in Rates)
         {
             foreach (var (user, clientId, rate) in meters.Largest(key, most, now))
             {

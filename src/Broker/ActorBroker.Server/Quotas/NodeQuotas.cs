@@ -18,6 +18,7 @@ public sealed class NodeQuotas
 
     private readonly Lock gate = new();
     private ImmutableDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> known = ClusterImage.Empty.Quotas;
+    private volatile ClusterImage limits = ClusterImage.Empty;
     private volatile QuotaTable? clients;
     private volatile AddressQuotas? addresses;
 
@@ -33,6 +34,10 @@ public sealed class NodeQuotas
     internal AddressQuotas? Addresses => addresses;
 
     internal QuotaMeters Meters { get; }
+
+    /// <summary>Returns one of the <see cref="QuotaKey.Limits"/> of a principal such as <c>User:alice</c>; null if it has none.</summary>
+    internal long? LimitOf(QuotaKey key, string principal) =>
+        limits is { Quotas.IsEmpty: false } image ? image.LimitOf(key, UserLimits.UserOf(principal)) : null;
 
     /// <summary>Shows what clients use of their quotas, where they have some.</summary>
     public void Declare(NodeMeters meters, TimeProvider time)
@@ -62,6 +67,7 @@ public sealed class NodeQuotas
             if (!ReferenceEquals(image.Quotas, known))
             {
                 known = image.Quotas;
+                limits = ClusterImage.Empty with { Quotas = known };
                 clients = QuotaTable.IsNeeded(image) ? new QuotaTable(image, Meters) : null;
                 addresses = AddressQuotas.Of(image);
             }

@@ -98,7 +98,8 @@ internal static class QuotaDecisions
                 continue;
             }
 
-            var problem = keys.FirstOrDefault(key => key.Name == name) is { } known ? known.ProblemOf(limit.Value) : $"Invalid configuration key {name}";
+            var problem = keys.FirstOrDefault(key => key.Name == name) is { } known ? known.ProblemOf(limit.Value)
+                : ProblemOfLimit(image, entity, name, limit.Value);
             if (problem is not null)
             {
                 return Invalid(problem);
@@ -113,6 +114,13 @@ internal static class QuotaDecisions
         events.AddRange(changes);
         return Verdict.Ok;
     }
+
+    private static string? ProblemOfLimit(ClusterImage image, QuotaEntity entity, string name, double limit) =>
+        QuotaKey.Limits.FirstOrDefault(key => key.Name == name) is not { } known ? $"Invalid configuration key {name}"
+        : entity is not { User: not null, ClientId: null } ? $"{name} can be set only for a user or the default user, without a client id."
+        : image.LevelOf(Feature.ServicesVersion) < 1
+            ? $"{name} needs services.version 1, because earlier releases do not enforce it. Raise the level with actorbroker features."
+        : known.ProblemOf(limit);
 
     private static Verdict Invalid(string message) => new(MetadataError.InvalidRequest, message);
 }

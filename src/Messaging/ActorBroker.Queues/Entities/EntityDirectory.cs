@@ -61,7 +61,7 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
         settings = settings with { Revision = Guid.NewGuid(), Secret = Guid.NewGuid(), CreatedMs = nowMs, UpdatedMs = nowMs };
         Check(settings, null, state);
         var wanted = new QueueDefinition(
-            name, Guid.NewGuid(), true, false, FieldTable.Empty, Topic: ResourceNames.OfQueue(name)) { Bus = settings };
+            name, Guid.NewGuid(), true, false, FieldTable.Empty, Topic: ResourceNames.OfQueue(name)) { Bus = settings, Creator = caller.Principal };
         var created = (await service.Topology.ChangeAsync(new(wanted)).ConfigureAwait(false)).Queues.GetValueOrDefault(name) ?? wanted;
         caller.AuditChange($"Topic:{created.Topic}", $"created for {settings.Description}");
         AuditAccess(created, null);

@@ -70,7 +70,7 @@ internal sealed record QueueDefinition(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SharesPrefetch { get; init; }
 
-    /// <summary>Gets the principal that has declared an exclusive queue.</summary>
+    /// <summary>Gets the principal that has created the queue, against whose limits it counts; null in release 0.5.0.</summary>
     public string? Creator { get; init; }
 
     /// <summary>Gets the message TTLs that policies have replaced, oldest first; null if there are none.</summary>
