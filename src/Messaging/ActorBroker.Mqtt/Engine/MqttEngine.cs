@@ -25,7 +25,7 @@ internal sealed class MqttEngine : ITailObserver
     private long sweptMs;
     private bool isStarted;
 
-    /// <param name="shareCount">The number of actors that host the sessions.</param>
+    /// <param name="shareCount">The number of actors that host the sessions that are not persistent.</param>
     public MqttEngine(EngineContext context, IMqttCluster cluster, IMessageLogs logs, IActorHost actors, int shareCount)
     {
         this.cluster = cluster;
@@ -36,7 +36,7 @@ internal sealed class MqttEngine : ITailObserver
         Retained = new(context);
         snapshots = new(context, cluster, store.Tail, Retained);
         Parts = new(context, Mailbox, store, Retained, new(context, cluster, store, Notify));
-        shares = [.. Enumerable.Range(0, shareCount).Select(_ => new ShareLink(Parts, actors, shareCount))];
+        shares = [.. Enumerable.Range(0, shareCount + 1).Select(index => new ShareLink(Parts, actors, shareCount + 1, index == 0))];
     }
 
     public SerialMailbox Mailbox { get; }
@@ -82,7 +82,9 @@ internal sealed class MqttEngine : ITailObserver
     }
 
     /// <summary>Chooses the share of a new connection. Any thread may call it.</summary>
-    public SessionShare NextShare() => shares[Interlocked.Increment(ref accepted) % shares.Length].Share;
+    /// <param name="isPersistent">Whether the session probably stores each delivery, which is cheaper in the engine's actor.</param>
+    public SessionShare NextShare(bool isPersistent) =>
+        shares[isPersistent ? 0 : 1 + (Interlocked.Increment(ref accepted) % (shares.Length - 1))].Share;
 
     /// <summary>Runs a function in every share, and returns the results.</summary>
     public async Task<List<T>> AskSharesAsync<T>(Func<SessionShare, T> ask)

@@ -12,6 +12,10 @@ internal sealed class ClientStream(ServiceConnection connection, WebSocket? sock
     /// <summary>TLS and WebSocket copy what they send.</summary>
     private const int SliceBytes = 32 << 10;
 
+    private const int PeekBytes = 128;
+
+    private ReadOnlyMemory<byte> peeked;
+
     public string Transport => (socket is null, connection.IsEncrypted) switch
     {
         (true, false) => "mqtt",
@@ -20,8 +24,26 @@ internal sealed class ClientStream(ServiceConnection connection, WebSocket? sock
         _ => "wss",
     };
 
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer) =>
-        socket is null ? base.ReadAsync(buffer) : ReadFrameAsync(socket, buffer);
+    /// <summary>Returns the client's first bytes, which the next read returns again.</summary>
+    public async Task<ReadOnlyMemory<byte>> PeekAsync()
+    {
+        var buffer = new byte[PeekBytes];
+        peeked = buffer.AsMemory(0, await ReadAsync(buffer).ConfigureAwait(false));
+        return peeked;
+    }
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer)
+    {
+        if (peeked.IsEmpty)
+        {
+            return socket is null ? base.ReadAsync(buffer) : ReadFrameAsync(socket, buffer);
+        }
+
+        var count = Math.Min(peeked.Length, buffer.Length);
+        peeked[..count].CopyTo(buffer);
+        peeked = count == peeked.Length ? default : peeked[count..];
+        return new(count);
+    }
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> bytes) =>
         bytes.Length > SliceBytes && (socket is not null || connection.IsEncrypted) ? WriteSlicesAsync(bytes)

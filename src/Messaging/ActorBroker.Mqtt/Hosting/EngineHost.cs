@@ -1,5 +1,6 @@
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Engine;
+using ActorBroker.Mqtt.Sessions;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Wire;
 using ActorBroker.Services.Runtime;
@@ -17,6 +18,8 @@ internal sealed class EngineHost : IAsyncDisposable
 
     /// <summary>How long a closed client has to read the last packets and close its side.</summary>
     private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(ClientConnection.ConnectTimeoutMs);
 
     private readonly CancellationTokenSource stopping = new();
     private readonly TaskCompletionSource failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -80,7 +83,14 @@ internal sealed class EngineHost : IAsyncDisposable
     {
         using (stream)
         {
-            var share = engine.NextShare();
+            var peeking = stream.PeekAsync().WaitAsync(ConnectTimeout, context.Time, connection.Closing);
+            await ((Task)peeking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!peeking.IsCompletedSuccessfully)
+            {
+                return;
+            }
+
+            var share = engine.NextShare(PacketDecoder.RequestsPersistence((await peeking.ConfigureAwait(false)).Span));
             var port = new ClientPort(connection, stream, share.Mailbox);
             share.Mailbox.Post(() => port.Start(share.Accept(port)));
             using (connection.Closing.UnsafeRegister(Abort, port))

@@ -68,7 +68,9 @@ internal sealed class NodeCluster(ServiceContext context, KafkaMessageLogs logs,
         var mailbox = findEngine().Mailbox;
         if (node == context.NodeId)
         {
-            return new LocalChannel(mailbox, findEngine().Accept(new LocalChannel(mailbox, receiver.Send)));
+            // A message to the actor for each request would cost more than the request.
+            var batches = context.Actors.Nest(mailbox, static () => { }, findEngine().Context.Fail);
+            return new LocalChannel(batches, findEngine().Accept(new LocalChannel(batches, receiver.Send)));
         }
 
         var channel = new RemoteChannel(context, mailbox);

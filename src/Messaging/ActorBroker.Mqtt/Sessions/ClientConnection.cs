@@ -10,7 +10,7 @@ internal sealed class ClientConnection
 {
     public const int TickMs = 500;
 
-    private const int ConnectTimeoutMs = 10_000;
+    public const int ConnectTimeoutMs = 10_000;
     private const int LargeOutputBytes = 2048;
 
     /// <summary>How long an eviction waits for the packets that have arrived, which may include DISCONNECT.</summary>

@@ -20,7 +20,10 @@ internal sealed class EngineClient(EngineParts engine, ShareLink link, SerialMai
     public bool IsFull => PendingBytes * shares >= MaxNodePendingBytes;
 
     /// <inheritdoc cref="CoordinatorClient.CallAsync"/>
-    public Task<ConnectionMessage> CallAsync(ConnectionMessage request) => engine.Mailbox.AskAsync(mailbox, () => link.CallAsync(request));
+    public Task<ConnectionMessage> CallAsync(ConnectionMessage request) =>
+        link.IsInEngine && request is UpdateSession { End: null, Subscriptions: null }
+            ? link.CallAsync(request)
+            : engine.Mailbox.AskAsync(mailbox, () => link.CallAsync(request));
 
     /// <summary>Ends a connection's claim after its unanswered request. The stored session stays as it is.</summary>
     public void Release(long connection, string clientId, ConnectionEnd end) =>

@@ -28,7 +28,7 @@ internal sealed class SessionShare
     {
         this.parts = parts;
         Context = parts.Context.CreateSibling(Restart);
-        Mailbox = actors.Spawn("mqtt sessions", EndTurn, Restart);
+        Mailbox = link.IsInEngine ? actors.Nest(parts.Mailbox, EndTurn, Restart) : actors.Spawn("mqtt sessions", EndTurn, Restart);
         Mailbox.ResumesAwaits = true;
         Engine = new(parts, link, Mailbox, shares);
         Reader = parts.Store.CreateReader(Context, () => Tail, Engine.LocateAsync);

@@ -23,11 +23,15 @@ internal sealed class ShareLink
     private Task lastStep = Task.CompletedTask;
 
     /// <param name="shares">The number of the node's shares.</param>
-    public ShareLink(EngineParts engine, IActorHost actors, int shares)
+    public ShareLink(EngineParts engine, IActorHost actors, int shares, bool isInEngine)
     {
+        IsInEngine = isInEngine;
         this.engine = engine;
         Share = new(engine, this, actors, shares);
     }
+
+    /// <summary>Gets whether the share runs in the engine's actor.</summary>
+    public bool IsInEngine { get; }
 
     /// <summary>Gets the share, which may be used only in its own mailbox.</summary>
     public SessionShare Share { get; }

@@ -16,6 +16,29 @@ internal static class PacketDecoder
     /// <summary>Returns whether a CONNECT packet, which may be incomplete, is of version 5.</summary>
     public static bool IsVersion5(ReadOnlySpan<byte> body) => body.StartsWith("\0\u0004MQTT\u0005"u8);
 
+    /// <summary>Returns whether the start of a CONNECT packet requests a persistent session; false if it does not show that.</summary>
+    public static bool RequestsPersistence(ReadOnlySpan<byte> start)
+    {
+        try
+        {
+            if (!FixedHeader.TryRead(start, isVersion5: false, out var header) || header.Type != PacketType.Connect)
+            {
+                return false;
+            }
+
+            var reader = new PacketReader(start[header.HeaderBytes..]);
+            reader.ReadBinary();
+            var level = reader.ReadByte() & ~BridgeFlag;
+            var isClean = (reader.ReadByte() & 2) != 0;
+            reader.ReadUInt16();
+            return level == 5 ? PacketProperties.Read(ref reader, PacketType.Connect).Find(PropertyId.SessionExpiry) > 0 : !isClean;
+        }
+        catch (MqttException)
+        {
+            return false;
+        }
+    }
+
     public static ConnectPacket ReadConnect(ReadOnlySpan<byte> body)
     {
         var reader = new PacketReader(body);

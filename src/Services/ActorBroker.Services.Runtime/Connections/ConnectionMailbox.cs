@@ -1,6 +1,6 @@
 namespace ActorBroker.Services.Runtime.Connections;
 
-/// <summary>Serializes the events of a connection that belongs to no actor, on the thread that has read its socket if possible.</summary>
+/// <summary>Serializes the events of connections that are not an actor, on the thread that has read its socket if possible.</summary>
 /// <param name="endTurn">Runs after the items that were waiting together, so that their effects are batched.</param>
 /// <param name="fail">Gets the exception of an item or of the turn's end.</param>
 internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) : SerialMailbox, IThreadPoolWorkItem
@@ -11,19 +11,31 @@ internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) 
     private bool isScheduled;
     private bool isWanted;
 
+    /// <summary>Gets the actor that runs each turn as one of its messages; null for the thread pool.</summary>
+    public SerialMailbox? Host { get; init; }
+
     public override void Post(Action? item = null)
     {
         if (Add(item))
         {
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            Schedule();
         }
     }
 
     public override void Dispatch(Action item)
     {
-        if (Add(item))
+        if (!Add(item))
+        {
+            return;
+        }
+
+        if (Host is null)
         {
             Execute();
+        }
+        else
+        {
+            Host.Dispatch(Execute);
         }
     }
 
@@ -52,7 +64,19 @@ internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) 
             }
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        Schedule();
+    }
+
+    private void Schedule()
+    {
+        if (Host is null)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+        else
+        {
+            Host.Post(Execute);
+        }
     }
 
     /// <returns>Whether the caller must start a turn.</returns>

@@ -62,6 +62,8 @@ internal sealed class SimulatedNode : IActorHost, IMqttCluster, ILogger
 
     public SerialMailbox Spawn(string name, Action endTurn, Action<Exception> fail) => new SimulatedMailbox(Time, this, endTurn, fail);
 
+    public SerialMailbox Nest(SerialMailbox host, Action endTurn, Action<Exception> fail) => Spawn("", endTurn, fail);
+
     public (int Node, int Epoch)? FindCoordinator() =>
         leaders.TryGetValue(cluster.Options.SessionTopic, out var leader) && leader.Node > 0 ? leader : null;
 

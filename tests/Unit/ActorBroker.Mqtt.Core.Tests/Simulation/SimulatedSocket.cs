@@ -27,7 +27,7 @@ internal sealed class SimulatedSocket : IClientPort, IClientIdentity
     public SimulatedSocket(SimulatedTime time, SimulatedNode node, Action<byte[]?> receive)
     {
         (this.time, this.node, this.receive, toNode, toClient) = (time, node, receive, new(time), new(time));
-        var share = node.Engine.NextShare();
+        var share = node.Engine.NextShare(isPersistent: time.Chance(0.5));
         mailbox = (SimulatedMailbox)share.Mailbox;
         earlierCrashes = mailbox.Crashes;
         mailbox.Post(() => connection = share.Accept(this));
