@@ -86,7 +86,7 @@ internal sealed class BurstMemory : IDisposable
     }
 
     /// <summary>Only glibc keeps much, and has a call for it.</summary>
-    private static unsafe void TrimNativeHeap()
+    internal static unsafe void TrimNativeHeap()
     {
         if (SystemLibrary.IsLinux && NativeLibrary.TryLoad("libc.so.6", out var library) && NativeLibrary.TryGetExport(library, "malloc_trim", out var trim))
         {

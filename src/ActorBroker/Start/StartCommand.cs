@@ -20,7 +20,7 @@ internal static class StartCommand
         try
         {
             sources = StartArguments.Parse(args);
-            loaded = OptionsLoader.Load(sources);
+            loaded = MemoryDefaults.Apply(OptionsLoader.Load(sources));
         }
         catch (OptionsException error)
         {
@@ -74,6 +74,7 @@ internal static class StartCommand
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var signals = new Signals(stop.Cancel);
         await using var services = new NodeServices(options, ServiceCatalog.Of(options), TimeProvider.System, log);
+        using var guard = new GarbageGuard(services.Memory);
         var environment = new NodeEnvironment
         {
             Loggers = log,

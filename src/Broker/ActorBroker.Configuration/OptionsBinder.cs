@@ -150,6 +150,11 @@ internal static class OptionsBinder
                 $"must not exceed groups.max-session-timeout ({options.Groups.MaxSessionTimeoutMs} ms).");
         }
 
+        if (options.Limits.MemoryBytes is > 0 and < MemoryDefaults.MinLimitBytes)
+        {
+            read.Add("limits.memory", "expected 0, or at least 128 MiB.");
+        }
+
         if (options.Limits.QueuedRequestMaxBytes < options.Limits.RequestMaxBytes)
         {
             read.Add("limits.queued-request-max-bytes", $"must be at least limits.request-max-bytes ({options.Limits.RequestMaxBytes} bytes).");

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Network;
@@ -25,6 +26,9 @@ public sealed record NodeEnvironment
 
     /// <summary>Gets the source of <see cref="Status.NodeReport.ServiceProblems"/>; null if the process hosts no services.</summary>
     internal Func<IReadOnlyList<string>>? ServiceProblems { get; init; }
+
+    /// <summary>Gets the budget that the node shares with its services; null if the process hosts none.</summary>
+    internal MemoryBudget? Memory { get; init; }
 
     /// <summary>Gets the source of the services' part of the actor tree; null if the process hosts no services.</summary>
     internal Func<string>? DescribeServiceActors { get; init; }

@@ -68,6 +68,7 @@ internal sealed class NodeIncarnation : IDisposable
             Files = environment.Files,
             HasSockets = environment.HasStatusSockets,
             ServiceProblems = environment.ServiceProblems,
+            Memory = environment.Memory,
         };
         var isMonitored = NodeMonitoring.IsWanted(options);
         meters = new NodeMeters { Owner = options, AreCollected = isMonitored, TracedShare = options.Otlp is { Endpoint: not null, TraceOneOf: > 0 and var one } ? 1.0 / one : 0 };
@@ -179,6 +180,7 @@ internal sealed class NodeIncarnation : IDisposable
             SchemaValidator = environment.SchemaValidator,
         };
         ProcessMetrics.Declare(meters, OpenFileLimit.OfProcess);
+        MemoryMetrics.Declare(meters, environment.Memory);
         _ = new ActorMetrics(meters, system, node);
         try
         {
@@ -323,7 +325,7 @@ internal sealed class NodeIncarnation : IDisposable
         await using var tiering = new NodeTiering(node, environment);
         CoordinatorMetrics.Declare(meters, node.Broker, node.Groups, node.Transactions.Coordinators);
         status.Explain(new GroupReporter(metadata.Cluster, node.Groups, environment.Clocks.Policy));
-        var quotas = new NodeQuotas(options.Quotas) { Time = environment.Clocks.Policy };
+        var quotas = new NodeQuotas(options.Quotas) { Time = environment.Clocks.Policy, Memory = environment.Memory };
         quotas.Follow(metadata.Cluster);
         quotas.Declare(meters, environment.Clocks.Policy);
         await using var access = NodeAccess.Of(node, environment);

@@ -22,6 +22,14 @@ internal readonly partial record struct DescriptorBudget(int Limit)
     /// <summary>Gets the ceiling for log files that stay open while they are idle.</summary>
     public int IdleFileCeiling => Limit - (2 * Headroom);
 
+    /// <summary>Gets the ceiling for further connections of a user that has <see cref="MinSocketsPerUser"/>.</summary>
+    public int UserCeiling => ClientCeiling - (Headroom / 2);
+
+    public int MinSocketsPerUser => Headroom / 8;
+
+    /// <summary>Gets the ceiling for connections to the ports of AMQP and MQTT, which leaves a reserve for Kafka's clients.</summary>
+    public int ServiceCeiling => ClientCeiling - (Headroom / 4);
+
     /// <summary>Gets the ceiling for connections of Kafka clients and of the console.</summary>
     public int ClientCeiling => Limit - Headroom;
 

@@ -35,7 +35,8 @@ internal sealed class LoadedHost : IAsyncDisposable
     {
         (this.owner, this.catalog) = (owner, catalog);
         var factories = catalog.Select(entry => (entry.Name, (Func<INodeService>)(() => (INodeService)entry.Create(owner.FindNode))));
-        services = new ServiceHost(new ServiceNode(owner.Options, owner.Catalog, owner.Time, owner.FindNode), factories, loggers)
+        var serviceNode = new ServiceNode(owner.Options, owner.Catalog, owner.Time, owner.FindNode) { Memory = owner.Memory };
+        services = new ServiceHost(serviceNode, factories, loggers)
         {
             Actors = actors,
             Transport = (service, node, call, cancellation) => Http.CallAsync(service, node, call, cancellation),

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
@@ -29,6 +30,7 @@ internal sealed class NodeServices : IAsyncDisposable
     {
         time = checksClock ? NodeClock.For(options, time) : time;
         (Options, Catalog, Time, this.loggers, logger) = (options, catalog, time, loggers, loggers.CreateLogger("ActorBroker.Console"));
+        Memory = MemoryBudget.Of(options, time);
         var isBroker = options.Node.Roles.HasFlag(NodeRoles.Broker);
         services = Array.FindAll(catalog, service => service.IsEnabled && (isBroker || options.Node.IsWorker));
         if (!isBroker)
@@ -61,6 +63,8 @@ internal sealed class NodeServices : IAsyncDisposable
 
     public BrokerOptions Options { get; }
 
+    public MemoryBudget Memory { get; }
+
     /// <summary>Gets all services, including those that this node does not run.</summary>
     public ServiceEntry[] Catalog { get; }
 
@@ -77,6 +81,7 @@ internal sealed class NodeServices : IAsyncDisposable
     public NodeEnvironment Attach(NodeEnvironment environment) => environment with
     {
         Clocks = environment.Clocks with { Policy = Time },
+        Memory = Memory,
         HasConsole = Options.Console.Enabled,
         WorkTopics = services.Where(static service => service.ActivationTopic is not null)
             .ToDictionary(static service => service.Name, static service => service.ActivationTopic!),
@@ -91,6 +96,7 @@ internal sealed class NodeServices : IAsyncDisposable
             .. host is { IsCompletedSuccessfully: true } loaded
                 ? loaded.Result.GetProblems()
                 : PortProblems.ConvertAll(static problem => problem.Text),
+            .. MemoryReport.Of(Memory).FindProblems(Options.Node.Id.Value),
             .. Options.Azure.LiveKeys?.Problem is { } problem ? [$"the keys are unchanged: {problem.TrimEnd('.')}"] : (string[])[],
         ],
     };

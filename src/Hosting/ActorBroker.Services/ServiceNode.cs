@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
@@ -19,6 +20,8 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
     public ListenerOptions ClientListener { get; } = ConsoleListener.Choose(options);
 
     public string ClusterId => find()?.ClusterId ?? "";
+
+    public required MemoryBudget Memory { get; init; }
 
     public TimeProvider Time => time;
 

@@ -144,9 +144,10 @@ internal sealed class AmqpService(Func<ClientEndpoint, SerialMailbox, bool, IPum
         {
             HasCertificate = connection.HasCertificate,
             AdmitAsync = connection.AdmitAsync,
+            Memory = connection.Memory,
             Identify = connection.Identify,
         };
-        var pump = new ConnectionPump(stream, mailbox => create(endpoint, mailbox));
+        var pump = new ConnectionPump(stream, connection.Memory, mailbox => create(endpoint, mailbox));
         (time, pumps[pump]) = (context.Time, true);
         CountConnections(+1);
         try

@@ -22,6 +22,8 @@ internal sealed class MqttService : IConnectionService, IPeerService, IInventory
     private EngineHost? host;
     private bool isDisposed;
 
+    public int ConnectionBytes => 10 << 10;
+
     public string? Problem { get; private set; }
 
     /// <summary>Gets the operations for the console, once the service has started.</summary>

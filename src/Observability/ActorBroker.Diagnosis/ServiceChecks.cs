@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Client;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Diagnosis;
@@ -41,6 +42,12 @@ internal static partial class ServiceChecks
     private static Finding Of(string problem, int[] nodes)
     {
         var logs = nodes is [var only] ? $"the log of node {only}" : $"the logs of nodes {string.Join(", ", nodes)}";
+        if (problem.StartsWith(MemoryReport.ProblemPrefix, StringComparison.Ordinal))
+        {
+            const string advice = "Check the largest holder's clients for leaks and stalled consumers, or give the node more memory";
+            return Finding.Warning(problem[MemoryReport.ProblemPrefix.Length..], advice) with { Reporters = nodes };
+        }
+
         if (QueueProblem().Match(problem) is { Success: true, Groups: [_, { Value: var text }] })
         {
             return Finding.Problem(text, $"Check the queue with actorbroker queues --describe, and see {logs}") with { Reporters = nodes };

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using Microsoft.AspNetCore.Http;
@@ -131,6 +132,9 @@ internal abstract class ServiceRequest(HttpContext http, HttpOptions limits)
         http.Response.ContentLength = json.Length;
         return http.Response.Body.WriteAsync(json).AsTask();
     }
+
+    /// <summary>Gets the caller's lease, which ends with the request.</summary>
+    public abstract MemoryLease Memory { get; }
 
     /// <summary>Counts the body's size so far against the limits, until the request ends.</summary>
     /// <exception cref="ServiceException">A limit is exceeded.</exception>

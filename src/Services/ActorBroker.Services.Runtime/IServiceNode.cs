@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
@@ -14,6 +15,9 @@ internal interface IServiceNode
     ListenerOptions ClientListener { get; }
 
     string ClusterId { get; }
+
+    /// <summary>Gets the budget from which everything that grows with clients or data must be leased.</summary>
+    MemoryBudget Memory => MemoryBudget.Unlimited;
 
     /// <summary>Gets the clock of the node's services, which a test can advance.</summary>
     TimeProvider Time { get; }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using ActorBroker.Model.Access;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
@@ -21,6 +22,9 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
     public BrokerOptions Options => node.Options;
 
     public int NodeId => node.Options.Node.Id.Value;
+
+    /// <inheritdoc cref="IServiceNode.Memory"/>
+    public MemoryBudget Memory => node.Memory;
 
     public string ClusterId => node.ClusterId;
 

@@ -21,20 +21,22 @@ internal sealed class DuckDbProcess : IAsyncDisposable
     /// <summary>Enough for the largest record as text.</summary>
     private const long MinRowBytes = 64 << 20;
 
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(25);
     private static readonly string[] KeptVariables = ["DOTNET_", "PATH", "LD_LIBRARY_PATH", "DYLD_", "SYSTEMROOT", "TZDIR"];
 
     private readonly Process process;
     private readonly SqlQueryContext context;
     private readonly string directory;
+    private readonly DuckDbMemory memory;
     private readonly CancellationTokenSource closing = new();
     private readonly Task watching;
     private readonly byte[] header = new byte[DuckDbMessage.HeaderBytes];
     private volatile Exception? reason;
     private int isDisposed;
 
-    private DuckDbProcess(Process process, string directory, SqlQueryContext context)
+    private DuckDbProcess(Process process, string directory, SqlQueryContext context, DuckDbMemory memory)
     {
+        this.memory = memory;
         (this.process, this.directory, this.context) = (process, directory, context);
         watching = Task.Run(WatchAsync);
     }
@@ -47,12 +49,14 @@ internal sealed class DuckDbProcess : IAsyncDisposable
         var (limits, command) = (context.Limits, CreateCommand());
         var directory = DuckDbSpillDirectory.Create(limits.SpillDirectory);
         DuckDbProcess? child = null;
+        DuckDbMemory? memory = null;
         try
         {
-            child = new(Process.Start(command)!, directory, context);
+            memory = await DuckDbMemory.LeaseAsync(context, cancellation);
+            child = new(Process.Start(command)!, directory, context, memory);
             await child.SendAsync(
                 DuckDbMessage.Of(
-                    DuckDbMessageKind.Start, limits.QueryMemory.Value, limits.SpillSize.Value, directory, limits.ValueSize.Value,
+                    DuckDbMessageKind.Start, memory.BufferBytes, limits.SpillSize.Value, directory, limits.ValueSize.Value,
                     limits.RegexTime.Value),
                 cancellation);
             return await child.ReceiveAsync(cancellation) is { Kind: DuckDbMessageKind.Error, Values: [string error] }
@@ -65,6 +69,7 @@ internal sealed class DuckDbProcess : IAsyncDisposable
         catch (Exception error)
         {
             await (child?.DisposeAsync() ?? default);
+            memory?.Dispose();
             DuckDbSpillDirectory.TryDelete(directory);
             if (error is Win32Exception)
             {
@@ -119,6 +124,7 @@ internal sealed class DuckDbProcess : IAsyncDisposable
             Kill();
             await process.WaitForExitAsync(CancellationToken.None);
             process.Dispose();
+            memory.Dispose();
             closing.Dispose();
             DuckDbSpillDirectory.TryDelete(directory);
         }
@@ -173,9 +179,10 @@ internal sealed class DuckDbProcess : IAsyncDisposable
                 var used = Math.Max(0, process.WorkingSet64 - BaseBytes);
                 Limits.QueryMemory.Check((used - BaseBytes) / 2, "The query's memory");
                 Limits.QueryTime.Check((long)context.Time.GetElapsedTime(started).TotalMilliseconds, "The query's time");
+                memory.Check(used);
                 var counted = Math.Min(used, Limits.QueryMemory.Value);
                 (var change, accounted) = (counted - accounted, counted);
-                context.OnResize?.Invoke(change);
+                (context.OnProcessResize ?? context.OnResize)?.Invoke(change);
             }
         }
         catch (SqlLimitException error)
@@ -188,6 +195,6 @@ internal sealed class DuckDbProcess : IAsyncDisposable
             // The statement or the process has ended.
         }
 
-        context.OnResize?.Invoke(-accounted);
+        (context.OnProcessResize ?? context.OnResize)?.Invoke(-accounted);
     }
 }

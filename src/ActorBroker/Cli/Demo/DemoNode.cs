@@ -42,7 +42,7 @@ internal sealed class DemoNode : IAsyncDisposable
                 $"connect.allowed-paths=[\"{JsonEncodedText.Encode(directory.Add("files"))}\"]",
             ],
         };
-        var loaded = OptionsLoader.Load(sources);
+        var loaded = MemoryDefaults.Apply(OptionsLoader.Load(sources));
         logPath = Path.Combine(directory.FullName, "node.log");
         logFile = new StreamWriter(logPath);
         log = new ConsoleLog(logFile, loaded.Options.LogLevel, LogFormat.Plain);

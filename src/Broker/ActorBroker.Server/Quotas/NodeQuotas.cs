@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Figures;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
@@ -35,9 +36,14 @@ public sealed class NodeQuotas
 
     internal QuotaMeters Meters { get; }
 
+    /// <summary>Gets the budget that enforces the memory quotas; null if the node has none.</summary>
+    internal MemoryBudget? Memory { get; init; }
+
     /// <summary>Returns one of the <see cref="QuotaKey.Limits"/> of a principal such as <c>User:alice</c>; null if it has none.</summary>
     internal long? LimitOf(QuotaKey key, string principal) =>
         limits is { Quotas.IsEmpty: false } image ? image.LimitOf(key, UserLimits.UserOf(principal)) : null;
+
+    private long? MemoryLimitOf(string principal) => LimitOf(QuotaKey.MaxMemoryBytes, principal);
 
     /// <summary>Shows what clients use of their quotas, where they have some.</summary>
     public void Declare(NodeMeters meters, TimeProvider time)
@@ -68,6 +74,7 @@ public sealed class NodeQuotas
             {
                 known = image.Quotas;
                 limits = ClusterImage.Empty with { Quotas = known };
+                Memory?.Quotas = MemoryLimitOf;
                 clients = QuotaTable.IsNeeded(image) ? new QuotaTable(image, Meters) : null;
                 addresses = AddressQuotas.Of(image);
             }

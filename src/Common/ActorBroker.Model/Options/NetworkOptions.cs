@@ -84,6 +84,16 @@ public sealed record NetworkOptions
 /// </summary>
 public sealed record LimitOptions
 {
+    /// <summary>
+    /// The memory that the node and its child processes may use; 0 for the limit of the container or machine. A small node lowers the
+    /// defaults of the other memory settings (docs/operations/resource-limits.md). Set it if the node shares its machine.
+    /// </summary>
+    [NodeSetting("memory", Max = 1L << 50)]
+    public long MemoryBytes { get; init; }
+
+    /// <summary>Gets a bit for each <see cref="Budgets.MemoryUse"/> whose explicit setting exceeds its derived default.</summary>
+    internal int ExemptMemoryUses { get; init; }
+
     /// <summary>Maximum request size. A connection that declares a larger request is closed.</summary>
     [NodeSetting("request-max-bytes", Min = 1, Kafka = "socket.request.max.bytes")]
     public int RequestMaxBytes { get; init; } = 100 * 1024 * 1024;

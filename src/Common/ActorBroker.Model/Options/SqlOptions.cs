@@ -153,6 +153,9 @@ internal sealed record SqlOptions
     [NodeSetting("standard-rules")]
     public bool UsesStandardRules { get; init; } = true;
 
+    /// <summary>Gets the size of the records that a query may fetch ahead, which a small node lowers.</summary>
+    public long ReadAheadBytes { get; init; } = 64 << 20;
+
     public string CommandTopic => $"_confluent-ksql-{ServiceId}_command_topic";
 
     public string ProcessingLogTopic => $"{ServiceId}ksql_processing_log";

@@ -27,6 +27,7 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
     private long returnedBytes;
     private object? policies;
     private long timeoutMs;
+    private bool isGrantDue;
 
     public QueueReceiver Receiver => receiver;
 
@@ -57,7 +58,7 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
     public long CheckedMs { get; set; }
 
     /// <summary>Gets whether enough deliveries have been sent to be worth a grant.</summary>
-    public bool HasBytesToGrant => returnedBytes >= windowBytes / 4;
+    public bool HasBytesToGrant => returnedBytes >= (isGrantDue ? 1 : windowBytes / 4);
 
     /// <summary>Gets the time after which an unacknowledged delivery closes the channel; 0 for no limit.</summary>
     public long TimeoutMs
@@ -81,6 +82,9 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
     public void StartGranting() => (IsGranting, returnedBytes) = (true, windowBytes);
 
     public void OnReceived(int count) => (credit, Unsettled) = (credit - count, Unsettled + (IsAutoAck ? 0 : count));
+
+    /// <summary>Has the next grant return even a few bytes, because the queue counts them as memory until then.</summary>
+    public void Tick() => isGrantDue = returnedBytes > 0;
 
     public void OnSent(long bytes)
     {
@@ -123,6 +127,7 @@ internal sealed class ChannelConsumer(AmqpChannel channel, QueueReceiver receive
         var messages = wanted == Unlimited && credit > Unlimited / 2 ? 0 : wanted - credit;
         var bytes = !isThrottled && (messages > 0 || HasBytesToGrant) ? returnedBytes : 0;
         (credit, returnedBytes) = (credit + messages, returnedBytes - bytes);
+        isGrantDue = false;
         if (settled.Count > 0)
         {
             receiver.Settle(settled, settlement, messages, bytes);

@@ -247,9 +247,10 @@ internal sealed partial class ChannelConsumers
         foreach (var consumer in consumers.Values.ToList())
         {
             CheckPermission(consumer, nowMs, IdleCheckMs);
+            consumer.Tick();
             if (consumer.HasBytesToGrant)
             {
-                Schedule(consumer); // The fetch quota has delayed the grant.
+                Schedule(consumer);
             }
         }
 

@@ -90,6 +90,7 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
 
         var receiver = await services.Session.OpenReceiverAsync(name);
         CheckNewConsumer(method, receiver.Queue);
+        services.Owner.ReserveObject();
         var traits = new ConsumerTraits(method.IsAutoAck, method.IsExclusive, ConsumerArguments.PriorityOf(method.Arguments))
         {
             Start = ConsumerArguments.StartOf(method.Arguments, services.NowMs),

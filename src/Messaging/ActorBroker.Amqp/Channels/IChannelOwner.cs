@@ -29,6 +29,10 @@ internal interface IChannelOwner
     /// <summary>Closes the connection because of an error, which may be an unexpected one.</summary>
     void Fail(Exception error);
 
+    /// <summary>Leases the memory of a new channel or consumer.</summary>
+    /// <exception cref="AmqpException">The user holds too much memory.</exception>
+    void ReserveObject();
+
     /// <summary>Frees the number of a channel that has closed.</summary>
     void Remove(AmqpChannel channel);
 }

@@ -18,6 +18,9 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, SerialMail
     /// <summary>How long the limit of unconfirmed messages must be reached before the client is notified.</summary>
     private const int BlockedAfterMs = 1000;
 
+    /// <summary>The memory of an idle channel or consumer.</summary>
+    private const int ObjectBytes = 3 << 10;
+
     private readonly AmqpOptions options = endpoint.Context.Options.Amqp;
     private readonly Dictionary<ushort, AmqpChannel> channels = [];
     private readonly long connectedMs = endpoint.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -46,7 +49,11 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, SerialMail
 
     public bool HasUnsentOutput => sentBytes < Output.Position;
 
-    private bool IsFull => services?.PendingBytes >= options.MaxUnconfirmedBytes;
+    public (long Storing, long Partial) InputBytes => services is null ? default : (services.PendingBytes, services.BufferedBytes);
+
+    public bool AwaitsMemory { get; set; }
+
+    private bool IsFull => AwaitsMemory || services?.PendingBytes >= options.MaxUnconfirmedBytes;
 
     private bool IsOutputFull =>
         !Output.IsMuted && Output.Position - sentBytes - (services?.UnsentDeliveryBytes ?? 0) >= MaxUnsentResponseBytes;
@@ -90,6 +97,8 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, SerialMail
     public void EndTurn()
     {
         services?.EndTurn();
+        endpoint.Memory.Objects.Set((long)(channels.Count + (services?.ConsumerCount ?? 0)) * ObjectBytes);
+        endpoint.Memory.Output.Set(IsOutputFull ? Output.Position - sentBytes - (services?.UnsentDeliveryBytes ?? 0) : 0);
         if (fullMs > 0 && !IsFull)
         {
             if (IsBlocked && HasCapability("connection.blocked"))
@@ -130,6 +139,14 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, SerialMail
 
     public Task WaitForOutputAsync() =>
         IsOutputFull ? (outputDrained ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task : Task.CompletedTask;
+
+    public void ReserveObject()
+    {
+        if (!endpoint.Memory.Objects.TryAdd(ObjectBytes))
+        {
+            throw new AmqpException(ReplyCode.ResourceError, endpoint.Memory.Objects.Holder.Deny());
+        }
+    }
 
     public void Remove(AmqpChannel channel)
     {
@@ -220,6 +237,7 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, SerialMail
             throw new AmqpException(ReplyCode.ChannelError, "second 'channel.open' seen");
         }
 
+        ReserveObject();
         lastChannel = channels[number] = new(services, number);
         Output.Method(number, MethodId.ChannelOpenOk).LongString("").End();
     }
@@ -237,8 +255,10 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, SerialMail
             AmqpTrace.Blocked(logger, Name);
             if (HasCapability("connection.blocked"))
             {
-                Output.Method(0, MethodId.ConnectionBlocked)
-                    .ShortString("unconfirmed messages have reached amqp.max-unconfirmed-size").End();
+                var reason = AwaitsMemory
+                    ? endpoint.Memory.Input.Holder.Deny()
+                    : "unconfirmed messages have reached amqp.max-unconfirmed-size";
+                Output.Method(0, MethodId.ConnectionBlocked).ShortString(reason).End();
             }
         }
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Services.Runtime.Access;
+using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Amqp.Connections;
 
@@ -23,6 +24,8 @@ internal sealed record ClientEndpoint(
 
     /// <summary>Gets the action that names the protocol and the client for the audit log.</summary>
     public Action<string, string?>? Identify { get; init; }
+
+    public ConnectionMemory Memory { get; init; } = ConnectionMemory.CreateUnlimited();
 
     public static IPEndPoint Unmap(IPEndPoint end) => end.Address.IsIPv4MappedToIPv6 ? new(end.Address.MapToIPv4(), end.Port) : end;
 }

@@ -43,7 +43,8 @@ internal sealed partial class Amqp10Connection : IPumpedConnection, IMessagingCl
     {
         (this.endpoint, this.mailbox, options) = (endpoint, mailbox, endpoint.Context.Options.Amqp);
         (access, errors) = (new(endpoint, this), new(endpoint.Name, endpoint.Context.Loggers.CreateLogger(AzureTrace.Category), frames));
-        (host, phase, connectedMs) = (new(endpoint.Context, mailbox, frames, access, errors), usesSasl ? Phase.Sasl : Phase.Open, NowMs);
+        host = new(endpoint.Context, mailbox, frames, access, errors) { Memory = endpoint.Memory };
+        (phase, connectedMs) = (usesSasl ? Phase.Sasl : Phase.Open, NowMs);
     }
 
     public string Name => endpoint.Name;
@@ -54,7 +55,11 @@ internal sealed partial class Amqp10Connection : IPumpedConnection, IMessagingCl
 
     public bool WantsInput => !IsBusy && (isEnding || (!IsFull && !IsThrottled && host.UnsentBytes < MaxUnsentBytes));
 
-    private bool IsFull => host.PendingBytes >= (access.IsTrusted ? options.MaxUnconfirmedBytes : MaxUntrustedUnsentBytes);
+    public (long Storing, long Partial) InputBytes => (host.PendingBytes, 2 * host.PartialBytes); // Those buffers double as they grow.
+
+    public bool AwaitsMemory { get; set; }
+
+    private bool IsFull => AwaitsMemory || host.PendingBytes >= (access.IsTrusted ? options.MaxUnconfirmedBytes : MaxUntrustedUnsentBytes);
 
     private long MaxUnsentBytes =>
         access.IsTrusted ? MaxUnsentResponseBytes + (long)endpoint.Context.Options.Queues.MaxMessageBytes : MaxUntrustedUnsentBytes;
@@ -93,6 +98,7 @@ internal sealed partial class Amqp10Connection : IPumpedConnection, IMessagingCl
     public void EndTurn()
     {
         host.EndTurn();
+        endpoint.Memory.Objects.Set(((long)(channels.InUse + host.Links) * LinkHost.ObjectBytes) + host.BufferBytes);
         IsThrottled = false;
         for (var (index, nowMs) = (0, NowMs); index < access.Users.Count; index++)
         {
@@ -231,6 +237,8 @@ internal sealed partial class Amqp10Connection : IPumpedConnection, IMessagingCl
                 ? new ConditionException(Conditions.FramingError, $"Channel {channel} exceeds the channel-max of {options.MaxChannels}.")
                 : new(Conditions.IllegalState, $"Channel {channel} already has a session, or responds to one that was not begun.");
         }
+
+        host.Reserve(LinkHost.ObjectBytes);
 
         // The sessions that are ending still have their numbers.
         var max = access.IsTrusted ? Math.Min(2 * options.MaxChannels, client!.ChannelMax) + 1 : LinkHost.MaxUntrusted;

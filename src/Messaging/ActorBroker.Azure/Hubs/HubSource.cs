@@ -5,6 +5,7 @@ using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Queues.Hubs;
 using ActorBroker.Queues.Messages;
+using ActorBroker.Services.Runtime.Logs;
 using ActorBroker.Services.Runtime.State;
 using Amqp.Framing;
 using Amqp.Types;
@@ -49,6 +50,8 @@ internal sealed class HubSource : LinkSource, IAsyncDisposable
         reportsLastEvent = partition is not null && link.Request.DesiredCapabilities?.Contains(new Symbol(LastEventCapability)) == true;
         (reader, stopping) = (new(hub, partition, selector, bookmark), CancellationTokenSource.CreateLinkedTokenSource(link.Closing));
     }
+
+    public override int BufferBytes => LogReader.BufferBytes;
 
     public override bool HasBacklog => backlog.Count > 0;
 

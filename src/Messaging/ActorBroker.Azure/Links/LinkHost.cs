@@ -4,6 +4,7 @@ using ActorBroker.Azure.Nodes;
 using ActorBroker.Azure.Routing;
 using ActorBroker.Azure.Wire;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Azure.Links;
 
@@ -14,6 +15,9 @@ internal sealed class LinkHost(
     /// <summary>The number of sessions, and of links, that a connection can have before it has presented credentials.</summary>
     public const int MaxUntrusted = 16;
 
+    /// <summary>The memory of an idle session or link.</summary>
+    public const int ObjectBytes = 5 << 10;
+
     /// <summary>The size of the unsent output at which links hold back their deliveries.</summary>
     private const int MaxUnsentBytes = 1 << 20;
 
@@ -23,6 +27,11 @@ internal sealed class LinkHost(
     private readonly HashSet<SessionLink> isBlocked = [];
 
     public SerialMailbox Mailbox => mailbox;
+
+    public required ConnectionMemory Memory { get; init; }
+
+    /// <summary>Gets or sets the size of the buffers into which links read ahead.</summary>
+    public long BufferBytes { get; set; }
 
     public FrameWriter Frames => frames;
 
@@ -56,6 +65,15 @@ internal sealed class LinkHost(
     {
         completed.Enqueue(delivery);
         mailbox.Post();
+    }
+
+    /// <exception cref="ConditionException">The user holds too much memory.</exception>
+    public void Reserve(long bytes)
+    {
+        if (!Memory.Objects.TryAdd(bytes))
+        {
+            throw ConditionException.OverLimit($"The request is refused: {Memory.Objects.Holder.Deny()}.");
+        }
     }
 
     public void Wake(SessionLink link) => awake.Enqueue(link);

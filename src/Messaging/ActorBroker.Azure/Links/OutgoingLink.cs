@@ -57,6 +57,8 @@ internal sealed class OutgoingLink(LinkSession session, Attach request, uint han
     protected override async Task OpenAsync(Attach response)
     {
         source = await Host.Resolver.OpenSourceAsync(this, Session.Channel);
+        Host.BufferBytes += source.Node.BufferBytes;
+        Host.Reserve(source.Node.BufferBytes);
         var described = CopyOf((Source)Request.Source);
         (response.Source, response.Target) = (described, CopyOf(Request.Target as Target));
         response.SndSettleMode = source.Node.IsPreSettled ? SenderSettleMode.Settled : response.SndSettleMode;
@@ -104,6 +106,7 @@ internal sealed class OutgoingLink(LinkSession session, Attach request, uint han
 
     protected override async Task CloseAsync()
     {
+        Host.BufferBytes -= Source?.BufferBytes ?? 0;
         await (Source?.CloseAsync() ?? Task.CompletedTask);
         Session.Unsettled.Forget(this);
     }

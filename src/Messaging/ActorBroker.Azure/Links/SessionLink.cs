@@ -152,6 +152,7 @@ internal abstract class SessionLink(LinkSession session, Attach request, uint ha
         try
         {
             var response = CreateResponse();
+            Host.Reserve(LinkHost.ObjectBytes);
             await (Host.Links <= Host.MaxLinks
                 ? OpenAsync(response)
                 : throw ConditionException.OverLimit($"The connection can have at most {Host.MaxLinks} links (amqp.max-consumers)."));

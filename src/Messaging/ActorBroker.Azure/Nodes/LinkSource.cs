@@ -56,6 +56,9 @@ internal interface IOutgoingDelivery
 /// <summary>The node of a link on which the client receives.</summary>
 internal abstract class LinkSource : LinkNode
 {
+    /// <summary>Gets the size of the buffer into which the source reads ahead.</summary>
+    public virtual int BufferBytes => 0;
+
     /// <summary>Gets whether deliveries are sent settled, whatever the client has asked for.</summary>
     public virtual bool IsPreSettled => true;
 

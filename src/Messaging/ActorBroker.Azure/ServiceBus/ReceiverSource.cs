@@ -79,6 +79,13 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
     public override void Check()
     {
         entity.Demand(AclOperation.Read);
+        if (owedBytes > 0)
+        {
+            // The queue counts these bytes as memory until it gets them back.
+            Receiver.Grant(0, owedBytes);
+            owedBytes = 0;
+        }
+
         if (HasBacklog)
         {
             // The quota may have ended its pause.

@@ -1,3 +1,4 @@
+using ActorBroker.Model.Budgets;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.State;
@@ -13,6 +14,8 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
     private readonly SortedSet<(long DueMs, string ClientId)> timers = new(Comparer<(long DueMs, string ClientId)>.Create(
         static (left, right) =>
             left.DueMs != right.DueMs ? left.DueMs.CompareTo(right.DueMs) : string.CompareOrdinal(left.ClientId, right.ClientId)));
+
+    public UserLeases Memory { get; } = new(parts.Context.Memory, MemoryUse.Sessions);
 
     public int Count => sessions.Count;
 
@@ -206,6 +209,9 @@ internal sealed class ClusterSessions(CoordinatorParts parts, SubscriptionIndex 
         }
 
         timers.Remove((session.DueMs ?? 0, session.ClientId));
+        Memory.Add(session.Stored.Terms.Principal, -session.MemoryBytes);
+        session.MemoryBytes = session.IsEnded ? 0 : SessionMemory.Of(session.ClientId, stored.Terms, stored.Subscriptions);
+        Memory.Add(stored.Terms.Principal, session.MemoryBytes);
         (session.Stored, session.DueMs) = (stored, null);
         var willMs = stored.Terms.Will is null ? long.MaxValue : stored.DisconnectedMs + (1000L * stored.Terms.WillDelaySeconds);
         if (stored.Holder is var (node, run, _))

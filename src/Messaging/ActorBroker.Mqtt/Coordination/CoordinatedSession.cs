@@ -51,6 +51,9 @@ internal sealed class CoordinatedSession(CoordinatorParts parts, string clientId
     /// <summary>Gets the shared messages that the holder has not taken.</summary>
     public List<SharedAssignment> Assigned { get; } = [];
 
+    /// <summary>Gets or sets what the session counts for in the memory budget.</summary>
+    public long MemoryBytes { get; set; }
+
     public long Assignments { get; set; }
 
     /// <summary>Gets or sets the number of shared messages in flight.</summary>

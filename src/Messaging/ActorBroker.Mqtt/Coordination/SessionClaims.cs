@@ -188,6 +188,8 @@ internal sealed class SessionClaims(CoordinatorParts parts, ClusterSessions sess
         {
             null when sessions.Count >= parts.Context.Options.MaxSessions =>
                 (ReasonCode.QuotaExceeded, "the cluster is at mqtt.max-sessions"),
+            null when sessions.Memory.FindShortage(claim.Terms.Principal, SessionMemory.Of(claim.ClientId, claim.Terms, null)) is { } why =>
+                (ReasonCode.QuotaExceeded, why),
             { Terms.Principal: not SessionTerms.Anonymous and var owner } when owner != claim.Terms.Principal =>
                 (ReasonCode.NotAuthorized, "the client id belongs to another user's session"),
             not null when claim.AgeMs >= OutdatedMs && connectedMs < stored.ConnectedMs - OutdatedMs =>

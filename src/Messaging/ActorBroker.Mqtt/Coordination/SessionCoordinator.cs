@@ -77,6 +77,7 @@ internal sealed class SessionCoordinator
         finally
         {
             Writer.Stop();
+            Sessions.Memory.Release();
             parts.Links.Open.ToList().ForEach(static link => link.Close());
         }
     }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
 using Microsoft.Extensions.Logging;
 
@@ -33,6 +34,8 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
 
     public ILogger Logger => logger;
 
+    public MemoryBudget Memory { get; init; } = MemoryBudget.Unlimited;
+
     public MqttCounters Counters { get; } = new();
 
     /// <summary>Gets the source of the feature services.version. It must be thread-safe.</summary>
@@ -58,7 +61,7 @@ internal sealed class EngineContext(MqttOptions options, int nodeId, long run, T
 
     /// <summary>Creates the context of another actor in the same run, with separate timers and counters.</summary>
     public EngineContext CreateSibling(Action<Exception> onFailure) =>
-        new(options, nodeId, RunId, time, logger, onFailure) { lastToken = lastToken, ServicesVersion = ServicesVersion };
+        new(options, nodeId, RunId, time, logger, onFailure) { lastToken = lastToken, ServicesVersion = ServicesVersion, Memory = Memory };
 
     public void Fail(Exception error) => fail(error);
 

@@ -41,7 +41,7 @@ internal sealed class ClientPort : IClientPort, ISharingOutput, IConnectionProto
         this.accepted = accepted;
         this.stream = stream;
         this.mailbox = mailbox;
-        loop = new(stream, mailbox, this, IdleBytes, BusyBytes);
+        loop = new(stream, mailbox, this, IdleBytes, BusyBytes) { Gate = new(() => Memory.Input, () => mailbox.Post(Resume)) };
     }
 
     public string Address => $"{accepted.RemoteEndPoint}";
@@ -49,6 +49,12 @@ internal sealed class ClientPort : IClientPort, ISharingOutput, IConnectionProto
     public string Transport => stream.Transport;
 
     public int UnsentBytes => outputLength + shared.Bytes.Length + sendingLength;
+
+    public ConnectionMemory Memory => accepted.Memory;
+
+    public (long Storing, long Partial) InputBytes => (connection.Session?.Inbox.MemoryBytes ?? 0, 0);
+
+    public bool AwaitsMemory { get; set; }
 
     public bool IsBusy => !IsClosed && connection.IsPaused;
 

@@ -39,7 +39,11 @@ internal sealed class EngineHost : IAsyncDisposable
         var logger = context.Loggers.CreateLogger(MqttTrace.Category);
         var run = Random.Shared.NextInt64(1, 1L << 62);
         engine = new(
-            new(context.Options.Mqtt, context.NodeId, run, context.Time, logger, Fail) { ServicesVersion = () => context.ServicesVersion },
+            new(context.Options.Mqtt, context.NodeId, run, context.Time, logger, Fail)
+            {
+                ServicesVersion = () => context.ServicesVersion,
+                Memory = context.Memory,
+            },
             Cluster, logs, context.Actors, Math.Min(Environment.ProcessorCount, MaxShares));
         mailbox = engine.Mailbox;
         var (interval, tick) = (TimeSpan.FromMilliseconds(EngineContext.TickMs), (Action)engine.Tick);
@@ -112,6 +116,8 @@ internal sealed class EngineHost : IAsyncDisposable
         await stopping.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await logs.DisposeAsync().ConfigureAwait(false);
         stopping.Dispose();
+        engine.Retained.Memory.Dispose();
+        mailbox.Post(() => engine.Coordinator?.Sessions.Memory.Release());
         mailbox.Stop();
         foreach (var share in engine.Shares)
         {

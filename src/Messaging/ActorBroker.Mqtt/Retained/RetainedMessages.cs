@@ -1,3 +1,4 @@
+using ActorBroker.Model.Budgets;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Messages;
@@ -13,9 +14,14 @@ internal sealed class RetainedMessages(EngineContext context)
     /// <summary>The key of the snapshot's offsets. It is not a valid topic name.</summary>
     public const string MarksKey = "#offsets";
 
+    /// <summary>The objects of a message and of its topic.</summary>
+    private const int EntryBytes = 600;
+
     private readonly Lock gate = new();
     private readonly TopicTree<MqttMessage> byTopic = new();
     private readonly Dictionary<StreamOffset, MqttMessage> byPosition = [];
+
+    public MemoryLease Memory { get; } = context.Memory.Lease(null, MemoryUse.Retained);
 
     public int Count { get; private set; }
 
@@ -78,10 +84,17 @@ internal sealed class RetainedMessages(EngineContext context)
             : null;
     }
 
+    /// <summary>Returns why the node's memory does not allow a client's retained message; null if it does.</summary>
+    public string? FindShortage(MqttMessage message) =>
+        GrowthOf(message) is > 0 and var growth && (growth > Memory.Holder.Room || Exceeds(growth, context.Memory.SharedBytes / 4))
+            ? Memory.Holder.Deny()
+            : null;
+
     /// <summary>Applies a record with the retain flag. One that does not fit still removes its predecessor, which is outdated.</summary>
     public void Apply(MqttMessage message)
     {
-        var isKept = !message.Payload.IsEmpty && FindLimit(message) is null;
+        // Clients are refused much earlier, so the last limit concerns Kafka's producers.
+        var isKept = !message.Payload.IsEmpty && FindLimit(message) is null && !Exceeds(GrowthOf(message), context.Memory.SharedBytes);
         context.Counters.Drop(MessageDrop.RetainedFull, isKept || message.Payload.IsEmpty ? 0 : 1);
         Replace(message.Topic, isKept ? message.Detach() : null);
     }
@@ -93,6 +106,12 @@ internal sealed class RetainedMessages(EngineContext context)
     }
 
     private static int CostOf(MqttMessage? message) => message is null ? 0 : message.Size + TopicFilters.DepthCostOf(message.Topic);
+
+    private int GrowthOf(MqttMessage message) =>
+        message.Payload.IsEmpty ? 0 : CostOf(message) + (Find(message.Topic) is { } previous ? -CostOf(previous) : EntryBytes);
+
+    private bool Exceeds(int growth, long limit) =>
+        growth > 0 && !context.Memory.IsExempt(MemoryUse.Retained) && Memory.Bytes + growth > limit;
 
     private void Replace(string topic, MqttMessage? message)
     {
@@ -113,6 +132,7 @@ internal sealed class RetainedMessages(EngineContext context)
             (Count, Bytes) = (Count + 1, Bytes + CostOf(message));
         }
 
+        Memory.Set(Bytes + ((long)Count * EntryBytes));
         Changed?.Add(topic);
     }
 }

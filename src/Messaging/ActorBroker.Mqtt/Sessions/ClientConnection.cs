@@ -1,6 +1,7 @@
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Wire;
+using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Mqtt.Sessions;
 
@@ -63,6 +64,8 @@ internal sealed class ClientConnection
     public bool IsBridge { get; private set; }
 
     public string Transport => port.Transport;
+
+    public ConnectionMemory Memory => port.Memory;
 
     public int UnsentBytes => port.UnsentBytes;
 
@@ -131,7 +134,12 @@ internal sealed class ClientConnection
 
     public void Tick()
     {
-        var silentMs = Context.UptimeMs - (heardMs = IsBlocked ? Context.UptimeMs : heardMs);
+        if (port.AwaitsMemory)
+        {
+            port.Resume();
+        }
+
+        var silentMs = Context.UptimeMs - (heardMs = IsBlocked || port.AwaitsMemory ? Context.UptimeMs : heardMs);
         if (!hasConnect && silentMs > ConnectTimeoutMs)
         {
             OnInputEnded();
@@ -147,7 +155,7 @@ internal sealed class ClientConnection
         }
 
         Session?.Journal.Advance(includesLazy: true);
-        if (eviction is not null || isPaused)
+        if (eviction is not null || isPaused || Memory.Output.IsWaiting)
         {
             Wake();
         }
@@ -240,6 +248,7 @@ internal sealed class ClientConnection
             port.Resume();
         }
 
+        Session?.Window.CountMemory();
         Session?.Journal.Advance(includesLazy: false);
         var (packets, bytes) = Writer.TakeWritten();
         Context.Counters.PacketsSent += packets;

@@ -49,6 +49,41 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
     public bool HasRoom(int qos) =>
         (qos == 0 || inFlight.Count < size) && unsent.Count < MaxUnsent && unsentBytes < MaxUnsentBytes && MayWrite();
 
+    /// <summary>Leases a large payload, which the connection holds until its client has read it.</summary>
+    public bool TryLease(MqttMessage message)
+    {
+        if (message.Size < MaxOutputBytes)
+        {
+            return true;
+        }
+
+        var lease = session.Connection.Memory.Output;
+        if (message.Size <= lease.Holder.Room || (lease.Bytes == 0 && lease.TryOverdraw()))
+        {
+            lease.Add(message.Size);
+            return true;
+        }
+
+        lease.Await(() => session.Services.Mailbox.Post(session.Wake));
+        return false;
+    }
+
+    /// <summary>Returns the lease of the payloads that are sent.</summary>
+    public void CountMemory()
+    {
+        if (session.Connection.Memory.Output is not { Bytes: > 0 } lease)
+        {
+            return;
+        }
+
+        lease.Set(Math.Min(lease.Bytes, unsentBytes + session.Connection.UnsentBytes));
+        AwaitsRoom |= session.Connection.UnsentBytes > 0;
+        if (lease.Bytes == 0)
+        {
+            lease.EndOverdraft();
+        }
+    }
+
     /// <param name="group">The shared subscription that has assigned the message; null for the session's own.</param>
     public void Add(MqttMessage message, byte qos, bool retain, int[]? ids, string? group = null)
     {

@@ -1,12 +1,18 @@
 using System.Buffers;
 using ActorBroker.Mqtt.Wire;
 using ActorBroker.Services.Runtime.Connections;
+using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Mqtt.Sessions;
 
 /// <summary>A client's transport, as its connection sees it. No method calls back before it returns.</summary>
 internal interface IClientPort : IBufferWriter<byte>
 {
+    ConnectionMemory Memory { get; }
+
+    /// <summary>Gets whether the input waits for the memory budget.</summary>
+    bool AwaitsMemory => false;
+
     /// <summary>Gets the client's address and port.</summary>
     string Address { get; }
 

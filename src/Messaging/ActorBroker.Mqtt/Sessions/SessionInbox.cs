@@ -16,6 +16,7 @@ namespace ActorBroker.Mqtt.Sessions;
 internal sealed class SessionInbox(ClientSession session)
 {
     private const int MaxPendingBytes = 4 << 20;
+    private const int WriteBytes = 400;
 
     private readonly ConnectionQuota quota = new(session.Access.Identity, session.ClientId, isProduce: true);
     private readonly Queue<ClientWrite> pending = [];
@@ -39,6 +40,9 @@ internal sealed class SessionInbox(ClientSession session)
     private PublisherChain? Chain { get; set; }
 
     private bool HasHistory => session.IsResumed || session.WillTopic is not null;
+
+    /// <summary>Gets the memory of the messages that are not yet stored, each of which is also copied into a batch.</summary>
+    public long MemoryBytes => (2 * pendingBytes) + ((long)pending.Count * WriteBytes);
 
     public bool IsIdle => pending.Count == 0;
 
@@ -159,6 +163,7 @@ internal sealed class SessionInbox(ClientSession session)
     private PublishRefusal? CheckRetained(MqttMessage message) =>
         message.Retain && session.Services.Retained.FindLimit(message) is { } limit
         ? new(ReasonCode.QuotaExceeded, $"the retained messages are at {limit}")
+        : message.Retain && session.Services.Retained.FindShortage(message) is { } shortage ? new(ReasonCode.QuotaExceeded, shortage)
         : null;
 
     private Destination Resolve(in PublishPacket packet)

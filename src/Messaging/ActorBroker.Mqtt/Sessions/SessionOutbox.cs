@@ -157,7 +157,8 @@ internal sealed class SessionOutbox(ClientSession session)
             return;
         }
 
-        if (backlog.IsEmpty && replays is not [_, ..] && !IsHeld && session.Window.HasRoom(chosen.Qos) && Admits(message) is { } isAdmitted)
+        if (backlog.IsEmpty && replays is not [_, ..] && !IsHeld && session.Window.HasRoom(chosen.Qos) && session.Window.TryLease(message)
+            && Admits(message) is { } isAdmitted)
         {
             Deliver(isAdmitted, message, chosen);
         }
@@ -230,7 +231,7 @@ internal sealed class SessionOutbox(ClientSession session)
 
     private bool TryDeliver(MqttMessage message, Selection chosen, string? group = null)
     {
-        var hasRoom = session.Window.HasRoom(chosen.Qos);
+        var hasRoom = session.Window.HasRoom(chosen.Qos) && session.Window.TryLease(message);
         Deliver(hasRoom && (Admits(message) ?? throw SessionAccess.Unavailable()), message, chosen, group);
         return hasRoom;
     }

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.State;
@@ -156,6 +157,14 @@ internal sealed class SessionSubscriptions(ClientSession session)
 
     private static int CostOf(string filter) => Encoding.UTF8.GetByteCount(filter) + TopicFilters.DepthCostOf(filter);
 
+    private PublishRefusal? CheckMemory(string filter)
+    {
+        var live = session.Connection.Memory.Objects.Holder;
+        var stored = live.Account[MemoryUse.Sessions];
+        var tightest = session.StoresSubscriptions && stored.Room < live.Room ? stored : live;
+        return tightest.Room < SessionMemory.Of(filter) ? new(ReasonCode.QuotaExceeded, tightest.Deny()) : null;
+    }
+
     private async Task AcknowledgeAsync(PacketType type, FilterPacket packet, List<PublishRefusal?> refusals)
     {
         await session.Journal.FlushAsync();
@@ -178,7 +187,7 @@ internal sealed class SessionSubscriptions(ClientSession session)
                 ? new(ReasonCode.QuotaExceeded, "the session is at mqtt.max-subscriptions")
                 : HasTooManyRetired && previous != ValueOf(request, packet, previous?.Since)
                     ? new(ReasonCode.QuotaExceeded, "too many earlier subscriptions still have waiting messages; receive those first")
-                : session.Access.CheckSubscribe(filter);
+                : session.Access.CheckSubscribe(filter) ?? (previous is null ? CheckMemory(filter) : null);
         if (refusal is not null)
         {
             Services.Context.Counters.RefusedSubscriptions++;
@@ -213,6 +222,7 @@ internal sealed class SessionSubscriptions(ClientSession session)
         session.Outbox.KeepReplays(subscription.Value);
         subscription.Value = subscription.Value with { Until = session.Outbox.Routed() };
         filterBytes -= CostOf(filter);
+        session.Connection.Memory.Objects.Add(-SessionMemory.Of(filter));
         retiredBytes += CostOf(filter);
         if (!subscription.HasMatched || TopicFilters.IsShared(filter) || session.Outbox.HasPassed(subscription.Value.Until))
         {
@@ -257,6 +267,7 @@ internal sealed class SessionSubscriptions(ClientSession session)
         {
             active[value.Filter] = subscription;
             filterBytes += CostOf(value.Filter);
+            session.Connection.Memory.Objects.Add(SessionMemory.Of(value.Filter));
         }
         else
         {

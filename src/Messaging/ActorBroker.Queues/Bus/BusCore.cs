@@ -43,6 +43,9 @@ internal sealed class BusCore
         Locks = new(store, Counters, random);
     }
 
+    /// <inheritdoc cref="QueueCore.HasMemory"/>
+    public Func<int, int, bool> HasMemory { get; init; } = static (_, _) => true;
+
     public BusLocks Locks { get; }
 
     public QueueCounters Counters { get; } = new();
@@ -297,7 +300,8 @@ internal sealed class BusCore
 
     private long CreditOf(Subqueue part) => rotations[(int)part].SumCredit(BusReservation.MaxCount);
 
-    private bool IsDeliverable(BusEntry entry, long nowMs) => store.Index.MayLeave(entry, nowMs) && store.Index.LockedCount < maxLocks;
+    private bool IsDeliverable(BusEntry entry, long nowMs) =>
+        store.Index.MayLeave(entry, nowMs) && store.Index.LockedCount < maxLocks && HasMemory(entry.Size, store.Index.LockedCount);
 
     private void Expire(BusConsumer consumer)
     {

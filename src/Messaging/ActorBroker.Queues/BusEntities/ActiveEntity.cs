@@ -34,7 +34,7 @@ internal sealed class ActiveEntity : IActiveQueue
     private readonly EntityParts parts;
     private readonly EntityChanges changes;
     private readonly EntityQueries queries;
-    private readonly EntityConsumers consumers = new();
+    private readonly EntityConsumers consumers;
     private readonly ExpiryGate expiry;
     private readonly Action wake;
     private readonly ClaimGate claims;
@@ -57,7 +57,8 @@ internal sealed class ActiveEntity : IActiveQueue
         var progress = ProgressWriter.Resume(services, queue, log, stored);
         store = new(queue.Bus!, new(stored, progress, log.StartOffset, usedMs), services.Pages);
         store.Reservation.ReservesAhead = services.Options.ReserveAhead;
-        core = new(store, consumers, services.Options.MaxUnacknowledged, Random.Shared);
+        consumers = new(mailbox.Memory);
+        core = new(store, consumers, services.Options.MaxUnacknowledged, Random.Shared) { HasMemory = mailbox.Memory.MayDeliver };
         var reader = new EntityLog(queue, log, store);
         var writer = new EntityWriter(services.Appends, mailbox, log, reader, store);
         var source = new TransferSource(services, mailbox, queue.Id, store, core, reader);

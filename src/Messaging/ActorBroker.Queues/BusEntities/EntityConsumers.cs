@@ -7,7 +7,7 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>Connects the consumers of a Service Bus entity to their channels.</summary>
-internal sealed class EntityConsumers : IBusOutput
+internal sealed class EntityConsumers(QueueMemory memory) : IBusOutput
 {
     private readonly Dictionary<Guid, HostChannel> channels = [];
     private readonly Dictionary<Guid, SubscribeConsumer> subscribing = [];
@@ -155,8 +155,12 @@ internal sealed class EntityConsumers : IBusOutput
         }
     }
 
-    int IBusOutput.Deliver(BusConsumer consumer, BusEntry entry) =>
-        Queries.Add(outgoing.GetValueOrDefault(consumer) ?? (outgoing[consumer] = new()), entry);
+    int IBusOutput.Deliver(BusConsumer consumer, BusEntry entry)
+    {
+        var bytes = Queries.Add(outgoing.GetValueOrDefault(consumer) ?? (outgoing[consumer] = new()), entry);
+        memory.OnDelivered(channels[consumer.Id], consumer.Id, bytes);
+        return bytes;
+    }
 
     void IBusOutput.OnAccepted(BusConsumer consumer)
     {

@@ -69,6 +69,9 @@ internal sealed class QueueCore : IProgressSource
     /// <summary>Gets or sets whether no message may leave, because the next one is not known yet or the node is stopping.</summary>
     public bool IsPaused { get; set; }
 
+    /// <summary>Gets or sets whether there is memory for a delivery of a size, given the number of held messages.</summary>
+    public Func<int, int, bool> HasMemory { get; set; } = static (_, _) => true;
+
     public long CountedEnd => Window.CountedEnd;
 
     public long StartOffset => Window.StartOffset;
@@ -290,7 +293,7 @@ internal sealed class QueueCore : IProgressSource
 
             // A message with a TTL of 0 is delivered if a consumer is waiting for it.
             var expiryMs = ExpiryOf(head);
-            if (expiryMs >= offeredMs && HeldCount < maxHeld && consumers.Peek() is { } consumer)
+            if (expiryMs >= offeredMs && HeldCount < maxHeld && consumers.Peek() is { } consumer && HasMemory(head.Size, HeldCount))
             {
                 if (Reservation?.MayDeliver(head) == false)
                 {
@@ -314,7 +317,7 @@ internal sealed class QueueCore : IProgressSource
     /// <summary>Returns whether the counts are about to change, because <see cref="Advance"/> waits for a load or a write.</summary>
     public bool IsSettling(long nowMs) => IsPaused || NeedsMessages || (Head is { } head && (IsDue(head, nowMs)
         ? DeadLetters.Count < MaxDying
-        : HeldCount < maxHeld && consumers.Peek() is not null));
+        : HeldCount < maxHeld && consumers.Peek() is not null && HasMemory(head.Size, HeldCount)));
 
     /// <summary>Returns whether <see cref="TryGet"/> must wait for a write or for more messages to be loaded.</summary>
     /// <param name="count">The number of messages that the write should allow.</param>

@@ -4,12 +4,12 @@ namespace ActorBroker.Queues.Hosting;
 
 /// <summary>Limits the batches that a node's queues have encoded and not yet stored. This class is thread-safe.</summary>
 /// <remarks>Each log needs its own copy of a message, so a fan-out to many queues is written a few queues at a time.</remarks>
-internal sealed class AppendBudget(TimeProvider time)
+internal sealed class AppendBudget(TimeProvider time, long maxBytes = AppendBudget.MaxBytes)
 {
     /// <summary>Smaller batches are not counted.</summary>
     private const int MinBytes = 16 * 1024;
 
-    private const long MaxBytes = 32 << 20;
+    public const long MaxBytes = 32 << 20;
 
     /// <summary>How long a batch is counted, so that queues that cannot commit do not stop the others.</summary>
     private static readonly TimeSpan LeaseTime = TimeSpan.FromSeconds(2);
@@ -34,7 +34,7 @@ internal sealed class AppendBudget(TimeProvider time)
         var lease = new Lease(bytes, granted);
         lock (gate)
         {
-            if (usedBytes < MaxBytes)
+            if (usedBytes < maxBytes)
             {
                 Grant(lease);
             }
@@ -75,7 +75,7 @@ internal sealed class AppendBudget(TimeProvider time)
             }
 
             lease.Batch = null;
-            while (usedBytes < MaxBytes && waiting.TryDequeue(out var next))
+            while (usedBytes < maxBytes && waiting.TryDequeue(out var next))
             {
                 if (!next.IsReleased)
                 {

@@ -47,7 +47,7 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
         }
     }
 
-    public AppendBudget Appends { get; } = new(context.Time);
+    public AppendBudget Appends { get; } = new(context.Time, Math.Min(AppendBudget.MaxBytes, context.Memory.SharedBytes / 16));
 
     /// <summary>Gets this node's exclusive queues, until they retire. One that disappears otherwise has been lost.</summary>
     public ConcurrentDictionary<Guid, QueueDefinition> ExclusiveQueues { get; } = [];

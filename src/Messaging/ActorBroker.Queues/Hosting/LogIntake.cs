@@ -8,7 +8,7 @@ namespace ActorBroker.Queues.Hosting;
 /// <summary>Appends messages to the queue's topic. Publishes that arrive while a batch is being written share the next one.</summary>
 internal sealed class LogIntake(
     AppendBudget budget, QueueMailbox mailbox, QueueCore core, Action<QueueMessage> overflowed, ILeaderLog log, QueueBacklog backlog)
-    : QueueIntake(core, overflowed)
+    : QueueIntake(mailbox.Memory, core, overflowed)
 {
     private const int MaxBatchBytes = 512 * 1024;
 

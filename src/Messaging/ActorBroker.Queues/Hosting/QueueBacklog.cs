@@ -26,6 +26,8 @@ internal sealed class QueueBacklog(QueueDefinition queue, BatchReader read, Queu
     private LogChunk? recent;
     private LogChunk? earlier;
 
+    public long CachedBytes => (recent?.Bytes ?? 0) + (earlier?.Bytes ?? 0);
+
     /// <summary>Counts one read of the records below an offset, and returns whether there were any.</summary>
     public bool Count(long limit)
     {
@@ -154,6 +156,8 @@ internal sealed class QueueBacklog(QueueDefinition queue, BatchReader read, Queu
 
     private sealed record LogChunk(long From, long Next, List<(MessageFacts Facts, QueueMessage Message)> Messages)
     {
+        public long Bytes { get; } = Messages.Sum(static one => (long)one.Message.Footprint);
+
         public bool Covers(long offset) => offset >= From && offset < Next;
     }
 }

@@ -38,7 +38,7 @@ internal sealed class QueueHost
     {
         (this.services, Queue, this.log) = (services, queue, log);
         actor = services.Context.Actors.Spawn(queue.Name.AsQueue, EndTurn, Fail);
-        mailbox = new(actor, services.Context.Time);
+        mailbox = new(actor, services.Context.Time, services.Context.Memory.AccountOf(queue.Creator));
         schemas = new(services, mailbox, queue, Receive);
         mailbox.Post(() => _ = LoadAsync(load));
     }
@@ -122,6 +122,7 @@ internal sealed class QueueHost
 
     private void Receive(HostChannel channel, PeerMessage message)
     {
+        mailbox.Memory.Receive(channel, message);
         if (message is ChannelEnded)
         {
             channel.IsEnded = true;
@@ -150,6 +151,11 @@ internal sealed class QueueHost
         {
             active.EndTurn();
             Report(active.Stats);
+            if (mailbox.Memory.EndTurn(Stats!.Unacknowledged))
+            {
+                mailbox.WakeAt(services.NowMs + QueueMemory.RetryMs, services.NowMs);
+            }
+
             hasWorked |= !isMaintenance;
             (needsMaintenance, isMaintenance) = (needsMaintenance || hasWorked, false);
         }

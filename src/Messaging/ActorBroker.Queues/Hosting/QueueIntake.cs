@@ -7,7 +7,7 @@ namespace ActorBroker.Queues.Hosting;
 
 /// <summary>Accepts published messages in their order, applies the length limits, and confirms them once they are stored.</summary>
 /// <param name="overflowed">Gets each message that a full queue rejects.</param>
-internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflowed)
+internal abstract class QueueIntake(QueueMemory memory, QueueCore core, Action<QueueMessage> overflowed)
 {
     protected const int RetryMs = 100;
 
@@ -30,7 +30,7 @@ internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflo
 
     public void Add(HostChannel channel, PublishMessages request)
     {
-        if (Blocker is not null && pendingBytes > MaxBlockedBytes)
+        if (Blocker is not null && (pendingBytes > MaxBlockedBytes || !memory.TryHoldBlocked(pendingBytes)))
         {
             channel.Reply(request, PeerReply.Failed(QueueError.Unavailable, Blocker));
             return;
@@ -53,6 +53,11 @@ internal abstract class QueueIntake(QueueCore core, Action<QueueMessage> overflo
         while (pending.TryPeek(out var publish) && (publish.Channel.IsEnded || publish.IsConsumed))
         {
             pendingBytes -= pending.Dequeue().Bytes;
+        }
+
+        if (pendingBytes == 0)
+        {
+            memory.TryHoldBlocked(0);
         }
 
         return pending.TryPeek(out var next) ? next : null;

@@ -1,12 +1,16 @@
+using ActorBroker.Model.Budgets;
+
 namespace ActorBroker.Queues.Hosting;
 
 /// <summary>A queue's handle on its actor, with an alarm. It has no timer until one is needed.</summary>
-internal sealed class QueueMailbox(SerialMailbox actor, TimeProvider time) : IDisposable
+internal sealed class QueueMailbox(SerialMailbox actor, TimeProvider time, MemoryAccount account) : IDisposable
 {
     private const long MaxSleepMs = 86_400_000;
 
     private ITimer? timer;
     private long alarmMs = long.MaxValue;
+
+    public QueueMemory Memory { get; } = new(account, () => actor.Post());
 
     /// <summary>Queues an item, or only a turn if it is null. Any thread may call it.</summary>
     public void Post(Action? item = null) => actor.Post(item);
@@ -25,5 +29,9 @@ internal sealed class QueueMailbox(SerialMailbox actor, TimeProvider time) : IDi
         }
     }
 
-    public void Dispose() => timer?.Dispose();
+    public void Dispose()
+    {
+        timer?.Dispose();
+        Memory.Dispose();
+    }
 }

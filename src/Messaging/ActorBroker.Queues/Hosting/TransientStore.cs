@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
@@ -11,8 +12,8 @@ internal sealed class TransientStore(BrokerOptions options)
     /// <summary>The free space that is left to the logs, in addition to storage.min-free-bytes.</summary>
     private const long SpareBytes = 64 << 20;
 
-    /// <summary>The number of queues that have each large body. Equal keys are the same memory, not just the same bytes.</summary>
-    private readonly Dictionary<ReadOnlyMemory<byte>, int> sharers = [];
+    /// <summary>The number of queues with each large body. Equal keys are the same memory, not just the same bytes.</summary>
+    private readonly Dictionary<(ReadOnlyMemory<byte> Body, MemoryAccount User), int> sharers = [];
     private long memoryBytes;
     private long diskBytes;
 
@@ -41,9 +42,9 @@ internal sealed class TransientStore(BrokerOptions options)
         }
     }
 
-    public void Add(QueueMessage message) => Account(message, +1);
+    public void Add(QueueMessage message, MemoryAccount user) => Account(message, user, +1);
 
-    public void Remove(QueueMessage message) => Account(message, -1);
+    public void Remove(QueueMessage message, MemoryAccount user) => Account(message, user, -1);
 
     /// <summary>Appends to a spill file. Nothing is synced, because no transient queue survives its process.</summary>
     /// <returns>Why the messages cannot be written; null if they are.</returns>
@@ -89,24 +90,25 @@ internal sealed class TransientStore(BrokerOptions options)
         }
     }
 
-    private void Account(QueueMessage message, int sign)
+    private void Account(QueueMessage message, MemoryAccount user, int sign)
     {
         var bytes = message.Footprint;
         if (message.Body.Length >= SharedBodies.MinBytes)
         {
             lock (sharers)
             {
-                ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(sharers, message.Body, out var wasKnown);
+                ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(sharers, (message.Body, user), out var wasKnown);
                 count += sign;
                 Invariant.Check(count >= 0);
                 bytes -= wasKnown && count > 0 ? message.Body.Length : 0;
                 if (count == 0)
                 {
-                    sharers.Remove(message.Body);
+                    sharers.Remove((message.Body, user));
                 }
             }
         }
 
         Interlocked.Add(ref memoryBytes, sign * bytes);
+        user[MemoryUse.Transient].Add(sign * bytes);
     }
 }

@@ -96,10 +96,14 @@ internal sealed class ActiveStream : IActiveQueue
             hasMore = intake.Advance(nowMs);
         }
 
+        var held = Stats.Unacknowledged;
+        var hasMemory = true;
         foreach (var (holder, cursor) in cursors)
         {
-            if (cursor.CanDeliver && cursor.Take() is { Notes.Count: > 0 } batch)
+            hasMemory = hasMemory && (!cursor.CanDeliver || mailbox.Memory.MayDeliver(cursor.ChunkSize, held));
+            if (hasMemory && cursor.CanDeliver && cursor.Take() is { Notes.Count: > 0 } batch)
             {
+                mailbox.Memory.OnDelivered(cursor.Channel, holder, (int)batch.Bytes);
                 counters.Delivered += batch.Notes.Count;
                 var next = log.PositionAt(cursor.Position);
                 cursor.Channel.Notify(new DeliverMessages(holder, [.. batch.Notes]) { Messages = batch.Messages, Next = next });
@@ -108,8 +112,9 @@ internal sealed class ActiveStream : IActiveQueue
             cursor.FinishDrain();
         }
 
+        Maintain(isIdle: !mailbox.Memory.TryCache(cursors.Values.Sum(static cursor => cursor.CachedBytes)));
         log.Watch(wake);
-        if (cursors.Values.Any(static cursor => cursor.CanDeliver))
+        if (hasMemory && cursors.Values.Any(static cursor => cursor.CanDeliver))
         {
             mailbox.Post();
         }

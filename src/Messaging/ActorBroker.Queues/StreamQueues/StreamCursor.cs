@@ -18,6 +18,7 @@ internal sealed class StreamCursor
     /// <summary>The messages that have been read, up to <see cref="readEnd"/>, and are waiting for credit.</summary>
     private Queue<(MessageFacts Facts, QueueMessage Message)> buffered = [];
     private long readEnd;
+    private long chunkBytes = ChunkBytes;
     private long credit;
     private long byteCredit;
 
@@ -46,6 +47,11 @@ internal sealed class StreamCursor
 
     public bool CanDeliver => HasCredit && Position < log.StableOffset;
 
+    public long CachedBytes => buffered.Count == 0 ? 0 : chunkBytes;
+
+    /// <summary>Gets the size of the last read, which estimates that of the next.</summary>
+    public int ChunkSize => (int)chunkBytes;
+
     private bool HasCredit => IsSubscribed && credit > 0 && byteCredit > 0;
 
     public void Grant(GrantCredit grant) => (credit, byteCredit) = (credit + grant.Credit, byteCredit + grant.Bytes);
@@ -62,6 +68,7 @@ internal sealed class StreamCursor
         if (buffered.Count == 0 && readEnd < log.StableOffset)
         {
             buffered = new(Read(readEnd, ChunkBytes, out readEnd));
+            chunkBytes = buffered.Sum(static one => (long)one.Message.Footprint);
         }
 
         var batch = new DeliveryBatch();

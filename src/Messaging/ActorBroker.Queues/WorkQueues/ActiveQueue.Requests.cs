@@ -271,6 +271,12 @@ internal sealed partial class ActiveQueue : IClaimTarget
                 return false;
             }
 
+            if (batch.Notes is [] && core.Head is { } head
+                && !(mailbox.Memory.MayDeliver(0, request.IsAutoAck ? 0 : core.HeldCount) && mailbox.Memory.TryRead(head.Size)))
+            {
+                return false;
+            }
+
             if (!core.TryGet(request.Holder, request.IsAutoAck, nowMs, (_, entry) => batch.Add(Read(entry), entry)))
             {
                 break;

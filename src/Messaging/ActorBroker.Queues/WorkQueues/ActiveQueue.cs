@@ -52,10 +52,11 @@ internal sealed partial class ActiveQueue : IActiveQueue
         var (options, progress) = (services.Options, log is null ? null : ProgressWriter.Resume(services, queue, log, stored!));
         var start = log is null ? 0 : Math.Max(stored!.StartOffset, log.StartOffset);
         core = new(FindSettings(), start, progress, options.MaxUnacknowledged, options.PriorityWindow);
+        core.HasMemory = mailbox.Memory.MayDeliver;
         core.Reservation?.ReservesAhead = options.ReserveAhead;
         durable = log is null ? null : new(log, progress!, new(services, mailbox, log, core, progress!));
         spill = log is null ? new(services.Transients, queue.Id, core.Window) : null;
-        core.Window.Evicted = log is null ? services.Transients.Remove : null;
+        core.Window.Evicted = log is null ? message => services.Transients.Remove(message, mailbox.Memory.Account) : null;
         backlog = new(queue, log is null ? (from, _, out next) => spill!.Read(from, out next) : log.Read, core);
         consumers = new(queue, core, progress);
         claims = new(services, mailbox, queue.Id, log, progress, this);
@@ -133,6 +134,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
             mailbox.Post();
         }
 
+        LimitCaches();
         if (claims.IsRecovering)
         {
             WatchLog();
@@ -243,8 +245,24 @@ internal sealed partial class ActiveQueue : IActiveQueue
         }
     }
 
-    private int Deliver(MessageHolder holder, QueueEntry entry) =>
-        (outgoing.GetValueOrDefault(holder.Id) ?? (outgoing[holder.Id] = new())).Add(Read(entry), entry);
+    private int Deliver(MessageHolder holder, QueueEntry entry)
+    {
+        var bytes = (outgoing.GetValueOrDefault(holder.Id) ?? (outgoing[holder.Id] = new())).Add(Read(entry), entry);
+        mailbox.Memory.OnDelivered(consumers.ChannelOf(holder.Id), holder.Id, bytes);
+        return bytes;
+    }
+
+    private void LimitCaches()
+    {
+        if (!mailbox.Memory.TryCache(backlog.CachedBytes + (durable is null ? 0 : core.Window.MemoryBytes)))
+        {
+            backlog.TrimExcess();
+            if (durable is not null)
+            {
+                core.Window.EvictAll();
+            }
+        }
+    }
 
     private QueueMessage Read(QueueEntry entry) => entry.Message ?? backlog.Read(entry.Offset);
 

@@ -1,3 +1,4 @@
+using ActorBroker.Model.Budgets;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Messages;
@@ -7,7 +8,7 @@ namespace ActorBroker.Queues.WorkQueues;
 /// <summary>Keeps a transient queue's messages in memory within the node's limit, and writes the others to disk.</summary>
 internal sealed class MemoryIntake(
     HostServices services, QueueMailbox mailbox, QueueCore core, Action<QueueMessage> overflowed, SpillLog spill)
-    : QueueIntake(core, overflowed)
+    : QueueIntake(mailbox.Memory, core, overflowed)
 {
     public override bool Advance(long nowMs)
     {
@@ -49,13 +50,14 @@ internal sealed class MemoryIntake(
         // A dead letter frees its memory only after it is stored here, so waiting consumers get a reserve.
         var reserve = Core is { ConsumerCount: > 0, ReadyCount: 0 } ? services.Options.MaxTransientBytes / 8 : 0;
         return services.Transients.MemoryBytes - reserve < services.Options.MaxTransientBytes
+            && mailbox.Memory.Account[MemoryUse.Transient].Room >= message.Body.Length - reserve
             && Core.Window.LevelOf(message.Properties.Priority ?? 0).TailCount == 0;
     }
 
     private int Keep(QueueMessage message, long nowMs)
     {
         var facts = MessageFacts.Of(message, Core.CountedEnd, nowMs);
-        services.Transients.Add(message);
+        services.Transients.Add(message, mailbox.Memory.Account);
         Core.Window.Count(facts.Offset, facts.Size, facts.Priority);
         Core.Window.Load(facts, message);
         return 1;

@@ -70,7 +70,7 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
         {
             Meter = Context.Meters.Create(WorkerLoggers.Category),
             IsDormant = () => Context.Dormancy.IsDormant,
-            AccessOf = owner => AccessOf(CallerOf(owner)),
+            AccessOf = owner => AccessOf(CallerOf(owner)) with { Memory = Context.Memory.AccountOf(owner?.Principal) },
             ServicesOf = owner => new NodePluginServices(Context, CallerOf(owner)),
             Join = Context.Node.JoinWorkers,
             LiveWorkers = () => [.. Context.Node.LiveWorkers.Select(static node => WorkerPrefix + node)],

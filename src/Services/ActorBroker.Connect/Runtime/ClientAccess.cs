@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 
 namespace ActorBroker.Connect.Runtime;
 
@@ -7,6 +8,9 @@ namespace ActorBroker.Connect.Runtime;
 /// <param name="Properties"><c>bootstrap.servers</c> and the security settings, by their Java names.</param>
 internal sealed record ClientAccess(IReadOnlyDictionary<string, string> Properties)
 {
+    /// <summary>Gets the account from which this user's tasks lease their memory.</summary>
+    public MemoryAccount Memory { get; init; } = MemoryBudget.Unlimited.AccountOf(null);
+
     /// <inheritdoc cref="ClientOptions.Connect"/>
     public Func<string, int, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 

@@ -1,3 +1,5 @@
+using ActorBroker.Model.Budgets;
+
 namespace ActorBroker.Connect.Runtime;
 
 /// <summary>Divides the worker's buffer memory equally between its running tasks. A stalled task could exhaust a common pool.</summary>
@@ -15,15 +17,19 @@ internal sealed class TaskMemoryBudget(long totalBytes)
     /// <summary>The size of the small objects from which a blocking collection would pause the node for too long.</summary>
     private const long MaxBlockedHeapBytes = 64 << 20;
 
+    /// <summary>The clients, threads and converters of a task, and one batch.</summary>
+    private const long TaskBytes = 2 << 20;
+
     private readonly Lock gate = new();
+    private readonly List<MemoryLease> leases = [];
     private long smallestHeapBytes = long.MaxValue;
     private int tasks;
 
     /// <summary>Gets the limit of a task's unacknowledged records, or of its fetched records and of each fetch.</summary>
     public long ClientBytes => Math.Min(ShareBytes / 4, MaxClientBytes);
 
-    /// <summary>Gets the limit of a connector's own buffers.</summary>
-    public long ConnectorBytes => ShareBytes / 2;
+    /// <summary>Returns the limit of a connector's own buffers.</summary>
+    public static long ConnectorBytesOf(MemoryLease task) => Math.Max(MinShareBytes, task.Bytes - TaskBytes) / 2;
 
     private long ShareBytes => Math.Max(MinShareBytes, totalBytes / Math.Max(1, Volatile.Read(ref tasks)));
 
@@ -63,7 +69,41 @@ internal sealed class TaskMemoryBudget(long totalBytes)
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
     }
 
-    public void AddTask() => Interlocked.Increment(ref tasks);
+    /// <summary>Leases a task's memory from the node, until <see cref="RemoveTask"/>.</summary>
+    /// <exception cref="IOException">The user holds too much memory.</exception>
+    public MemoryLease AddTask(MemoryAccount user)
+    {
+        var lease = new MemoryLease(user[MemoryUse.Connectors]);
+        lock (gate)
+        {
+            leases.Add(lease.TryAdd(TaskBytes) ? lease : throw new IOException($"The task cannot start: {lease.Holder.Deny()}."));
+            Divide();
+        }
 
-    public void RemoveTask() => Interlocked.Decrement(ref tasks);
+        return lease;
+    }
+
+    public void RemoveTask(MemoryLease lease)
+    {
+        lock (gate)
+        {
+            leases.Remove(lease);
+            lease.Dispose();
+            Divide();
+        }
+    }
+
+    private void Divide()
+    {
+        Volatile.Write(ref tasks, leases.Count);
+        foreach (var lease in leases)
+        {
+            lease.Set(TaskBytes + ShareOf(lease));
+        }
+    }
+
+    /// <summary>A user's tasks together take at most half of its quota.</summary>
+    private long ShareOf(MemoryLease lease) => lease.Holder.Account.Quota is { } quota
+        ? Math.Clamp(quota / 2 / leases.Count(other => other.Holder == lease.Holder), MinShareBytes, ShareBytes)
+        : ShareBytes;
 }

@@ -273,10 +273,10 @@ internal sealed class TaskRun
         spec.ThrowIfInvalid();
         hasExternalCode = spec.Pipeline.All.Append(spec.Plugin).Any(static plugin => plugin.Entry.IsExternal);
         CompensateExternalCode();
-        Runtime.Memory.AddTask();
+        var memory = Runtime.Memory.AddTask(Setup.Connector.Access.Memory);
         try
         {
-            var context = Setup.Connector.Context with { BufferLimit = () => Runtime.Memory.ConnectorBytes };
+            var context = Setup.Connector.Context with { BufferLimit = () => TaskMemoryBudget.ConnectorBytesOf(memory) };
             await using var connector = spec.Plugin.Create<Connector>(context);
             await using var pipeline = await RecordPipeline.CreateAsync(
                 spec.Pipeline, context with { NeedsExactNumbers = connector is SinkConnector { NeedsExactNumbers: true } });
@@ -288,7 +288,7 @@ internal sealed class TaskRun
         }
         finally
         {
-            Runtime.Memory.RemoveTask();
+            Runtime.Memory.RemoveTask(memory);
         }
     }
 }

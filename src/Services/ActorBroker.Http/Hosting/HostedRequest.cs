@@ -1,4 +1,5 @@
 using ActorBroker.Http.Connections;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Services;
 using ActorBroker.Services.Runtime.Access;
 using Microsoft.AspNetCore.Http;
@@ -9,11 +10,18 @@ namespace ActorBroker.Http.Hosting;
 internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipeline pipeline, ServiceMount mount, HttpInstance instance)
     : ServiceRequest(http, pipeline.Options), IDisposable
 {
+    /// <summary>A body is also held in parsed and in encoded form.</summary>
+    private const int CopiesOfBody = 3;
+
+    private MemoryLease? memory;
     private VerifiedCredential? credential;
     private PooledCaller? caller;
     private long reservedBytes;
 
     public override Caller Caller => caller?.Caller ?? throw new InvalidOperationException("An open route has no caller.");
+
+    public override MemoryLease Memory =>
+        memory ??= instance.Instance.Context.Memory.Lease(credential?.Principal ?? $"Address:{peer.Address}", MemoryUse.Http);
 
     public override bool IsForwarded => peer.Port is null;
 
@@ -72,12 +80,15 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
         if (totalBytes > reservedBytes)
         {
             pipeline.Limits.Reserve(reservedBytes, totalBytes);
+            var growth = totalBytes - reservedBytes;
             reservedBytes = totalBytes;
+            Memory.Demand(CopiesOfBody * growth);
         }
     }
 
     public void Dispose()
     {
+        memory?.Dispose();
         pipeline.Limits.Release(reservedBytes);
         if (caller is not null)
         {

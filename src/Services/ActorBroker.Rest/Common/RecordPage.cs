@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Http;
 using ActorBroker.Model;
+using ActorBroker.Services.Runtime;
 
 namespace ActorBroker.Rest.Common;
 
@@ -10,10 +11,11 @@ internal sealed class RecordPage(ServiceRequest request, RestNode node, int defa
     private const int DefaultTimeoutMs = 1000;
     private const int MaxTimeoutMs = 300_000;
     private const int HeaderOverheadBytes = 20;
+    private const int MinPageBytes = 128 << 10;
 
     private readonly int maxRecords = (int)Math.Min(request.Number("max_records", 1) ?? defaultRecords, node.Options.MaxRecords);
-    private readonly int maxBytes =
-        (int)Math.Min(request.Number("max_bytes", -1) is > 0 and var limit ? limit : int.MaxValue, node.Options.MaxResponseBytes);
+    private readonly int maxBytes = Lease(
+        request, (int)Math.Min(request.Number("max_bytes", -1) is > 0 and var limit ? limit : int.MaxValue, node.Options.MaxResponseBytes));
 
     private readonly long timeoutMs = request.Number("timeout", -1) ?? -1;
     private long deadline;
@@ -40,6 +42,14 @@ internal sealed class RecordPage(ServiceRequest request, RestNode node, int defa
     {
         Records.Add(record);
         Bytes += SizeOf(record);
+    }
+
+    /// <summary>Returns the size of a page for which there is memory. Records are held as fetched, and as encoded.</summary>
+    private static int Lease(ServiceRequest request, int wantedBytes)
+    {
+        var bytes = request.Memory.Holder.FitBuffer(wantedBytes, MinPageBytes);
+        request.Memory.Demand(3L * bytes);
+        return bytes;
     }
 
     private static long SizeOf(ConsumeResult record) => (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0)

@@ -1,5 +1,7 @@
 using ActorBroker.Http;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
+using ActorBroker.Services.Runtime;
 
 namespace ActorBroker.Rest.Common;
 
@@ -32,6 +34,9 @@ internal sealed class RestNode
         }
     }
 
+    /// <summary>Returns how far a consumer may fetch ahead, so that a few hundred fit in the node's memory.</summary>
+    public int GetFetchBytes() => (int)Math.Min(Options.MaxResponseBytes, Math.Max(1 << 20, Context.Memory.SharedBytes / 4096));
+
     /// <summary>Counts a consumer against the node's limit until the result is disposed.</summary>
     public IDisposable ReserveConsumer()
     {
@@ -44,8 +49,31 @@ internal sealed class RestNode
         return new Reservation(this);
     }
 
+    /// <summary>Also leases the buffers of a consumer that fetches ahead.</summary>
+    public IDisposable ReserveConsumer(Caller user, int bufferBytes)
+    {
+        var reservation = (Reservation)ReserveConsumer();
+        try
+        {
+            reservation.Memory = Context.Memory.Lease(user.Principal, MemoryUse.Http);
+            reservation.Memory.Demand(2L * bufferBytes);
+            return reservation;
+        }
+        catch (ServiceException)
+        {
+            reservation.Dispose();
+            throw;
+        }
+    }
+
     private sealed class Reservation(RestNode node) : IDisposable
     {
-        public void Dispose() => Interlocked.Decrement(ref node.consumers);
+        public MemoryLease? Memory { get; set; }
+
+        public void Dispose()
+        {
+            Memory?.Dispose();
+            Interlocked.Decrement(ref node.consumers);
+        }
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
 
     private static readonly Backoff PollBackoff = new(CheckMs, 250);
 
-    private readonly IDisposable reservation = node.ReserveConsumer();
+    private readonly IDisposable reservation = node.ReserveConsumer(creator, node.GetFetchBytes());
     private readonly SemaphoreSlim gate = new(1);
     private readonly CancellationTokenSource closing = new();
     private readonly KafkaConsumer consumer = new(new ConsumerOptions
@@ -34,8 +34,8 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
         AllowAutoCreateTopics = false,
         EnableAutoCommit = false, // The client's timer would commit records whose response is still in flight.
         MaxPollIntervalMs = Math.Max(node.Options.ConsumerIdleTimeoutMs, 300_000),
-        FetchMaxBytes = node.Options.MaxResponseBytes,
-        QueuedMaxBytes = node.Options.MaxResponseBytes,
+        FetchMaxBytes = node.GetFetchBytes(),
+        QueuedMaxBytes = node.GetFetchBytes(),
         ApiTimeoutMs = node.Options.RequestTimeoutMs,
         RequestTimeoutMs = node.Options.RequestTimeoutMs / 2,
     });

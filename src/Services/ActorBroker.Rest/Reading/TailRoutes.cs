@@ -36,7 +36,7 @@ internal sealed class TailRoutes(RestNode node)
         request.CheckQuery(Parameters);
         var writer = RecordJsonWriter.From(request);
         var count = request.Number("max_records", 1) ?? long.MaxValue;
-        using var reservation = node.ReserveConsumer();
+        using var reservation = node.ReserveConsumer(request.Caller, LogReader.BufferBytes);
         using var ended = request.CreateStreamCancellation();
         var starts = await FindStartAsync(request, name).ConfigureAwait(false);
         var reader = new LogReader(node.Context, request.Caller, RestNode.ClientId, node.Options.RequestTimeoutMs);

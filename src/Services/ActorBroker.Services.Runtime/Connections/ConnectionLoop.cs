@@ -10,6 +10,9 @@ namespace ActorBroker.Services.Runtime.Connections;
 /// </remarks>
 internal sealed class ConnectionLoop
 {
+    /// <summary>The pool would keep dozens of each larger size.</summary>
+    private const int MaxPooledBytes = 256 << 10;
+
     private readonly ClientTransport transport;
     private readonly SerialMailbox mailbox;
     private readonly IConnectionProtocol protocol;
@@ -25,6 +28,7 @@ internal sealed class ConnectionLoop
 
     private int inputStart;
     private int inputEnd;
+    private int keptBufferBytes;
     private bool wasFull;
     private bool isReading;
     private bool isWriting;
@@ -44,6 +48,9 @@ internal sealed class ConnectionLoop
         onRead = OnRead;
     }
 
+    /// <summary>Gets the gate of the memory budget; null for no limit.</summary>
+    public InputGate? Gate { get; init; }
+
     /// <summary>Offers the input again that a busy protocol has left.</summary>
     public void OfferWaitingInput()
     {
@@ -56,7 +63,14 @@ internal sealed class ConnectionLoop
     /// <summary>Starts a read if the protocol wants input and none is in progress.</summary>
     public void Read()
     {
-        if (isReading || hasInputEnded || hasWaitingInput || !protocol.WantsInput)
+        UpdateGate();
+        if (isReading || hasInputEnded || hasWaitingInput)
+        {
+            return;
+        }
+
+        // An incomplete frame needs the budget only when its buffer must grow.
+        if (!MayProceed(inputEnd - inputStart == input.Length ? 0 : keptBufferBytes) || !protocol.WantsInput)
         {
             return;
         }
@@ -64,8 +78,10 @@ internal sealed class ConnectionLoop
         // The buffer grows with the bytes that arrive, and not with the length that a frame claims.
         var kept = inputEnd - inputStart;
         MoveInput(kept == 0 && !wasFull ? idleInput
-            : kept == input.Length || input == idleInput ? ArrayPool<byte>.Shared.Rent(Math.Max(busyBytes, 2 * kept))
+            : kept == input.Length || input == idleInput ? Rent(2 * kept)
             : input);
+        keptBufferBytes = kept == 0 ? 0 : input.Length;
+        UpdateGate();
         isReading = true;
         BeginRead();
     }
@@ -88,6 +104,22 @@ internal sealed class ConnectionLoop
 
         _ = EndWriteAsync(writing, segment.Length);
         return false;
+    }
+
+    private byte[] Rent(int minBytes) => minBytes > MaxPooledBytes
+        ? GC.AllocateUninitializedArray<byte>(minBytes)
+        : ArrayPool<byte>.Shared.Rent(Math.Max(minBytes, Gate?.IsShort == true ? InputGate.FreeBytes : busyBytes));
+
+    private void UpdateGate()
+    {
+        var (storing, partial) = protocol.InputBytes;
+        Gate?.Update(storing, partial + keptBufferBytes);
+    }
+
+    private bool MayProceed(long bufferBytes)
+    {
+        protocol.AwaitsMemory = Gate?.MayProceed(bufferBytes) == false;
+        return !protocol.AwaitsMemory;
     }
 
     private void BeginRead()
@@ -128,7 +160,7 @@ internal sealed class ConnectionLoop
         if (readCount == 0 && input.Length == 0)
         {
             // A read without a buffer only waits for input.
-            input = ArrayPool<byte>.Shared.Rent(busyBytes);
+            input = Rent(0);
             BeginRead();
         }
         else
@@ -156,10 +188,18 @@ internal sealed class ConnectionLoop
 
     private void Offer()
     {
+        // The budget may have run out during the read, and one frame can make a large message's buffer grow.
+        UpdateGate();
+        hasWaitingInput = !MayProceed(keptBufferBytes);
+        keptBufferBytes = input.Length;
+        if (hasWaitingInput)
+        {
+            return;
+        }
+
         // After an unexpected exception, the same frames must not be executed again.
         var start = inputStart;
         inputStart = inputEnd;
-        hasWaitingInput = false;
         inputStart = start + protocol.Receive(input.AsSpan(start..inputEnd));
         hasWaitingInput = protocol.IsBusy;
         if (inputStart == inputEnd)
@@ -171,11 +211,12 @@ internal sealed class ConnectionLoop
     private void MoveInput(byte[] target)
     {
         input.AsSpan(inputStart..inputEnd).CopyTo(target);
-        if (input != target && input != idleInput)
+        if (input != target && input != idleInput && input.Length <= MaxPooledBytes)
         {
             ArrayPool<byte>.Shared.Return(input);
         }
 
+        keptBufferBytes = target == idleInput ? 0 : target.Length;
         input = target;
         inputEnd -= inputStart;
         inputStart = 0;

@@ -9,6 +9,12 @@ internal interface IConnectionProtocol
     /// <summary>Gets whether more should be read from the client.</summary>
     bool WantsInput { get; }
 
+    /// <summary>Gets the memory of the messages that are being stored, and of those that need further input.</summary>
+    (long Storing, long Partial) InputBytes { get; }
+
+    /// <summary>Gets or sets whether the input waits for the memory budget, so that the client's heartbeats are not seen.</summary>
+    bool AwaitsMemory { get; set; }
+
     /// <summary>Processes the complete frames, and returns their length. The caller passes the rest again.</summary>
     int Receive(ReadOnlySpan<byte> bytes);
 

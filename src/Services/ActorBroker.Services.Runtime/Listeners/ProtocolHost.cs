@@ -71,6 +71,7 @@ internal sealed class ProtocolHost : IDisposable
             try
             {
                 Admit(instance, accepted.IsOverLimit);
+                connection.Memory.Admit();
                 await service.ServeAsync(connection).ConfigureAwait(false);
             }
             catch (ServiceException error)

@@ -5,6 +5,7 @@ using ActorBroker.Model;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
 using ActorBroker.Model.Text;
+using ActorBroker.Platform;
 using ActorBroker.Services.Runtime.Access;
 using ActorBroker.Services.Runtime.Hosting;
 
@@ -27,6 +28,10 @@ internal sealed class ServiceConnection(
 
     /// <summary>Gets the decrypted bytes. One read and one write may be in progress concurrently.</summary>
     public Stream Stream => accepted.Stream;
+
+    public ConnectionMemory Memory { get; } = new(
+        instance.Context.Memory, accepted.Address, OperatingSystem.IsWindows() ? -1 : accepted.Socket.SafeHandle.DangerousGetHandle(),
+        ((IConnectionService)instance.Service).ConnectionBytes + (accepted.Endpoint.Handshake is null ? 0 : ConnectionLease.TlsBytes));
 
     public IPEndPoint RemoteEndPoint => accepted.RemoteEndPoint;
 
@@ -82,6 +87,7 @@ internal sealed class ServiceConnection(
             throw new ServiceException(401, "SASL_AUTHENTICATION_FAILED", "A connection cannot change its principal or groups.");
         }
 
+        Memory.Assign(verified.Principal);
         credential = verified;
         await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
         return caller ??= CreateCaller(verified.Principal, verified.Groups, null);
@@ -93,6 +99,7 @@ internal sealed class ServiceConnection(
     public async Task<Caller> AdmitAsync(AdmittedUser user)
     {
         DemandCertificate();
+        Memory.Assign(user.Principal);
         isAdmitted = true;
         await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
         return LazyInitializer.EnsureInitialized(ref admitted, static () => [])
@@ -114,6 +121,7 @@ internal sealed class ServiceConnection(
 
     public async ValueTask DisposeAsync()
     {
+        Memory.Dispose();
         await closing.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (caller is null ? Task.CompletedTask : supervisor.CloseAsync(caller)).ConfigureAwait(false);
         await Task.WhenAll(admitted?.Values.Select(supervisor.CloseAsync) ?? []).ConfigureAwait(false);

@@ -24,7 +24,7 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
     /// <summary>Takes ownership of a socket, and returns without waiting for its client.</summary>
     public void Accept(Socket socket, ServiceEndpoint endpoint)
     {
-        if (!HasDescriptor(socket) || !TryAdmit(out var isOverLimit))
+        if (!HasDescriptor(socket, endpoint) || !TryAdmit(out var isOverLimit))
         {
             socket.Dispose();
             return;
@@ -33,9 +33,10 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
         _ = Task.Run(() => ServeAsync(socket, endpoint, isOverLimit));
     }
 
-    private bool HasDescriptor(Socket socket)
+    private bool HasDescriptor(Socket socket, ServiceEndpoint endpoint)
     {
-        if (!DescriptorBudget.Reaches(socket.SafeHandle, DescriptorBudget.Current.ClientCeiling))
+        var budget = DescriptorBudget.Current;
+        if (!DescriptorBudget.Reaches(socket.SafeHandle, endpoint.Service is null ? budget.ClientCeiling : budget.ServiceCeiling))
         {
             return true;
         }

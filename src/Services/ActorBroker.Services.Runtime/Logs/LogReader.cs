@@ -11,7 +11,7 @@ namespace ActorBroker.Services.Runtime.Logs;
 internal sealed class LogReader(ServiceContext context, Caller caller, string clientId, int timeoutMs, Action<LogBreak>? onBreak = null)
     : IAsyncDisposable
 {
-    private const int BufferBytes = 1 << 20;
+    public const int BufferBytes = 1 << 20;
     private const int RequestTimeoutMs = 5000;
 
     private readonly Dictionary<TopicPartition, LogPosition> positions = [];

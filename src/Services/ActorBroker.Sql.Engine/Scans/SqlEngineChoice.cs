@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Syntax;
@@ -80,6 +81,7 @@ internal static class SqlEngineChoice
             }
         }
         catch (SqlException error) when (error is SqlOverflowException
+            || error is SqlLimitException { Setting: MemoryPlan.Setting }
             || (error as SqlLimitException)?.Setting == context.Limits.QueryMemory.Setting)
         {
             rows = [];

@@ -97,7 +97,7 @@ internal sealed class SqlKafkaTopics(ClientOptions client, SqlLimits limits) : I
             FetchMaxBytes = FetchBytes,
 
             // Each partition buffers two fetches. A tight total would starve the partition that a merge waits for.
-            QueuedMaxBytes = Math.Max(4 * FetchBytes, limits.QueryMemory.Value / 4),
+            QueuedMaxBytes = Math.Min(limits.MaxReadAheadBytes, Math.Max(4 * FetchBytes, limits.QueryMemory.Value / 4)),
             BackloggedFetchMaxWaitMs = 10,
             MaxPartitionFetchBytes = Math.Clamp(FetchBytes / Math.Max(1, ranges.Count), 16 << 10, 1 << 20),
             MaxDecompressedBatchBytes = (int)Math.Clamp(limits.QueryMemory.Value, MaxRecordBytes, 1 << 30),

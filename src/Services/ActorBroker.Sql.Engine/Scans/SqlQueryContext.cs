@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Serdes;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Language.Expressions;
@@ -30,6 +31,12 @@ internal sealed record SqlQueryContext(ClientOptions Client, SqlCatalog Catalog,
 
     /// <summary>Gets the receiver of changes in the query's memory, in bytes. It may throw for a positive change.</summary>
     public Action<long>? OnResize { get; init; }
+
+    /// <summary>Gets the receiver of changes in the memory of DuckDB's process; null for <see cref="OnResize"/>.</summary>
+    public Action<long>? OnProcessResize { get; init; }
+
+    /// <summary>Gets the holder from which DuckDB's process leases its memory.</summary>
+    public MemoryHolder Memory { get; init; } = MemoryBudget.Unlimited.AccountOf(null)[MemoryUse.Queries];
 
     /// <summary>Gets whether a topic's columns are inferred from all records that the query reads, however many they are.</summary>
     public bool InfersFromAllRecords { get; init; }

@@ -41,6 +41,9 @@ internal sealed record SqlLimits
     /// <summary>Gets the memory that one query may use for groups, sorting and state.</summary>
     public SqlLimit QueryMemory { get; init; } = new("sql.max-query-memory", 256 << 20, "bytes");
 
+    /// <summary>Gets the size of the records that a query may fetch ahead.</summary>
+    public long MaxReadAheadBytes { get; init; } = long.MaxValue;
+
     /// <summary>Gets the number of rows that one pull or ad-hoc query may return.</summary>
     public SqlLimit ResultRows { get; init; } = new("sql.max-result-rows", 1_000_000, "rows");
 

@@ -68,6 +68,7 @@ internal sealed class SqlQueryEnvironment : IDisposable
         RegexTime = defaults.RegexTime with { Value = options.RegexTimeoutMs },
         ValueSize = defaults.ValueSize with { Value = options.MaxValueBytes },
         QueryMemory = defaults.QueryMemory with { Value = options.MaxQueryMemoryBytes },
+        MaxReadAheadBytes = options.ReadAheadBytes,
         ResultRows = defaults.ResultRows with { Value = options.MaxResultRows },
         QueryTime = defaults.QueryTime with { Value = options.MaxQueryTimeMs },
         SpillSize = defaults.SpillSize with { Value = options.MaxSpillBytes },

@@ -3,8 +3,10 @@ using System.Net;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Access;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Sql.Engine.Catalog;
+using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Engine.Topologies;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Streams;
@@ -27,11 +29,15 @@ internal sealed class SqlQueryInstance(
     /// <summary>A query that fails twice in the same way within this time is in a loop.</summary>
     private const int MaxLoopMs = 600_000;
 
+    /// <summary>The clients and caches of a running query.</summary>
+    private const int RunningBytes = 4 << 20;
+
     private readonly string group = environment.ApplicationIdOf(id);
     private volatile ImmutableList<SqlQueryError> errors = [];
     private volatile StreamsApplication? application;
     private volatile SqlLogEntry? deployed;
     private volatile bool readsProcessingLog;
+    private volatile MemoryLease? memory;
     private long failedRecords;
     private long memoryBytes;
     private long diskBytes;
@@ -139,6 +145,12 @@ internal sealed class SqlQueryInstance(
 
     private async Task RunOnceAsync(SqlQueryPlan plan, SqlLogEntry entry, CancellationToken stopping)
     {
+        using var lease = memory = environment.Context.Memory.Lease(entry.Principal, MemoryUse.State);
+        if (!lease.TryAdd(RunningBytes))
+        {
+            throw SqlMemoryErrors.Denied(lease);
+        }
+
         await using var author = environment.Context.CreateCaller(
             entry.Principal, PrincipalGroups.Parse(entry.Groups), IPAddress.Parse(entry.Address));
         var options = CreateOptions(author, entry);
@@ -210,6 +222,11 @@ internal sealed class SqlQueryInstance(
         if (changeBytes > 0)
         {
             checkMemory(this);
+        }
+
+        if (memory is { } lease && !lease.TryAdd(changeBytes))
+        {
+            throw SqlMemoryErrors.Denied(lease);
         }
     }
 

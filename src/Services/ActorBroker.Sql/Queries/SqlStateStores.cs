@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Sql.Commands;
 using ActorBroker.Streams;
@@ -28,6 +29,7 @@ internal sealed class SqlStateStores(ServiceContext context, SqlCommandLog log, 
     private readonly Lock gate = new();
     private readonly Lazy<IDiskStoreEngine?> engine = new(() => context.Options.Sql.StateInMemory ? null : Load(logger));
     private readonly string prefix = Inventory.QueryPrefixOf(context.Options.Sql);
+    private readonly MemoryLease memory = context.Memory.Lease(null, MemoryUse.State);
     private readonly HashSet<string> inUse = [];
     private readonly Dictionary<string, long> unusedSinceMs = [];
 
@@ -133,7 +135,8 @@ internal sealed class SqlStateStores(ServiceContext context, SqlCommandLog log, 
     {
         var options = context.Options.Sql;
         var shares = Math.Min(options.MaxQueryMemoryBytes, options.StateBudgetBytes) * (Int128)inUse.Count;
-        engine.Value!.LimitMemory((long)Int128.Min(shares, options.StateBudgetBytes));
+        memory.Set((long)Int128.Min(shares, options.StateBudgetBytes));
+        engine.Value!.LimitMemory(memory.Bytes);
     }
 
     /// <summary>The rename is atomic and fast, so a crash leaves no part of a database, and no query waits for the deletion.</summary>

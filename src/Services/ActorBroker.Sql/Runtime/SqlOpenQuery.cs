@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Connect.Runtime;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Queries;
 
@@ -21,6 +22,8 @@ internal sealed class SqlOpenQuery(
     public CancellationToken Closed { get; } = closing.Token;
 
     public SqlQueryStatus Status => status with { FailedRecords = result?.Progress.Skipped ?? 0, StateBytes = MemoryBytes };
+
+    public required MemoryLease Memory { get; init; }
 
     public long MemoryBytes { get; set; }
 

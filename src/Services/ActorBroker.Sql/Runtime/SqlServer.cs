@@ -39,7 +39,7 @@ internal sealed class SqlServer : IDisposable
         Stopping = stopping;
         environment = new(context);
         host = new(environment);
-        transients = new(Options);
+        transients = new(Options, environment.Context.Memory);
         monitor = new(environment, host, transients);
         tables = new(environment, host);
         defaults = SqlProperties.DefaultsOf(Options);
@@ -183,7 +183,7 @@ internal sealed class SqlServer : IDisposable
     {
         var status = new SqlQueryStatus { Id = NewTransientId(), Text = statement.Text, Principal = caller.Principal };
         await using var query = transients.Admit(SqlTransientKind.Scan, status, cancellation, Stopping);
-        await SqlEngineChoice.CheckSyntaxAsync(statement, ContextOf(caller, defaults), query.Closed);
+        await SqlEngineChoice.CheckSyntaxAsync(statement, ContextOf(caller, defaults) with { Memory = query.Memory.Holder }, query.Closed);
     }
 
     /// <param name="masks">The masks for the records that the query reads, if any.</param>
@@ -214,7 +214,9 @@ internal sealed class SqlServer : IDisposable
         {
             context = context with
             {
-                OnResize = bytes => transients.Resize(query, bytes),
+                OnResize = bytes => transients.ResizeHeap(query, bytes),
+                OnProcessResize = bytes => transients.Resize(query, bytes),
+                Memory = query.Memory.Holder,
                 OnAnalytics = () => transients.Promote(query),
                 Tables = (owner, lookup, token) =>
                 {

@@ -1,5 +1,7 @@
 using ActorBroker.Connect.Runtime;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
+using ActorBroker.Sql.Engine.Scans;
 using ActorBroker.Sql.Language.Diagnostics;
 using ActorBroker.Sql.Queries;
 
@@ -14,12 +16,19 @@ internal enum SqlTransientKind
 }
 
 /// <summary>The queries that this node runs for connected clients. This class is thread-safe.</summary>
-internal sealed class SqlTransientQueries(SqlOptions options)
+internal sealed class SqlTransientQueries(SqlOptions options, MemoryBudget? memory = null)
 {
     public const string ClosePath = "/internal/close";
     public const string IdPrefix = "TRANSIENT_";
 
     private const int TooManyPushQueries = 40003;
+
+    // The buffers with which a query reads a topic, or a table.
+    private const int FetchBytes = 6 << 20;
+    private const int LookupBytes = 64 << 10;
+
+    /// <summary>The state up to which a query does not fail because of its user's other queries.</summary>
+    private const int SmallBytes = 256 << 10;
 
     private readonly HashSet<SqlOpenQuery> open = [];
     private readonly SqlLimit budget = new("sql.transient-budget", options.TransientBudgetBytes, "bytes");
@@ -42,8 +51,11 @@ internal sealed class SqlTransientQueries(SqlOptions options)
         lock (open)
         {
             DemandRoom(kind);
+            var lease = (memory ?? MemoryBudget.Unlimited).Lease(status.Principal, MemoryUse.Queries);
+            lease.Demand(kind == SqlTransientKind.Pull ? LookupBytes : FetchBytes + (options.ReadAheadBytes / 4));
             var query = new SqlOpenQuery(kind, status, CancellationTokenSource.CreateLinkedTokenSource(cancellations), Release)
             {
+                Memory = lease,
                 Threads = kind == SqlTransientKind.Pull ? pullThreads : spareThreads.TryPop(out var spare) ? spare : new("sql-query"),
             };
             open.Add(query);
@@ -76,6 +88,18 @@ internal sealed class SqlTransientQueries(SqlOptions options)
             {
                 budget.Check(usedBytes, "The memory of all push, pull and ad-hoc queries on this node");
             }
+        }
+    }
+
+    /// <summary>Counts rows or state on the node's heap.</summary>
+    /// <exception cref="SqlLimitException">A limit is exceeded.</exception>
+    public void ResizeHeap(SqlOpenQuery query, long changeBytes)
+    {
+        query.Memory.Add(changeBytes);
+        Resize(query, changeBytes);
+        if (changeBytes > 0 && query.MemoryBytes > SmallBytes && query.Memory.Holder.Room < 0)
+        {
+            throw SqlMemoryErrors.Denied(query.Memory);
         }
     }
 
@@ -125,6 +149,7 @@ internal sealed class SqlTransientQueries(SqlOptions options)
             }
 
             usedBytes -= query.MemoryBytes;
+            query.Memory.Dispose();
             if (query.Threads != pullThreads)
             {
                 spareThreads.Push(query.Threads);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using ActorBroker.Mqtt.Sessions;
+using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Mqtt.Simulation;
 
@@ -33,6 +34,8 @@ internal sealed class SimulatedSocket : IClientPort, IClientIdentity
         mailbox.Post(() => connection = share.Accept(this));
         node.Sockets.Add(this);
     }
+
+    public ConnectionMemory Memory { get; } = ConnectionMemory.CreateUnlimited();
 
     public string Address => "device";
 

@@ -1,0 +1,150 @@
+namespace ActorBroker.Model.Budgets;
+
+/// <summary>One principal's memory for one use, which is what the budget holds back. This class is thread-safe.</summary>
+internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
+{
+    public const string QuotaKey = "max_memory_bytes";
+
+    // A holder may have twice the free memory, and all holders of a principal four times.
+    private const int HolderFactor = 2;
+    private const int AccountFactor = 4;
+
+    /// <summary>Below this fraction of the memory, a holder does not suffer for its principal's other uses.</summary>
+    private const int SmallFraction = 64;
+
+    private const int ReportMs = 60_000;
+
+    private Queue<(MemoryLease Lease, Action Wake)>? waiters;
+    private MemoryLease? overdrawn;
+    private long bytes;
+    private long deniedMs = long.MinValue;
+
+    public MemoryAccount Account => account;
+
+    public MemoryUse Use => use;
+
+    public string UseName => $"{use}".ToLowerInvariant();
+
+    public long Bytes => Volatile.Read(ref bytes);
+
+    /// <summary>Gets the bytes by which the holder may grow now; negative if it is above its share.</summary>
+    public long Room => Math.Min(account.QuotaRoom, SharedRoom);
+
+    /// <summary>Gets whether the holder had to wait or was refused in the last minute.</summary>
+    public bool IsHeldBack => Volatile.Read(ref deniedMs) > Budget.NowMs - ReportMs;
+
+    private MemoryBudget Budget => account.Budget;
+
+    private long SharedRoom
+    {
+        get
+        {
+            if (Budget.IsExempt(use))
+            {
+                return long.MaxValue;
+            }
+
+            var (total, held) = (Budget.SharedBytes, Bytes);
+            var free = total - Budget.UsedBytes;
+            var ofHolder = ((HolderFactor * free) - held) / (HolderFactor + 1);
+            var ofAccount = ((AccountFactor * free) - account.SharedBytes) / (AccountFactor + 1);
+
+            // Overdrafts and stored objects can leave nothing free, and small users must still get in.
+            var ofSmall = Math.Min((total / SmallFraction) - held, free + (total / 2));
+
+            // Many small holders, such as the users of a fleet, must leave memory for the other uses.
+            var ofUse = (total * 3 / 4) - Budget.BytesOf(use);
+            return Math.Min(ofUse, Math.Max(ofSmall, Math.Min(ofHolder, ofAccount)));
+        }
+    }
+
+    /// <summary>Counts memory that is already in use, or returns some.</summary>
+    public void Add(long change)
+    {
+        Interlocked.Add(ref bytes, change);
+        account.Add(use, change);
+        if (change < 0)
+        {
+            WakeNext();
+        }
+    }
+
+    /// <summary>Returns the size for a buffer that can be smaller than wanted, so that many fit in an eighth of the memory.</summary>
+    public int FitBuffer(int wantedBytes, int minBytes) =>
+        (int)Math.Min(wantedBytes, Math.Max(minBytes, Math.Min(Room, (Budget.SharedBytes / 8) - Bytes) / 12));
+
+    /// <summary>Records a denial, and returns its reason for the client.</summary>
+    public string Deny()
+    {
+        MarkHeldBack();
+        return account.QuotaRoom < SharedRoom
+            ? $"{account.Principal} holds {MemoryReport.Format(account.Bytes)} on this node, and its quota {QuotaKey} leaves too little "
+                + $"for '{UseName}'; release some memory, or raise the quota"
+            : $"the node is short of memory, and {account.Principal} holds {MemoryReport.Format(account.Bytes)}, of which "
+                + $"{MemoryReport.Format(Bytes)} for '{UseName}'; release some, or give the node more ({MemoryPlan.Setting})";
+    }
+
+    public void MarkHeldBack()
+    {
+        Volatile.Write(ref deniedMs, Budget.NowMs);
+        Budget.OnDenied(this);
+    }
+
+    /// <inheritdoc cref="MemoryLease.TryOverdraw"/>
+    public bool TryOverdraw(MemoryLease lease)
+    {
+        if (Interlocked.CompareExchange(ref overdrawn, lease, null) is { } current)
+        {
+            return current == lease;
+        }
+
+        var isGranted = Budget.TryBeginOverdraft(use);
+        Volatile.Write(ref overdrawn, isGranted ? lease : null);
+        return isGranted;
+    }
+
+    public void EndOverdraft(MemoryLease lease)
+    {
+        if (overdrawn == lease && Interlocked.CompareExchange(ref overdrawn, null, lease) == lease)
+        {
+            Budget.EndOverdraft(use);
+            WakeNext();
+        }
+    }
+
+    /// <inheritdoc cref="MemoryLease.Await"/>
+    public void Await(MemoryLease lease, Action wake)
+    {
+        MarkHeldBack();
+        var queue = LazyInitializer.EnsureInitialized(ref waiters, static () => []);
+        lock (queue)
+        {
+            if (!lease.IsWaiting)
+            {
+                lease.IsWaiting = true;
+                queue.Enqueue((lease, wake));
+            }
+        }
+    }
+
+    private void WakeNext()
+    {
+        if (waiters is not { Count: > 0 } queue)
+        {
+            return;
+        }
+
+        (MemoryLease Lease, Action Wake) next;
+        lock (queue)
+        {
+            if (!queue.TryDequeue(out next))
+            {
+                return;
+            }
+
+            next.Lease.IsWaiting = false;
+        }
+
+        next.Wake();
+    }
+}
