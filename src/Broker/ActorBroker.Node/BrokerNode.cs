@@ -34,7 +34,7 @@ public sealed class BrokerNode : IAsyncDisposable
 
     private BrokerNode(BrokerOptions options, NodeEnvironment environment)
     {
-        this.environment = environment with { Clocks = ClocksOf(options, environment.Clocks) };
+        this.environment = environment with { Clocks = ClocksOf(options, environment.Clocks), Usage = new() };
         logger = environment.Loggers.CreateLogger("ActorBroker");
         if (options.Cluster.IsClustered && options.Node.Roles.HasFlag(NodeRoles.All)
             && options.Cluster.Voters.All(voter => voter.Id != options.Node.Id))
@@ -72,7 +72,11 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>Gets the services' access to the cluster. It stays valid when the node rejoins.</summary>
     internal INodeGateway Gateway => field ??= options.Node.IsWorkerWithoutBroker
         ? new WorkerGateway(options.Node.Id, () => current?.WorkerTarget) { Clock = Clocks.Policy as ClusterClock }
-        : new NodeGateway(options, () => current?.GatewayTarget) { Clock = Clocks.Policy as ClusterClock };
+        : new NodeGateway(options, () => current?.GatewayTarget)
+            {
+                Clock = Clocks.Policy as ClusterClock,
+                Usage = this.environment.Usage,
+            };
 
     internal NodeWorkers Workers { get; }
 

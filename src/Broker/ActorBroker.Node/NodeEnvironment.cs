@@ -74,4 +74,7 @@ public sealed record NodeEnvironment
 
     /// <summary>Whether the process has a console, for which the node keeps figures and their history.</summary>
     public bool HasConsole { get; init; }
+
+    /// <summary>Gets what the incarnations of one node count for its users.</summary>
+    internal Server.Quotas.UserUsage Usage { get; init; } = new();
 }

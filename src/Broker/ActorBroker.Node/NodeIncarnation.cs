@@ -325,7 +325,15 @@ internal sealed class NodeIncarnation : IDisposable
         await using var tiering = new NodeTiering(node, environment);
         CoordinatorMetrics.Declare(meters, node.Broker, node.Groups, node.Transactions.Coordinators);
         status.Explain(new GroupReporter(metadata.Cluster, node.Groups, environment.Clocks.Policy));
-        var quotas = new NodeQuotas(options.Quotas) { Time = environment.Clocks.Policy, Memory = environment.Memory };
+        using var storage = new StorageMeter(node.Broker, environment.Usage, environment.Clocks.Waits);
+        var quotas = new NodeQuotas(options.Quotas)
+        {
+            Time = environment.Clocks.Policy,
+            Memory = environment.Memory,
+            Usage = environment.Usage,
+            Storage = storage,
+        };
+        node.Broker.QuotaUsage = () => quotas.Used(environment.Clocks.Policy);
         quotas.Follow(metadata.Cluster);
         quotas.Declare(meters, environment.Clocks.Policy);
         await using var access = NodeAccess.Of(node, environment);
@@ -364,6 +372,7 @@ internal sealed class NodeIncarnation : IDisposable
         status.Registered(epoch);
         start.Progress.Enter("the partitions that this broker leads");
         await node.Broker.WhenLeading(epoch).WaitAsync(stop).ConfigureAwait(false);
+        storage.Refresh();
         if (options.Cluster.IsClustered)
         {
             // With a block of producer ids in reserve, new producers can start while there is no controller.

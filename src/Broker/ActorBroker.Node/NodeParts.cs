@@ -109,6 +109,12 @@ internal sealed class NodeParts
         {
             Incarnation = identity.IncarnationId,
             Ledger = ledger,
+            DefinitionTopics =
+            [
+                options.Queues.Topic, options.Mqtt.SessionTopic, options.Sql.CommandTopic, options.Connect.ConfigTopic,
+                options.Connect.StatusTopic,
+            ],
+            DeletionTopics = [.. mqttTopics, options.Mqtt.WaitingTopic, options.Connect.OffsetTopic],
             HasRemoteStore = options.Tiering.IsEnabled,
             Restarts = RestartsOf(options.Replicas),
             RetryInterval = retryInterval,

@@ -12,6 +12,9 @@ public sealed partial class Broker
     /// <summary>Gets the logger for settings that are accepted but have no effect.</summary>
     public ILogger ConfigLog { get; init; } = NullLogger.Instance;
 
+    /// <summary>Gets or sets the source of <see cref="LimitEntries.Usage"/>.</summary>
+    internal Func<IReadOnlyList<Model.Figures.QuotaFigures>>? QuotaUsage { get; set; }
+
     /// <summary>Gets or sets the source of <see cref="ServiceProblemsEntry"/>; null if the process hosts no services.</summary>
     internal Func<IReadOnlyList<string>>? ServiceProblems { get; set; }
 

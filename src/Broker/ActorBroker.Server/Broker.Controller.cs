@@ -245,7 +245,8 @@ public sealed partial class Broker
     private string[] ReportCollisions(IEnumerable<CreatedTopic> topics)
     {
         var rejected = topics.Where(static topic => topic.Verdict.Error == MetadataError.InvalidTopicName).ToList();
-        if (rejected is [var first, ..] && first.Name != lastCollision)
+        var overLimit = topics.Where(static topic => topic.Verdict.Error == MetadataError.PolicyViolation);
+        if (rejected.Concat(overLimit).ToList() is [var first, ..] && first.Name != lastCollision)
         {
             lastCollision = first.Name;
             OnTopicRefused?.Invoke($"{first.Name} cannot be created: {first.Verdict.Message}");

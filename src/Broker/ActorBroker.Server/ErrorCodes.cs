@@ -75,7 +75,7 @@ internal static class ErrorCodes
         ReplicaError.TooLargeForSegment => ErrorCode.RecordListTooLarge,
         ReplicaError.InvalidBatches => ErrorCode.CorruptMessage,
         ReplicaError.OffsetOutOfRange => ErrorCode.OffsetOutOfRange,
-        ReplicaError.NotDeletable or ReplicaError.ReadOnlyMirror => ErrorCode.PolicyViolation,
+        ReplicaError.NotDeletable or ReplicaError.ReadOnlyMirror or ReplicaError.StorageLimit => ErrorCode.PolicyViolation,
         ReplicaError.UnknownLogDirectory => ErrorCode.LogDirNotFound,
         ReplicaError.CordonedLogDirectory => ErrorCode.InvalidReplicaAssignment,
         _ => ErrorCode.UnknownServerError,

@@ -25,7 +25,8 @@ internal static class ClientCommands
         is CreateTopics or DeleteTopics or CreatePartitions or AlterConfigs or AlterQuotas or UpdateFeatures or CreateAcls or DeleteAcls
         or AlterScram or CreateToken or RenewToken or ExpireToken or SweepTokens or ElectLeaders or AlterPartitionReassignments
         or UnregisterBroker or AllocateProducerIds or DescribeQuorum or AddQuorumVoter or RemoveQuorumVoter or SetControllerRegistration
-        or MirrorCommand or TieringCommand;
+        or MirrorCommand or TieringCommand
+        or TakeMutation;
 
     /// <summary>
     /// Returns the journal bytes of a decision, and the part of them that counts against the request's limit. Changes

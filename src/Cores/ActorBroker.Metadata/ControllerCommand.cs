@@ -38,6 +38,11 @@ public sealed record NewTopic(
 /// <summary>Create topics, each for itself. With <paramref name="ValidateOnly"/> nothing is created.</summary>
 public sealed record CreateTopics(ImmutableArray<NewTopic> Topics, bool ValidateOnly) : ControllerCommand, ITopicCommand
 {
+    /// <summary>Gets whether the sender may change quotas, and so may choose against whose limits a topic counts.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool MayAssignCreators { get; init; }
+
     /// <inheritdoc/>
     public bool RespectsOwners { get; init; } = true;
 
@@ -104,6 +109,11 @@ public sealed record ResourceEdits(ConfigResource Resource, ImmutableArray<Confi
 
 public sealed record AlterConfigs(ImmutableArray<ResourceEdits> Resources, bool ValidateOnly) : ControllerCommand, ITopicCommand
 {
+    /// <inheritdoc cref="CreateTopics.MayAssignCreators"/>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool MayAssignCreators { get; init; }
+
     /// <inheritdoc/>
     public bool RespectsOwners { get; init; } = true;
 }

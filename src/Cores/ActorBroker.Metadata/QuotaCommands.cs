@@ -6,6 +6,12 @@ namespace ActorBroker.Metadata;
 /// <param name="IsStrict">It understands that it is refused. Older clients are not, and wait afterwards.</param>
 public sealed record MutatingClient(string User, string ClientId, bool IsStrict);
 
+/// <summary>
+/// Counts the partition of a durable queue before the queue is defined, or after its deletion. It needs services.version 1. The reply is a
+/// <see cref="VerdictReply"/>.
+/// </summary>
+internal sealed record TakeMutation(MutatingClient Client) : ControllerCommand;
+
 /// <summary>A part of what a quota is set for, as it was asked for: it may be wrong.</summary>
 /// <param name="Name">Null for the default.</param>
 public sealed record QuotaEntityPart(string Type, string? Name)

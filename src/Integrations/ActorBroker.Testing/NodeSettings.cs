@@ -35,8 +35,8 @@ internal static class NodeSettings
     {
         var replicas = Math.Min(wanted.Brokers, 3);
         string[] replicated = [$"offsets.topic.replication.factor={replicas}", $"transaction.state.log.replication.factor={replicas}", $"share.coordinator.state.topic.replication.factor={replicas}"];
-        var loaded = OptionsLoader.Load(new SettingSources { Sets = [.. Defaults, .. replicated, .. wanted.Configs.Select(static config => $"{config.Key}={config.Value}")] }).Options;
-        loaded = MemoryDefaults.Apply(loaded);
+        var given = OptionsLoader.Load(new SettingSources { Sets = [.. Defaults, .. replicated, .. wanted.Configs.Select(static config => $"{config.Key}={config.Value}")] });
+        var loaded = MemoryDefaults.Apply(given).Options;
         var listener = new ListenerOptions
         {
             Name = Protocol(wanted) switch { SecurityProtocol.Ssl => "SSL", SecurityProtocol.SaslPlaintext => "SASL_PLAINTEXT", SecurityProtocol.SaslSsl => "SASL_SSL", _ => "PLAINTEXT" },

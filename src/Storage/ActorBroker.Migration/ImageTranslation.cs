@@ -47,6 +47,15 @@ internal static class ImageTranslation
     public static ClusterImage ToKafka(ClusterImage image, ExportTarget target, List<string> notes)
     {
         image = WithoutTiering(WithoutLinks(image, notes), notes);
+        foreach (var (entity, quotas) in image.Quotas)
+        {
+            foreach (var key in QuotaKey.Limits.Where(key => quotas.ContainsKey(key.Name)))
+            {
+                notes.Add($"user {(entity.User is QuotaEntity.Default ? "defaults" : entity.User)}: Kafka has no quota {key.Name}");
+                image = image with { Quotas = image.Apply(new ClientQuotaChanged(entity, key.Name, null)).Quotas };
+            }
+        }
+
         var configs = image.Configs.Remove(BalancingLedger.Resource);
         foreach (var (resource, settings) in image.Configs.Where(resource => resource.Value.Keys.Any(target.UnknownSettings.Contains)))
         {

@@ -34,6 +34,7 @@ public sealed class PartitionLog : ICommittable
     private readonly LogCompaction compaction;
 
     /// <summary>Null until the first append of their kind: most logs of a node are idle.</summary>
+    private DeletionAllowance? deletions;
     private LeaderAppender? leader;
     private FollowerAppender? follower;
     private ReadOnlyMemory<byte>[]? one;
@@ -235,7 +236,7 @@ public sealed class PartitionLog : ICommittable
     public void Append(ReadOnlySpan<AppendRequest> requests, Span<AppendResult> results, LeaderEpoch epoch, long nowMs)
     {
         results = results[..requests.Length];
-        if (Refuses(out var status))
+        if (Refuses(requests is [var only] ? only.Batches.Span : [], out var status))
         {
             results.Fill(AppendResult.Refused(status));
             return;
@@ -262,7 +263,7 @@ public sealed class PartitionLog : ICommittable
     /// <returns>From the first offset of the first piece to the last of the last; or why the first one that failed did.</returns>
     public AppendResult AppendAsFollower(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long nowMs)
     {
-        if (Refuses(out var status))
+        if (Refuses(pieces is [var only] ? only.Span : [], out var status))
         {
             return AppendResult.Refused(status);
         }
@@ -585,10 +586,16 @@ public sealed class PartitionLog : ICommittable
         }
     }
 
-    private bool Refuses(out AppendStatus status)
+    /// <summary>Returns whether batches may be appended although there is no space for others. Any thread may call it.</summary>
+    internal bool AdmitsAsDeletion(ReadOnlySpan<byte> batches) =>
+        config.HasDeletions && !batches.IsEmpty && LazyInitializer.EnsureInitialized(ref deletions, static () => new()).TryTake(batches);
+
+    /// <param name="single">The batches of a write with one request; empty for several, which their senders retry.</param>
+    private bool Refuses(ReadOnlySpan<byte> single, out AppendStatus status)
     {
         status = state.IsOffline || closed ? AppendStatus.StorageError : AppendStatus.DiskFull;
-        return status == AppendStatus.StorageError || (state.IsFull && !config.UsesReserve);
+        deletions?.Renew(state.IsFull ? [] : single);
+        return status == AppendStatus.StorageError || (state.IsFull && !config.UsesReserve && !AdmitsAsDeletion(single));
     }
 
     private void PublishAppend(long nowMs)

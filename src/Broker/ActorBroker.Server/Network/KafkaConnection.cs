@@ -94,7 +94,13 @@ internal sealed class KafkaConnection
         var reason = "the client closed the connection";
         try
         {
-            if (tls is null || await AdmitAsync(tls).ConfigureAwait(false))
+            var isAdmitted = tls is null || await AdmitAsync(tls).ConfigureAwait(false);
+            if (isAdmitted && Info is { Sasl: null, IsOfService: false })
+            {
+                isAdmitted = CountFor(Info.Principal) is null;
+            }
+
+            if (isAdmitted)
             {
                 await ReceiveAsync().ConfigureAwait(false);
             }
@@ -216,6 +222,21 @@ internal sealed class KafkaConnection
     {
         NetworkTrace.RequestRefused(services.Logger, Info, context.ApiKey, context.ApiVersion, context.CorrelationId, context.ClientId, reason);
         Close("a request that expects no response failed");
+    }
+
+    /// <summary>Counts the connection for its user until it is closed. Returns why that exceeds max_connections, or null.</summary>
+    public string? CountFor(Principal principal)
+    {
+        var limit = services.Quotas.LimitOf(Metadata.QuotaKey.MaxConnections, principal.ToString());
+        if (services.Quotas.Usage.Connect(principal.Name, limit) is { } rejection)
+        {
+            services.Metrics.Refused();
+            NetworkTrace.Refused(services.Logger, Info.Listener.Name, Info.Remote.Address, (int)limit!, $"max_connections of {principal}");
+            return rejection;
+        }
+
+        Info.WhenClosed(() => services.Quotas.Usage.Disconnect(principal.Name));
+        return null;
     }
 
     /// <inheritdoc cref="RequestContext.LogIn"/>

@@ -129,6 +129,8 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
 
     internal ClientAdmission Admission { get; }
 
+    internal NodeQuotas Quotas => quotas;
+
     /// <summary>Open connections.</summary>
     public int ConnectionCount => connections.Count;
 
@@ -319,6 +321,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         var info = new ConnectionInfo(connections.NextId(), listener, remote, stopping.Token)
         {
             IsNode = caller.IsNode,
+            IsOfService = true,
             Origin = caller.Origin,
         };
         if (Principal.Of(caller) is var principal && principal != Principal.Anonymous)

@@ -45,6 +45,9 @@ public sealed partial class RequestContext
     internal MutatingClient? MutatingClient(short firstStrictVersion) =>
         Connection.IsNode ? null : new(Connection.Principal.Name, ClientId ?? "", ApiVersion >= firstStrictVersion);
 
+    /// <inheritdoc cref="KafkaConnection.CountFor"/>
+    internal string? CountConnectionFor(Access.Principal principal) => connection.CountFor(principal);
+
     /// <summary>Says that the client should pause for so long at least.</summary>
     internal void Throttle(int ms) => ThrottleTimeMs = Math.Max(ThrottleTimeMs, ms);
 

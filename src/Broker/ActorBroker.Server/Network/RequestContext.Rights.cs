@@ -95,6 +95,11 @@ public sealed partial class RequestContext
         return bits;
     }
 
+    /// <summary>Returns whether the settings name a topic's creator, and the client has the permission for quotas.</summary>
+    internal bool MayAssignCreators(IEnumerable<string> settings) => settings.Contains(Model.Configs.LimitEntries.Creator)
+        && connection.Authorizer
+            ?.Allows(Connection.Principal, Connection.Remote.Address, AclOperation.AlterConfigs, Resource.Cluster) != false;
+
     /// <summary>The audit is to know what this request changes, if it has changes of the API.</summary>
     internal void Follow(IApiRequest request)
     {

@@ -19,7 +19,7 @@ public sealed class NodeQuotas
 
     private readonly Lock gate = new();
     private ImmutableDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> known = ClusterImage.Empty.Quotas;
-    private volatile ClusterImage limits = ClusterImage.Empty;
+    private volatile ClusterImage latest = ClusterImage.Empty;
     private volatile QuotaTable? clients;
     private volatile AddressQuotas? addresses;
 
@@ -39,9 +39,14 @@ public sealed class NodeQuotas
     /// <summary>Gets the budget that enforces the memory quotas; null if the node has none.</summary>
     internal MemoryBudget? Memory { get; init; }
 
+    internal UserUsage Usage { get; init; } = new();
+
+    /// <summary>Gets the meter of max_stored_bytes; null in tests without replicas.</summary>
+    internal StorageMeter? Storage { get; init; }
+
     /// <summary>Returns one of the <see cref="QuotaKey.Limits"/> of a principal such as <c>User:alice</c>; null if it has none.</summary>
     internal long? LimitOf(QuotaKey key, string principal) =>
-        limits is { Quotas.IsEmpty: false } image ? image.LimitOf(key, UserLimits.UserOf(principal)) : null;
+        latest is { Quotas.IsEmpty: false } image ? image.LimitOf(key, UserLimits.UserOf(principal)) : null;
 
     private long? MemoryLimitOf(string principal) => LimitOf(QuotaKey.MaxMemoryBytes, principal);
 
@@ -55,6 +60,14 @@ public sealed class NodeQuotas
         meter.CreateObservableGauge(
             "kafka.server.quota.request_time", () => Rates(QuotaKey.RequestPercentage, "Request"),
             description: "Percentage of one thread's time used by clients with quotas, by resource, user and clientId");
+        meter.CreateObservableGauge(
+            "actorbroker.quota.used", () => Limits(static one => one.Used),
+            description: "Usage of the users that are closest to a limit, by quota and user");
+        meter.CreateObservableGauge(
+            "actorbroker.quota.limit", () => Limits(static one => one.Limit), description: "Limits of those users, by quota and user");
+
+        IEnumerable<Measurement<double>> Limits(Func<QuotaFigures, double> read) =>
+            UsedLimits().Select(one => new Measurement<double>(read(one), new("quota", one.Quota), new("user", one.User)));
 
         IEnumerable<Measurement<double>> Rates(QuotaKey key, string resource) => Meters.Largest(key, MostShown, MonotonicTime.Of(time))
             .Select(one => new Measurement<double>(one.Rate, new("resource", resource), new("user", one.User), new KeyValuePair<string, object?>("clientId", one.ClientId)));
@@ -62,7 +75,7 @@ public sealed class NodeQuotas
 
     /// <summary>What clients use of their quotas at this node.</summary>
     /// <param name="time">By which quotas are counted.</param>
-    public IReadOnlyList<QuotaFigures> Used(TimeProvider time) => clients is { } table ? [.. table.Used(MostShown, MonotonicTime.Of(time))] : [];
+    public IReadOnlyList<QuotaFigures> Used(TimeProvider time) => [.. clients?.Used(MostShown, MonotonicTime.Of(time)) ?? [], .. UsedLimits()];
 
     /// <summary>Takes the quotas from the cluster's image, now and whenever it changes.</summary>
     public void Follow(ClusterState cluster) => cluster.Follow(() =>
@@ -70,14 +83,31 @@ public sealed class NodeQuotas
         lock (gate)
         {
             var image = cluster.Image;
+            latest = image;
             if (!ReferenceEquals(image.Quotas, known))
             {
                 known = image.Quotas;
-                limits = ClusterImage.Empty with { Quotas = known };
                 Memory?.Quotas = MemoryLimitOf;
                 clients = QuotaTable.IsNeeded(image) ? new QuotaTable(image, Meters) : null;
                 addresses = AddressQuotas.Of(image);
             }
         }
     });
+
+    private IEnumerable<QuotaFigures> UsedLimits() => QuotaKey.Limits.Where(latest.HasLimit).SelectMany(key => (
+        from one in UsageOf(key)
+        group one.Used by one.User into user
+        let limit = latest.LimitOf(key, user.Key)
+        where limit is not null
+        select new QuotaFigures(user.Key, "", key.Name, user.Sum(), limit.Value))
+        .OrderByDescending(static one => one.Used / one.Limit).Take(MostShown));
+
+    private IEnumerable<(string User, long Used)> UsageOf(QuotaKey key) =>
+        key == QuotaKey.MaxPartitions ? latest.CreatedTopics().Select(static one => (one.User, (long)one.Topic.Partitions.Count))
+        : key == QuotaKey.MaxStoredBytes ? Storage?.Accounts.Select(static one => (one.Key, one.Value.UsedBytes)) ?? []
+        : key == QuotaKey.MaxMemoryBytes
+            ? from account in Memory?.ListAccounts() ?? []
+              where account.Principal.StartsWith("User:", StringComparison.Ordinal)
+              select (UserLimits.UserOf(account.Principal), account.Bytes)
+        : Usage.Of(key);
 }

@@ -15,12 +15,15 @@ public sealed class ApplicationTopics(Broker broker)
 
     /// <summary>Begins to make the topics that are not being made already.</summary>
     /// <param name="rememberMs">How long a failure is told.</param>
-    public void Begin(IEnumerable<StreamsTopic> topics, int rememberMs)
+    public void Begin(IEnumerable<StreamsTopic> topics, int rememberMs) => Begin(topics, rememberMs, null);
+
+    /// <summary>Starts to create the topics, within the quotas and limits of a client.</summary>
+    internal void Begin(IEnumerable<StreamsTopic> topics, int rememberMs, MutatingClient? client)
     {
         NewTopic[] fresh = [.. topics.Where(topic => underWay.TryAdd(topic.Name, true)).Select(ToNewTopic)];
         if (fresh.Length > 0)
         {
-            _ = MakeAsync(fresh, rememberMs);
+            _ = MakeAsync(fresh, rememberMs, client);
         }
     }
 
@@ -37,9 +40,10 @@ public sealed class ApplicationTopics(Broker broker)
         topic.Configs.GroupBy(static config => config.Key).ToImmutableSortedDictionary(static config => config.Key, static config => (string?)config.Last().Value));
 
     /// <summary>Asking the controller does not throw.</summary>
-    private async Task MakeAsync(NewTopic[] topics, int rememberMs)
+    private async Task MakeAsync(NewTopic[] topics, int rememberMs, MutatingClient? client)
     {
-        var answer = await broker.AskController<CreateTopicsReply>(new CreateTopics([.. topics], ValidateOnly: false)).ConfigureAwait(false);
+        var command = new CreateTopics([.. topics], ValidateOnly: false) { Client = client };
+        var answer = await broker.AskController<CreateTopicsReply>(command).ConfigureAwait(false);
         var untilMs = broker.WallClockMs() + rememberMs;
         foreach (var topic in topics)
         {

@@ -130,6 +130,12 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
             return rejection;
         }
 
+        if (changes.Exists(static change => change is { Resource.Type: ConfigResourceType.Topic, Name: LimitEntries.Creator })
+            && CreatorRules.CheckAssignment(image, command.MayAssignCreators) is { } denial)
+        {
+            return denial;
+        }
+
         if (ProblemTogether(image, resource, before, After(before, changes)) is { } problem)
         {
             return problem;

@@ -56,6 +56,7 @@ public sealed class ControllerCore
         CreatePartitions grow => topics.Decide(draft, grow),
         AlterConfigs alter => configs.Decide(draft, alter),
         AlterQuotas alter => QuotaDecisions.Decide(draft, alter),
+        TakeMutation take => new VerdictReply(new MutationQuotas(options).Take(draft, take.Client, partitions: 1)),
         AllocateProducerIds allocate => ProducerIdDecisions.Decide(draft, allocate),
         UpdateFeatures update => FeatureDecisions.Decide(draft, update),
         CreateAcls create => AclDecisions.Decide(draft, create),

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Model;
+using ActorBroker.Model.Configs;
 using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Metadata.Decisions;
@@ -7,11 +8,14 @@ namespace ActorBroker.Metadata.Decisions;
 /// <summary>Records the owners of topics, and rejects the calls that would destroy what an owner stores.</summary>
 internal static class OwnerRules
 {
-    public static bool IsOwnerSetting(string name) => name is TopicOwner.Setting or TopicOwner.ProtectionSetting;
+    public static bool IsOwnerSetting(string name) => name is TopicOwner.Setting or TopicOwner.ProtectionSetting or LimitEntries.Creator;
 
     /// <summary>Returns why a value of an owner setting is invalid; null if it is valid.</summary>
     public static string? ProblemOf(string name, string? value) => name == TopicOwner.Setting
         ? TopicOwner.From(value) is { IsValid: true } ? null : $"Invalid value for {name}: expected an owner such as queue/%2F/orders."
+        : name == LimitEntries.Creator
+            ? value is null or "" || value.StartsWith("User:", StringComparison.Ordinal)
+                ? $"Invalid value for {name}: expected a user's name without a type, such as alice." : null
         : bool.TryParse(value, out _) ? null : $"Invalid value for {name}: expected true or false.";
 
     /// <summary>Returns the rejection of a call on a protected topic; null if the call is allowed.</summary>
@@ -54,6 +58,7 @@ internal static class OwnerRules
     public static ConfigChanged ToStored(TopicId topic, ConfigChanged change) => change.Name switch
     {
         TopicOwner.Setting => new(BalancingLedger.Resource, TopicOwners.OwnerKey(topic), change.Value),
+        LimitEntries.Creator => new(BalancingLedger.Resource, UserLimits.CreatorKey(topic), change.Value),
         TopicOwner.ProtectionSetting =>
             new(BalancingLedger.Resource, TopicOwners.OverrideKey(topic), LiftsProtection(change) ? "true" : null),
         _ => change,
@@ -81,6 +86,7 @@ internal static class OwnerRules
     {
         draft.SetConfig(BalancingLedger.Resource, TopicOwners.OwnerKey(topic), null);
         draft.SetConfig(BalancingLedger.Resource, TopicOwners.OverrideKey(topic), null);
+        draft.SetConfig(BalancingLedger.Resource, UserLimits.CreatorKey(topic), null);
     }
 
     /// <summary>Adopts the services' topics that an earlier release created, and forgets the topics that it deleted.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Model;
+using ActorBroker.Model.Configs;
 using ActorBroker.Model.Inventories;
 
 namespace ActorBroker.Metadata.Decisions;
@@ -22,6 +23,7 @@ internal sealed class TopicDecisions(ControllerOptions options)
         var asked = new HashSet<string>();
         var twice = command.Topics.GroupBy(topic => topic.Name).Where(group => group.Count() > 1).Select(group => group.Key).ToHashSet();
         var placed = 0;
+        var creators = new CreatorRules(image);
         var taken = options.DiskIgnoresCase ? new CaseInsensitiveTopicNames(image) : null;
         foreach (var topic in command.Topics)
         {
@@ -39,18 +41,23 @@ internal sealed class TopicDecisions(ControllerOptions options)
 
             var verdict = twice.Contains(topic.Name)
                 ? new Verdict(MetadataError.InvalidRequest, "Duplicate topic name.")
-                : CheckNewTopic(image, topic, taken);
-            if (!verdict.IsOk || !TryAssign(image, topic, placed, out var assignments, out verdict) || !(verdict = quotas.Take(draft, command.Client, assignments.Length)).IsOk)
+                : CheckCreator(image, command, topic) ?? CheckNewTopic(image, topic, taken);
+            var creator = creators.FindCreator(topic, command.Client, options.Services);
+            if (!verdict.IsOk || !TryAssign(image, topic, placed, out var assignments, out verdict)
+                || !(verdict = creators.Check(creator, assignments.Length) ?? quotas.Take(draft, command.Client, assignments.Length)).IsOk)
             {
                 replies.Add(new CreatedTopic(topic.Name, TopicId.Zero, -1, -1, verdict));
                 continue;
             }
 
             placed += assignments.Length;
+            creators.Add(creator, assignments.Length);
             taken?.Add(topic.Name);
             replies.Add(new CreatedTopic(topic.Name, topic.Id, assignments.Length, (short)assignments[0].Length, Verdict.Ok));
             events.Add(new TopicCreated(topic.Id, topic.Name));
-            events.AddRange(OwnerRules.Complete(topic, command, options.Services).Select(config =>
+            var configs = OwnerRules.Complete(topic, command, options.Services);
+            configs = creator is null ? configs.Remove(LimitEntries.Creator) : configs.SetItem(LimitEntries.Creator, creator);
+            events.AddRange(configs.Select(config =>
                 OwnerRules.ToStored(topic.Id, new ConfigChanged(ConfigResource.Topic(topic.Name), config.Key, config.Value))));
             events.AddRange(assignments.Select((replicas, index) => Assignments.Begin(draft, topic.Id, index, replicas)));
         }
@@ -61,6 +68,9 @@ internal sealed class TopicDecisions(ControllerOptions options)
 
     /// <summary>Topics and partitions of one command are decided each for itself, on the cluster as it was before.</summary>
     private static void MaybeAdd(Draft draft, List<MetadataEvent> events, bool isValidation) => draft.AddRange(isValidation ? [] : events);
+
+    private static Verdict? CheckCreator(ClusterImage image, CreateTopics command, NewTopic topic) =>
+        topic.Configs.ContainsKey(LimitEntries.Creator) ? CreatorRules.CheckAssignment(image, command.MayAssignCreators) : null;
 
     private int CountOf(NewTopic topic) => topic.Partitions == -1 ? options.DefaultPartitions : topic.Partitions;
 
@@ -212,13 +222,14 @@ internal sealed class TopicDecisions(ControllerOptions options)
         }
 
         var events = new List<MetadataEvent>();
+        var creators = new CreatorRules(image);
         var replies = ImmutableArray.CreateBuilder<(string, Verdict)>();
         foreach (var group in command.Topics.GroupBy(topic => topic.Topic))
         {
             var verdict = group.Count() > 1
                 ? new Verdict(MetadataError.InvalidRequest, "Duplicate topic name.")
                 : OwnerRules.Check(image, command, group.Key, TopicCall.AddPartitions)
-                    ?? TryGrow(draft, command.Client, linkId, group.First(), events);
+                    ?? TryGrow(draft, command.Client, linkId, group.First(), creators, events);
             replies.Add((group.Key, verdict));
         }
 
@@ -226,7 +237,8 @@ internal sealed class TopicDecisions(ControllerOptions options)
         return new CreatePartitionsReply(replies.ToImmutable());
     }
 
-    private Verdict TryGrow(Draft draft, MutatingClient? client, Guid? linkId, MorePartitions more, List<MetadataEvent> events)
+    private Verdict TryGrow(
+        Draft draft, MutatingClient? client, Guid? linkId, MorePartitions more, CreatorRules creators, List<MetadataEvent> events)
     {
         var image = draft.Image;
         if (image.FindTopic(more.Topic) is not { } topic)
@@ -249,16 +261,21 @@ internal sealed class TopicDecisions(ControllerOptions options)
 
         var replication = (short)topic.Partitions[0].Replicas.Except(topic.Partitions[0].Removing).Count();
         var added = more.Count - before;
+        var creator = image.CreatorOf(topic.Id);
         var verdict = more.Assignments is not { } manual ? Assignments.CheckCounts(image, more.Count, replication)
             : manual.Length == added ? Assignments.CheckNew(image, manual, before, replication)
             : new Verdict(MetadataError.InvalidReplicaAssignment, $"Attempted to add {added} additional partition(s), but only {manual.Length} assignment(s) were specified.");
         if (verdict.IsOk)
         {
-            verdict = quotas.Take(draft, client, added);
+            // A user must not escape its limit through a topic that counts against another user, or against none.
+            verdict = creators.Check(creator, added)
+                ?? (client?.User == creator ? null : creators.Check(client?.User, more.Count))
+                ?? quotas.Take(draft, client, added);
         }
 
         if (verdict.IsOk)
         {
+            creators.Add(creator, added);
             var assignments = more.Assignments ?? ReplicaPlacer.Place(Assignments.Open(image), added, replication, image.PartitionCount);
             events.AddRange(assignments.Select((replicas, index) => Assignments.Begin(draft, topic.Id, before + index, replicas)));
         }

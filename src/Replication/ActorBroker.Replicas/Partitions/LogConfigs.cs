@@ -10,6 +10,18 @@ public static class LogConfigs
     /// <summary>Of a topic by its name: groups commit offsets, and transactions end, as long as the disk has any room at all.</summary>
     public static LogConfig From(string name, TopicConfig topic) => From(topic) with { UsesReserve = TopicName.IsInternal(name) };
 
+    /// <summary>Returns a topic's settings together with those of the node.</summary>
+    internal static LogConfig From(string name, TopicConfig topic, ReplicaSettings node)
+    {
+        var config = From(name, topic);
+        return config with
+        {
+            ProducerIdExpirationMs = node.ProducerIdExpirationMs(),
+            UsesReserve = config.UsesReserve || node.DefinitionTopics.Contains(name),
+            HasDeletions = node.DeletionTopics.Contains(name),
+        };
+    }
+
     public static LogConfig From(TopicConfig topic) => new()
     {
         SegmentBytes = topic.SegmentBytes,

@@ -111,6 +111,11 @@ public sealed partial class Partition
     /// <summary>Sends validated batches to the replica; the request is completed exactly once.</summary>
     public void Append(Append append)
     {
+        if (Account is { } account && !TryCharge(account, append))
+        {
+            return;
+        }
+
         append.QueuedAt = append.FromClient ? TimeProvider.System.GetTimestamp() : 0;
         if (!Inbox.TryAdd(append))
         {

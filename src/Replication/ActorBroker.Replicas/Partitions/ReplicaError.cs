@@ -58,4 +58,7 @@ public enum ReplicaError
 
     /// <summary>The topic is a mirror, which only its cluster link may change.</summary>
     ReadOnlyMirror,
+
+    /// <summary>The topic's creator has reached its max_stored_bytes on this node; nothing was written.</summary>
+    StorageLimit,
 }

@@ -342,5 +342,5 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
 
     private void Publish(PartitionStanding standing) => Partition!.Publish(standing);
 
-    private LogConfig ConfigOf(TopicConfig config) => LogConfigs.From(Partition!.Id.Topic, config) with { ProducerIdExpirationMs = settings.ProducerIdExpirationMs() };
+    private LogConfig ConfigOf(TopicConfig config) => LogConfigs.From(Partition!.Id.Topic, config, settings);
 }

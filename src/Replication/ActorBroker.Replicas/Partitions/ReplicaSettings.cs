@@ -44,6 +44,12 @@ public sealed record ReplicaSettings(
     /// <summary>Before the others are asked again for what none of them had.</summary>
     public TimeSpan RepairPause { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Gets the services' topics that may use a full disk's reserve, because every deletion is a write to them.</summary>
+    internal string[] DefinitionTopics { get; init; } = [];
+
+    /// <summary>Gets the topics in which a record without a value deletes a message, which must be possible without space.</summary>
+    internal string[] DeletionTopics { get; init; } = [];
+
     /// <summary>Gets whether this node can copy segments to a remote store.</summary>
     internal bool HasRemoteStore { get; init; }
 

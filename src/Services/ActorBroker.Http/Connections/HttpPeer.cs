@@ -23,6 +23,8 @@ internal sealed class HttpPeer(AcceptedConnection? client)
     /// <summary>Gets or sets whether a request was rejected without reading it to its end.</summary>
     public bool IsCutOff { get; set; }
 
+    public ConnectionUsers? Users => client?.Users;
+
     public VerifiedHeader? LastLogin { get; set; }
 }
 

@@ -2,6 +2,7 @@ using ActorBroker.Http.Connections;
 using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Services;
 using ActorBroker.Services.Runtime.Access;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Http.Hosting;
@@ -45,7 +46,7 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
         }
 
         credential ??= await pipeline.Authenticator.AuthenticateAsync(Http.Request, peer).ConfigureAwait(false);
-        caller ??= instance.Callers.Rent(credential.Principal, credential.Groups, address);
+        caller ??= RentCaller(credential, address);
         return credential;
     }
 
@@ -53,7 +54,7 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
     {
         pipeline.Authenticator.CheckCertificate(peer);
         credential = verified;
-        caller ??= instance.Callers.Rent(verified.Principal, verified.Groups, peer.Address);
+        caller ??= RentCaller(verified, peer.Address);
     }
 
     public override CancellationTokenSource CreateStreamCancellation() =>
@@ -94,5 +95,20 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
         {
             instance.Callers.Return(caller);
         }
+    }
+
+    private PooledCaller RentCaller(VerifiedCredential user, System.Net.IPAddress address)
+    {
+        try
+        {
+            peer.Users?.Add(instance.Instance.Context.Node, user.Principal);
+        }
+        catch (ServiceException)
+        {
+            Http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+            throw;
+        }
+
+        return instance.Callers.Rent(user.Principal, user.Groups, address);
     }
 }

@@ -88,6 +88,7 @@ internal sealed class ServiceConnection(
         }
 
         Memory.Assign(verified.Principal);
+        accepted.Users.Add(Context.Node, verified.Principal);
         credential = verified;
         await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
         return caller ??= CreateCaller(verified.Principal, verified.Groups, null);
@@ -100,6 +101,7 @@ internal sealed class ServiceConnection(
     {
         DemandCertificate();
         Memory.Assign(user.Principal);
+        accepted.Users.Add(Context.Node, user.Principal);
         isAdmitted = true;
         await supervisor.StartAsync(instance, Closing).ConfigureAwait(false);
         return LazyInitializer.EnsureInitialized(ref admitted, static () => [])

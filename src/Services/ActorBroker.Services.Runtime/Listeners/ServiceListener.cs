@@ -68,6 +68,7 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
     private async Task ServeAsync(Socket socket, ServiceEndpoint endpoint, bool isOverLimit)
     {
         Action? release = null;
+        var users = new ConnectionUsers();
         try
         {
             if (await endpoint.AdmitAsync(socket).ConfigureAwait(false) is not { } admitted)
@@ -83,6 +84,7 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
             var plain = new AcceptedConnection(new NetworkStream(socket, ownsSocket: true), socket, endpoint, isOverLimit)
             {
                 RemoteEndPoint = admitted.Client,
+                Users = users,
             };
             if (await EncryptAsync(plain).ConfigureAwait(false) is { } connection)
             {
@@ -100,6 +102,7 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
         {
             socket.Dispose();
             release?.Invoke();
+            users.Close();
             lock (gate)
             {
                 (isOverLimit ? ref rejecting : ref open)--;
@@ -138,6 +141,8 @@ internal sealed record AcceptedConnection(Stream Stream, Socket Socket, ServiceE
     public IPAddress Address => RemoteEndPoint.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : RemoteEndPoint.Address;
 
     public string? CertificatePrincipal { get; init; }
+
+    public required ConnectionUsers Users { get; init; }
 
     /// <summary>Gets the bytes that were read from <see cref="Stream"/> to recognize the protocol.</summary>
     public ReadOnlyMemory<byte> FirstBytes { get; init; }

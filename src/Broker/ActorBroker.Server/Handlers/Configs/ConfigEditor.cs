@@ -18,7 +18,8 @@ internal sealed class ConfigEditor(Broker broker)
     private LiveOptions Live => broker.Live;
 
     /// <param name="isNode">Whether one of the node's own services makes the changes.</param>
-    public async Task<IReadOnlyList<ConfigAnswer>> ApplyAsync(IEnumerable<ResourceEdits> resources, bool validateOnly, bool isNode = false)
+    public async Task<IReadOnlyList<ConfigAnswer>> ApplyAsync(
+        IEnumerable<ResourceEdits> resources, bool validateOnly, bool isNode = false, bool mayAssignCreators = false)
     {
         var answers = new List<ConfigAnswer>();
         var forController = ImmutableArray.CreateBuilder<ResourceEdits>();
@@ -51,7 +52,11 @@ internal sealed class ConfigEditor(Broker broker)
 
         if (forController.Count > 0)
         {
-            var command = new AlterConfigs(forController.ToImmutable(), validateOnly) { RespectsOwners = !isNode };
+            var command = new AlterConfigs(forController.ToImmutable(), validateOnly)
+            {
+                RespectsOwners = !isNode,
+                MayAssignCreators = mayAssignCreators,
+            };
             answers.AddRange(await AskController(command).ConfigureAwait(false));
         }
 

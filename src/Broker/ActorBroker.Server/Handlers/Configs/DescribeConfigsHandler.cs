@@ -52,6 +52,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             AddIfRequested(
                 ServiceProblemsEntry.Name, ConfigType.String, () => ServiceProblemsEntry.Format(broker.ServiceProblems?.Invoke() ?? []));
             AddIfRequested(OpenDoorsEntry.Name, ConfigType.List, () => string.Join(',', OpenDoorsEntry.Find(broker.Options)));
+            AddIfRequested(LimitEntries.Usage, ConfigType.String, () => LimitEntries.FormatUsage(broker.QuotaUsage?.Invoke() ?? []));
             AddIfRequested(InventoryEntry.Name, ConfigType.String, () => InventoryEntry.Format(Inventory.Of(broker.Options)));
             AddIfRequested(RemoteStoreEntries.Store, ConfigType.String, () => broker.Live.Current.Tiering.Store ?? "");
             AddIfRequested(RemoteStoreEntries.Problems, ConfigType.String, () => ServiceProblemsEntry.Format(broker.RemoteStoreProblems));
@@ -70,6 +71,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
                 let holder = LostPartitions.FindBroker(image, found, partition)
                 where holder is not null
                 select (partition.Index, holder.Value.Value)));
+            AddIfRequested(LimitEntries.Creator, ConfigType.String, () => image.CreatorOf(found.Id) ?? "");
             if (image.OwnerOf(found.Name) is { } owner)
             {
                 AddIfRequested(TopicOwner.Setting, ConfigType.String, () => owner.Text, isListed: true);

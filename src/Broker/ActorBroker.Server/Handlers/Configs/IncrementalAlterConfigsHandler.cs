@@ -33,7 +33,8 @@ public sealed class IncrementalAlterConfigsHandler(Broker broker)
     {
         var refused = context.TakeRefused(request.Resources, AclOperation.AlterConfigs, OnSettingsOf)
             .ConvertAll(resource => ToResult(ToEdits(resource).Resource, OnSettingsOf(resource).Refusal, null));
-        var answers = await editor.ApplyAsync(request.Resources.Select(ToEdits), request.ValidateOnly, context.Connection.IsNode)
+        var assigns = context.MayAssignCreators(from resource in request.Resources from config in resource.Configs select config.Name);
+        var answers = await editor.ApplyAsync(request.Resources.Select(ToEdits), request.ValidateOnly, context.Connection.IsNode, assigns)
             .ConfigureAwait(false);
         return new IncrementalAlterConfigsResponse { Responses = [.. answers.Select(static answer => ToResult(answer.Resource, answer.Error, answer.Message)), .. refused] };
     }

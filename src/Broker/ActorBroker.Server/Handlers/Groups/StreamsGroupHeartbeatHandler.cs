@@ -124,7 +124,7 @@ public sealed class StreamsGroupHeartbeatHandler(Broker broker, GroupCoordinator
         }
 
         var problem = topics.ProblemOf(reply.MissingTopics);
-        topics.Begin(reply.MissingTopics, int.CreateSaturating(2L * reply.HeartbeatIntervalMs));
+        topics.Begin(reply.MissingTopics, int.CreateSaturating(2L * reply.HeartbeatIntervalMs), context.MutatingClient(0));
         return problem is null ? null : $"Creation failed: {problem}.";
     }
 

@@ -45,6 +45,12 @@ public sealed class SaslAuthenticateHandler : IApiHandler
         try
         {
             var answer = await login.TakeAsync(token, context.Connection.Stopping).ConfigureAwait(false);
+            if (answer.Principal is { } user && context.Connection.Authentication is null)
+            {
+                var excess = context.CountConnectionFor(user);
+                answer = answer with { Refusal = excess, Message = excess };
+            }
+
             if (answer.Refusal is { } reason)
             {
                 context.EndLogin(

@@ -37,6 +37,7 @@ public sealed class CreateTopicsHandler(Broker broker) : AsyncApiHandler<CreateT
         {
             Client = context.MutatingClient(FirstStrictVersion),
             RespectsOwners = !context.Connection.IsNode,
+            MayAssignCreators = context.MayAssignCreators(from topic in request.Topics from config in topic.Configs select config.Name),
         };
         var answer = await broker.AskController<CreateTopicsReply>(command, request.TimeoutMs).ConfigureAwait(false);
         if (answer.Reply is not { } reply)

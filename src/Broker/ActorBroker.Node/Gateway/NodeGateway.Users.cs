@@ -1,0 +1,88 @@
+using ActorBroker.Metadata;
+using ActorBroker.Model;
+using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
+using ActorBroker.Model.Services;
+using ActorBroker.Server.Access;
+using ActorBroker.Server.Network;
+using ActorBroker.Server.Quotas;
+
+namespace ActorBroker.Node.Gateway;
+
+internal sealed partial class NodeGateway : IUserGateway
+{
+    private volatile PermissionView? permissions;
+
+    public UserUsage Usage { private get; init; } = new();
+
+    public IPermissionView? Permissions
+    {
+        get
+        {
+            var known = permissions;
+            if (current() is { } target && known?.IsOf(target) != true)
+            {
+                known = new(options, target.Host, target.Broker.Cluster.Image);
+                permissions = known;
+            }
+
+            return known;
+        }
+    }
+
+    private NodeQuotas? Quotas => current()?.Host.Quotas;
+
+    public long? MaxQueuesOf(string principal) => Quotas?.LimitOf(QuotaKey.MaxQueues, principal);
+
+    public string? Connect(string principal) =>
+        Usage.Connect(UserLimits.UserOf(principal), Quotas?.LimitOf(QuotaKey.MaxConnections, principal));
+
+    public void Disconnect(string principal) => Usage.Disconnect(UserLimits.UserOf(principal));
+
+    public async Task<int> TakeMutationAsync(CallerIdentity caller, bool isDeletion)
+    {
+        var client = new MutatingClient(UserLimits.UserOf(caller.Principal), caller.Origin?.ClientId ?? "", IsStrict: !isDeletion);
+        var image = Target.Broker.Cluster.Image;
+        if (caller.IsNode || image.LevelOf(Feature.ServicesVersion) < 1
+            || AppliedQuota.Find(image, QuotaKey.ControllerMutationRate, client.User, client.ClientId) is null)
+        {
+            return 0;
+        }
+
+        var answer = await Target.Broker.AskController<VerdictReply>(new TakeMutation(client)).ConfigureAwait(false);
+        return answer.Reply switch
+        {
+            { Verdict.IsOk: true } => 0,
+            { Verdict.Error: MetadataError.ThrottlingQuotaExceeded } reply => Math.Max(1, reply.ThrottleTimeMs),
+            var other => throw new IOException(other?.Verdict.Message ?? answer.Message),
+        };
+    }
+
+    public StorageAccount? StorageOfTopic(string topic) => current()?.Broker.Partitions.Find(topic, 0)?.Account;
+
+    public StorageAccount? StorageOfUser(string principal) => Quotas?.Storage?.Accounts.GetValueOrDefault(UserLimits.UserOf(principal));
+
+    public void ReportUsage(string quota, Func<IEnumerable<(string Principal, long Used)>> read) => Usage.Report(quota, read);
+
+    private sealed class PermissionView(BrokerOptions options, ListenerHost host, ClusterImage image) : IPermissionView
+    {
+        private ListenerAccess Access => host.AccessOf(options.Listeners[0].Name);
+
+        public bool IsOf(GatewayTarget target) => target.Host == host && target.Broker.Cluster.Image is var latest
+            && ReferenceEquals(latest.Acls, image.Acls) && ReferenceEquals(latest.Credentials, image.Credentials);
+
+        public bool HasAccount(string principal)
+        {
+            var user = UserLimits.UserOf(principal);
+            return image.Credentials.ContainsKey((user, ScramMechanism.Sha256))
+                || image.Credentials.ContainsKey((user, ScramMechanism.Sha512))
+                || options.Listeners.Any(listener => listener.Sasl?.PlainUsers.ContainsKey(user) == true);
+        }
+
+        public bool Allows(CallerIdentity caller, sbyte operation, sbyte resourceType, string name) =>
+            Access.Allows(caller, (AclOperation)operation, new Resource((ResourceType)resourceType, name), audit: false);
+
+        public bool? FindAcl(CallerIdentity caller, sbyte operation, sbyte resourceType, string name) =>
+            Access.FindAcl(caller, (AclOperation)operation, new Resource((ResourceType)resourceType, name));
+    }
+}

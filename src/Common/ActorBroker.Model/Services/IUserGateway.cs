@@ -1,0 +1,44 @@
+namespace ActorBroker.Model.Services;
+
+/// <summary>A broker's knowledge of users: their current permissions and their limits. Implementations are thread-safe.</summary>
+internal interface IUserGateway
+{
+    /// <summary>Gets the latest permissions that the node knows, also while it rejoins its cluster; null before it has served.</summary>
+    IPermissionView? Permissions { get; }
+
+    /// <summary>Returns a principal's max_queues; null if it has none.</summary>
+    long? MaxQueuesOf(string principal);
+
+    /// <summary>Counts a connection, unless the principal has reached max_connections.</summary>
+    /// <returns>Why the connection must be closed; null if it is counted until <see cref="Disconnect"/>.</returns>
+    string? Connect(string principal);
+
+    void Disconnect(string principal);
+
+    /// <summary>Counts one partition that the node creates or deletes for a caller against its controller_mutation_rate.</summary>
+    /// <returns>The milliseconds after which a creation must try again; 0 if the partition is counted.</returns>
+    /// <exception cref="IOException">The controller is unavailable.</exception>
+    Task<int> TakeMutationAsync(CallerIdentity caller, bool isDeletion);
+
+    /// <summary>Returns the account against which a topic counts on this node; null if no limit applies.</summary>
+    StorageAccount? StorageOfTopic(string topic);
+
+    /// <summary>Returns a principal's account on this node; null if it has no limit, or stores nothing.</summary>
+    StorageAccount? StorageOfUser(string principal);
+
+    /// <summary>Sets the source of what principals use of a limit such as max_queues. It must not block.</summary>
+    void ReportUsage(string quota, Func<IEnumerable<(string Principal, long Used)>> read);
+}
+
+/// <summary>The ACLs and users. The object is replaced when either changes, so its results can be cached until then.</summary>
+internal interface IPermissionView
+{
+    /// <summary>Returns whether the cluster has a SCRAM or PLAIN password for a principal.</summary>
+    bool HasAccount(string principal);
+
+    /// <summary>Checks a permission. The operation and the resource type are Kafka's wire codes.</summary>
+    bool Allows(CallerIdentity caller, sbyte operation, sbyte resourceType, string name);
+
+    /// <inheritdoc cref="INodeGateway.FindAcl"/>
+    bool? FindAcl(CallerIdentity caller, sbyte operation, sbyte resourceType, string name);
+}
