@@ -17,6 +17,8 @@ internal sealed class MqttOperations(ServiceContext context, EngineHost host)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
+    private MessageWriters? deletions;
+
     /// <summary>Asks all brokers. Reading needs Describe on the cluster, and a change needs Alter.</summary>
     /// <returns>The merged replies, and the brokers that did not respond. Without the coordinator, offline sessions are missing.</returns>
     public async Task<(OperatorReply Reply, int[] Unreachable)> AskAsync(Caller caller, OperatorRequest request)
@@ -72,7 +74,10 @@ internal sealed class MqttOperations(ServiceContext context, EngineHost host)
             {
                 KafkaTopic = kafkaTopic, ClientId = Encoding.UTF8.GetBytes("actorbroker-console"), TimestampMs = engine.Context.NowMs,
             });
-            engine.Parts.Writers.For(kafkaTopic, message.TopicBytes.Span).Add(empty);
+
+            // On a full disk, the clients' writer is held up by messages that do not fit.
+            deletions ??= new(engine.Context, engine.Parts.Store);
+            deletions.For(kafkaTopic, message.TopicBytes.Span).Add(empty);
             return empty;
         }).ConfigureAwait(false);
         await write.Completion.Task.WaitAsync(context.Stopping).ConfigureAwait(false);

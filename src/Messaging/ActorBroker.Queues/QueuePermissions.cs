@@ -10,25 +10,26 @@ namespace ActorBroker.Queues;
 /// <param name="node">The node of a connection, which can outlast the node's knowledge of the ACLs.</param>
 internal sealed class QueuePermissions(Caller caller, IServiceNode? node = null)
 {
-    /// <summary>The name under which a user may route to any queue through the default exchange.</summary>
-    private const string DefaultExchange = "amq.default";
-
     /// <summary>Checks a permission without writing to the audit log, for filtering lists.</summary>
     public bool AllowsQueue(AclOperation operation, EntityName name) =>
         caller.Allows(operation, AclResourceType.Topic, ResourceNames.OfQueue(name));
 
     /// <inheritdoc cref="AllowsQueue"/>
     public bool AllowsExchange(AclOperation operation, EntityName name) =>
-        caller.Allows(operation, AclResourceType.Topic, ResourceOf(name));
+        caller.Allows(operation, AclResourceType.Topic, ResourceNames.OfExchange(name));
+
+    /// <summary>Returns whether a queue is another user's exclusive queue. A user who sees all connections also sees those.</summary>
+    public bool IsHidden(QueueDefinition? queue) => queue is { Connection: not null }
+        && queue.Creator != caller.Principal && !caller.Allows(AclOperation.Describe, AclResourceType.Cluster);
+
+    /// <summary>Returns whether the user could delete an exchange with its bindings, and so may list and remove any of them.</summary>
+    public bool OwnsExchange(EntityName name) => Exchanges.FindImplicit(name) is null && AllowsExchange(AclOperation.Delete, name);
 
     /// <exception cref="QueueException">The permission is denied.</exception>
     public void DemandQueue(AclOperation operation, EntityName name) => Demand(operation, ResourceNames.OfQueue(name), name.AsQueue);
 
     /// <inheritdoc cref="DemandQueue"/>
-    public void DemandExchange(AclOperation operation, EntityName name) => Demand(operation, ResourceOf(name), name.AsExchange);
-
-    private static string ResourceOf(EntityName exchange) =>
-        ResourceNames.OfExchange(exchange.Name is "" ? exchange with { Name = DefaultExchange } : exchange);
+    public void DemandExchange(AclOperation operation, EntityName name) => Demand(operation, ResourceNames.OfExchange(name), name.AsExchange);
 
     private void Demand(AclOperation operation, string resource, string description)
     {

@@ -67,6 +67,8 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
     /// <summary>Gets the number of messages that clients have published to this node, and that matched no binding.</summary>
     public long Unroutable => Volatile.Read(ref unroutable);
 
+    private CreatorWatch Creators => field ??= new(this);
+
     public string? Problem => Topology.State.InvalidRecords is > 0 and var count
         ? $"{count} record(s) of topic {Topology.Topic.Name} are not valid definitions, and were skipped"
         : null;
@@ -81,6 +83,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         (Feeds, ShareGroups, Hosts) = (new(Shared), new(Shared), new(Shared, Home, ActiveQueues.LoadAsync));
         Shared.Transients.DeleteLeftovers();
         new QueueMetrics(this).Register();
+        Creators.Register();
         context.ReportProblems("orphans", () => QueueJanitor.FindOrphans(this));
         context.ReportProblems("feeds", () => Feeds.Problems);
         context.ReportProblems("share-groups", () => ShareGroups.Problems);
@@ -216,6 +219,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         var janitor = new QueueJanitor(this);
         var refreshing = Task.CompletedTask;
         var cleaning = Task.CompletedTask;
+        var watching = Task.CompletedTask;
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(TickMs), Context.Time);
         for (var tick = 0L; await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false); tick++)
         {
@@ -233,6 +237,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
                 Hosts.Maintain();
                 Clients.DisconnectFromDeletedHosts(() => Topology.State);
                 janitor.Sweep();
+                watching = watching.IsCompleted ? Task.Run(Creators.SweepAsync, stopping) : watching;
             }
             else if (tick > 1 && Hosts.HavePoliciesChanged)
             {

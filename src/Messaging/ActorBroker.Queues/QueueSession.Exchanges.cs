@@ -14,7 +14,10 @@ internal sealed partial class QueueSession
         string name, string type, bool isDurable, bool isAutoDelete, bool isInternal, FieldTable arguments)
     {
         var exchange = new ExchangeDefinition(
-            name is "" ? throw OnDefaultExchange : NameOf(name), type, isDurable, isAutoDelete, isInternal, arguments);
+            name is "" ? throw OnDefaultExchange : NameOf(name), type, isDurable, isAutoDelete, isInternal, arguments)
+        {
+            Owner = arguments[Exchanges.AlternateArgument] is null ? null : User,
+        };
         Exchanges.Validate(exchange);
         Permissions.DemandExchange(Exchanges.TopicOf(name) is null ? AclOperation.Create : AclOperation.Describe, exchange.Name);
         if ((await service.Topology.GetCurrentAsync().ConfigureAwait(false)).FindExchange(exchange.Name) is { } existing)
@@ -28,7 +31,8 @@ internal sealed partial class QueueSession
             DemandAlternateAccess(exchange);
         }
 
-        await ChangeRoutingAsync(new(exchange)).ConfigureAwait(false);
+        var takesOver = TakesOver(service.Topology.State.FindExchange(exchange.Name));
+        await ChangeRoutingAsync(new(exchange) { SetsOwner = takesOver }).ConfigureAwait(false);
     }
 
     /// <summary>An alternate exchange needs the same permissions as a binding to it.</summary>
@@ -64,19 +68,29 @@ internal sealed partial class QueueSession
         return ChangeRoutingAsync(new(new ExchangeDefinition(entity, "", false, false, false, FieldTable.Empty), true, ifUnused));
     }
 
-    /// <summary>Adds a binding to a queue or an exchange. A topic at either end is then read or written as this user.</summary>
+    /// <summary>Adds a binding to a queue or an exchange. It routes for as long as this user has the permissions for it.</summary>
     public async Task BindAsync(string source, string destination, bool isToQueue, string routingKey, FieldTable arguments)
     {
         var binding = await PrepareBindingAsync(source, destination, isToQueue, routingKey, arguments).ConfigureAwait(false);
         var isBridge = RequireTopic(source) | (!isToQueue && RequireTopic(destination));
         binding = Exchanges.TopicOf(source) is null ? binding : await service.Feeds.AddStartAsync(binding).ConfigureAwait(false);
-        await ChangeRoutingAsync(new(isBridge ? binding with { Owner = User } : binding)).ConfigureAwait(false);
+        var current = service.Topology.State.All.GetValueOrDefault(binding.GetKey()) as BindingDefinition;
+        var takesOver = TakesOver(current);
+        binding = binding with { Owner = isBridge || takesOver || current is null ? User : current.Owner };
+        await ChangeRoutingAsync(new(binding) { SetsOwner = takesOver }).ConfigureAwait(false);
     }
 
-    /// <summary>Removes a binding, if it exists.</summary>
+    /// <summary>Removes a binding, if it exists. The owner of an exchange can also remove those of other users.</summary>
     public async Task UnbindAsync(string source, string destination, bool isToQueue, string routingKey, FieldTable arguments)
     {
-        var binding = await PrepareBindingAsync(source, destination, isToQueue, routingKey, arguments).ConfigureAwait(false);
+        var binding = new BindingDefinition(NameOf(source), CheckText(destination), isToQueue, CheckText(routingKey), arguments);
+        var isOfOther = service.Topology.State.All.GetValueOrDefault(binding.GetKey()) is BindingDefinition current
+            && current.Owner?.Principal != caller.Principal;
+        if (!isOfOther || !Permissions.OwnsExchange(binding.Source))
+        {
+            binding = await PrepareBindingAsync(source, destination, isToQueue, routingKey, arguments).ConfigureAwait(false);
+        }
+
         await ChangeRoutingAsync(new(binding, IsDeletion: true)).ConfigureAwait(false);
     }
 
@@ -84,11 +98,27 @@ internal sealed partial class QueueSession
     private async Task ChangeRoutingAsync(TopologyChange change)
     {
         var existed = RoutingAudit.Exists(await service.Topology.GetCurrentAsync().ConfigureAwait(false), change.Definition);
-        await service.Topology.ChangeAsync(change).ConfigureAwait(false);
+        await ApplyAsync(change).ConfigureAwait(false);
         if (existed == change.IsDeletion)
         {
             RoutingAudit.Record(caller, change);
         }
+    }
+
+    /// <summary>Returns whether an object that this user declares again has no creator or has stopped, and can run as this user.</summary>
+    private bool TakesOver(Definition? current) =>
+        current is not null && StoredFlow.Of(current, service.Topology.State).FirstOrDefault() is { } flow
+        && service.Topology.Access.ChooseUser(flow, User) != flow.User;
+
+    private async Task<TopologyState> ApplyAsync(TopologyChange change)
+    {
+        var state = await service.Topology.ChangeAsync(change).ConfigureAwait(false);
+        foreach (var flow in change.SetsOwner ? StoredFlow.Of(change.Definition, state) : [])
+        {
+            Audit(flow.Reads, $"took over the {flow.Describe(change.Definition)}");
+        }
+
+        return state;
     }
 
     private async Task<BindingDefinition> PrepareBindingAsync(

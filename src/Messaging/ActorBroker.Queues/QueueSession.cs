@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using ActorBroker.Client;
 using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Coordination;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
@@ -23,6 +24,7 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
     public QueueSession(QueueService service, Caller caller, string virtualHost, IMessagingClient? client)
     {
         (this.service, this.caller, VirtualHost, Permissions) = (service, caller, virtualHost, new(caller, service.Context.Node));
+        User = StoredUser.Of(caller, service.Context.Node);
         if (client is not null)
         {
             connection = Guid.NewGuid();
@@ -34,7 +36,9 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
 
     public QueuePermissions Permissions { get; }
 
-    private BindingOwner User => new(caller.Principal, caller.Groups.Text, caller.Address.ToString());
+    private StoredUser User { get; }
+
+    private QueueMutations Mutations => new(service.Context, caller);
 
     private QueueClients Queues => service.Outlets.Queues;
 
@@ -56,7 +60,8 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
         {
             // A handler that holds a job must still get its replies.
             SharesPrefetch = !isExclusive && !isAutoDelete,
-            Creator = caller.Principal,
+            Creator = caller.Identity.IsNode ? null : caller.Principal,
+            Owner = arguments[QueueArguments.DeadLetterExchange] is null ? null : User,
         };
         wanted = wanted with { Arguments = (await service.Topology.GetCurrentAsync().ConfigureAwait(false)).WithDefaultType(wanted) };
         QueueArguments.Validate(wanted);
@@ -73,6 +78,7 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
             {
                 CheckNewName("queue", name);
                 DemandDeadLetterAccess(wanted);
+                await Mutations.AwaitCreationAsync(wanted).ConfigureAwait(false);
             }
             else
             {
@@ -81,7 +87,7 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
             }
 
             var isRestored = wanted.Topic is { } topic && service.Context.Node.OwnerOf(topic) is { IsQueue: true };
-            var state = await service.Topology.ChangeAsync(new(wanted)).ConfigureAwait(false);
+            var state = await ApplyAsync(new(wanted) { SetsOwner = TakesOver(existing) }).ConfigureAwait(false);
             if (state.Queues.GetValueOrDefault(entity) is not { } queue)
             {
                 continue;
@@ -134,6 +140,7 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
             var queue = await FindAsync(name, AclOperation.Delete).ConfigureAwait(false);
             var count = await Queues.DeleteAsync(queue, ifUnused, ifEmpty).ConfigureAwait(false);
             Audit(queue.Topic, "deleted");
+            await Mutations.CountDeletionAsync(queue).ConfigureAwait(false);
             return count;
         }
         catch (QueueException error) when (error.Kind == QueueError.NotFound)

@@ -50,7 +50,7 @@ internal sealed class SessionPublisher(QueueService service, string virtualHost,
             throw new QueueException(QueueError.AccessRefused, $"cannot publish to internal {name.AsExchange}");
         }
 
-        var route = MessageRouter.Route(state, exchange, message);
+        var route = MessageRouter.Route(state, exchange, message, service.Topology.Access, publisher.User);
 
         // The janitor needs a few seconds to delete the transient queues of this node's previous run.
         route.Queues.RemoveAll(isFromEarlierRun);

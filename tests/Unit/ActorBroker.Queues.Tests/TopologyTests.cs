@@ -44,7 +44,7 @@ public sealed class TopologyTests
 
         var state = editor.Build(8, 0);
 
-        var queue = Assert.Single(MessageRouter.Route(state, state.FindExchange(new("shop", "x"))!, Message("a")).Queues);
+        var queue = Assert.Single(MessageRouter.Route(state, state.FindExchange(new("shop", "x"))!, Message("a"), null, null).Queues);
         Assert.Equal((5, 3, 2), (state.SettingsOf(queue).MessageTtlMs, state.SettingsOf(queue).MaxLength, state.InvalidRecords));
         Assert.All(Stored, one => Assert.Equal(one.Value, JsonSerializer.Serialize(state.All[one.Key], DefinitionJson.Default.Definition)));
     }
@@ -143,5 +143,6 @@ public sealed class TopologyTests
     }
 
     private IEnumerable<string> Route(string exchange, QueueMessage message) =>
-        MessageRouter.Route(edit.State, edit.State.FindExchange(new("/", exchange))!, message).Queues.Select(queue => queue.Name.Name);
+        MessageRouter.Route(edit.State, edit.State.FindExchange(new("/", exchange))!, message, null, null)
+            .Queues.Select(queue => queue.Name.Name);
 }

@@ -67,7 +67,8 @@ internal sealed class ManagementCall(ServiceRequest request, QueueService servic
     public QueueDefinition RequireQueue(AclOperation operation, EntityName name)
     {
         Permissions.DemandQueue(operation, name);
-        return state.Queues.GetValueOrDefault(name) ?? throw QueueException.NoQueue(name);
+        var queue = state.Queues.GetValueOrDefault(name) ?? throw QueueException.NoQueue(name);
+        return Permissions.IsHidden(queue) ? throw QueueArguments.Locked(queue) : queue;
     }
 
     /// <exception cref="QueueException">The permission is denied, or the exchange does not exist.</exception>
@@ -85,11 +86,24 @@ internal sealed class ManagementCall(ServiceRequest request, QueueService servic
     public async Task ChangeClusterAsync(Definition definition, bool isDeletion = false)
     {
         DemandCluster(AclOperation.Alter);
+        definition = definition is PolicyDefinition set ? set with { Owner = StoredUser.Of(Caller, service.Context.Node) } : definition;
         await service.Topology.ChangeAsync(new(definition, isDeletion));
         var (resource, details) = definition is PolicyDefinition policy
             ? ($"QueuePolicy:{policy.Name.Name}", $" in vhost '{policy.Name.VirtualHost}'")
             : ($"VirtualHost:{((VirtualHostDefinition)definition).Name}", "");
         Caller.AuditChange(resource, isDeletion ? $"deleted{details}" : $"set{details}: {EntityJson.Export(definition).ToJsonString()}");
+    }
+
+    /// <summary>Returns a definition's fields, and <c>problem</c> if it has stopped because its creator has lost access.</summary>
+    public JsonObject ViewOf(Definition definition)
+    {
+        var view = EntityJson.Export(definition);
+        if (service.Topology.Access.FindDenial(definition) is { } denial)
+        {
+            view["problem"] = denial;
+        }
+
+        return view;
     }
 
     public string? Query(string name) => request.Http.Request.Query[name] is [.., { Length: > 0 } value] ? value : null;

@@ -109,7 +109,7 @@ internal sealed class DefinitionsImport(ManagementCall call, DefinitionsFile fil
     {
         (VirtualHostDefinition host, _) => !state.HasVirtualHost(host.Name) || host != VirtualHostApi.DefinitionOf(state, host.Name),
         (PolicyDefinition policy, PolicyDefinition current) =>
-            policy with { Settings = current.Settings, IsTyped = current.IsTyped } != current
+            policy with { Settings = current.Settings, IsTyped = current.IsTyped, Owner = current.Owner } != current
             || !FieldTable.AreEqual(policy.Settings, current.Settings),
         (_, var current) => current is null,
     };

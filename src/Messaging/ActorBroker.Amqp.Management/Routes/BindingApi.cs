@@ -7,7 +7,7 @@ using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Amqp.Management.Routes;
 
-/// <summary>The routes for bindings. The caller sees a binding if it may describe both ends.</summary>
+/// <summary>The routes for bindings. The caller sees a binding if it may describe both ends, or delete the source.</summary>
 internal static class BindingApi
 {
     public static ManagementRoute[] Routes =>
@@ -25,10 +25,12 @@ internal static class BindingApi
     ];
 
     public static IEnumerable<BindingDefinition> Visible(ManagementCall call, IEnumerable<BindingDefinition> bindings) => bindings
-        .Where(binding => (binding.Source.Name is "" || call.Permissions.AllowsExchange(AclOperation.Describe, binding.Source))
+        .Where(binding => call.Permissions.OwnsExchange(binding.Source)
+            || ((binding.Source.Name is "" || call.Permissions.AllowsExchange(AclOperation.Describe, binding.Source))
             && (binding.IsToQueue
                 ? call.Permissions.AllowsQueue(AclOperation.Describe, binding.Target)
-                : call.Permissions.AllowsExchange(AclOperation.Describe, binding.Target)))
+                    && !call.Permissions.IsHidden(call.State.Queues.GetValueOrDefault(binding.Target))
+                : call.Permissions.AllowsExchange(AclOperation.Describe, binding.Target))))
         .OrderByName(static binding => binding.Source).ThenBy(static binding => binding.Destination, StringComparer.Ordinal)
         .ThenBy(static binding => binding.RoutingKey, StringComparer.Ordinal)
         .ThenBy(static binding => binding.ArgumentsId, StringComparer.Ordinal);
@@ -55,7 +57,7 @@ internal static class BindingApi
                 call => WriteAsync(call, Between(call, Ends(call)))),
             new("POST", pair, $"Binds an exchange to {destination}.", call => BindAsync(call, Ends(call))),
             new("GET", pair + "/{props}", "Returns the binding with a properties_key.",
-                call => call.WriteAsync(View(Require(call, Ends(call))))),
+                call => call.WriteAsync(View(call, Require(call, Ends(call))))),
             new("DELETE", pair + "/{props}", "Deletes the binding with a properties_key.", call => UnbindAsync(call, Ends(call))),
         ];
 
@@ -83,7 +85,11 @@ internal static class BindingApi
 
     private static async Task UnbindAsync(ManagementCall call, BindingDefinition ends)
     {
-        DemandChange(call, ends);
+        if (!call.Permissions.OwnsExchange(ends.Source))
+        {
+            DemandChange(call, ends);
+        }
+
         var binding = Require(call, ends);
         await call.Session.UnbindAsync(binding.Source.Name, binding.Destination, binding.IsToQueue, binding.RoutingKey, binding.Arguments);
         call.RespondEmpty();
@@ -101,10 +107,14 @@ internal static class BindingApi
 
     private static IEnumerable<BindingDefinition> Between(ManagementCall call, BindingDefinition ends)
     {
-        DemandTarget(call, AclOperation.Describe, ends);
+        if (!call.Permissions.OwnsExchange(ends.Source))
+        {
+            DemandTarget(call, AclOperation.Describe, ends);
+        }
+
         call.Permissions.DemandExchange(AclOperation.Describe, ends.Source);
         call.Scope();
-        return To(call.State, ends.Target, ends.IsToQueue).Where(binding => binding.Source == ends.Source);
+        return Visible(call, To(call.State, ends.Target, ends.IsToQueue).Where(binding => binding.Source == ends.Source));
     }
 
     private static void DemandTarget(ManagementCall call, AclOperation operation, BindingDefinition binding)
@@ -125,11 +135,11 @@ internal static class BindingApi
         new(queue with { Name = "" }, queue.Name, true, queue.Name, FieldTable.Empty);
 
     private static Task WriteAsync(ManagementCall call, IEnumerable<BindingDefinition> bindings) =>
-        call.WriteListAsync(Visible(call, bindings), static binding => binding.Destination, View);
+        call.WriteListAsync(Visible(call, bindings), static binding => binding.Destination, binding => View(call, binding));
 
-    private static JsonObject View(BindingDefinition binding)
+    private static JsonObject View(ManagementCall call, BindingDefinition binding)
     {
-        var view = EntityJson.Export(binding);
+        var view = call.ViewOf(binding);
         view["properties_key"] = PropertiesKey(binding);
         return view;
     }

@@ -34,13 +34,13 @@ internal static class ExchangeApi
     }
 
     private static Task ListAsync(ManagementCall call) =>
-        call.WriteListAsync(Visible(call), static exchange => exchange.Name.Name, exchange => View(call.State, exchange));
+        call.WriteListAsync(Visible(call), static exchange => exchange.Name.Name, exchange => View(call, exchange));
 
     private static async Task GetAsync(ManagementCall call)
     {
         var name = call.ExchangeName();
         var exchange = name.Name is "" ? call.RequireExchange(AclOperation.Describe, name) : await call.Session.GetExchangeAsync(name.Name);
-        await call.WriteAsync(call.SelectColumns(View(call.State, exchange)));
+        await call.WriteAsync(call.SelectColumns(View(call, exchange)));
     }
 
     private static async Task PutAsync(ManagementCall call)
@@ -59,10 +59,10 @@ internal static class ExchangeApi
         call.RespondEmpty();
     }
 
-    private static JsonObject View(TopologyState state, ExchangeDefinition exchange)
+    private static JsonObject View(ManagementCall call, ExchangeDefinition exchange)
     {
-        var view = EntityJson.Export(exchange);
-        view["policy"] = Policies.Find(state.AllPolicies, exchange)?.Name.Name;
+        var view = call.ViewOf(exchange);
+        view["policy"] = Policies.Find(call.State.AllPolicies, exchange)?.Name.Name;
         view["topic"] = Exchanges.TopicOf(exchange.Name.Name);
         return view;
     }

@@ -12,7 +12,7 @@ internal static class PolicyApi
         ManagementRoute.List("policies", "Lists the policies.", ListAsync),
         ManagementRoute.List("policies/{vhost}", "Lists the policies of a virtual host.", ListAsync),
         new("GET", "policies/{vhost}/{name}", "Returns a policy.",
-            static call => call.WriteAsync(EntityJson.Export(Require(call, AclOperation.Describe)))),
+            static call => call.WriteAsync(call.ViewOf(Require(call, AclOperation.Describe)))),
         new("PUT", "policies/{vhost}/{name}", "Creates or replaces a policy.", PutAsync),
         new("DELETE", "policies/{vhost}/{name}", "Deletes a policy.", DeleteAsync),
     ];
@@ -26,7 +26,7 @@ internal static class PolicyApi
     }
 
     private static Task ListAsync(ManagementCall call) =>
-        call.WriteListAsync(Visible(call), static policy => policy.Name.Name, EntityJson.Export);
+        call.WriteListAsync(Visible(call), static policy => policy.Name.Name, call.ViewOf);
 
     private static async Task PutAsync(ManagementCall call)
     {

@@ -32,6 +32,7 @@ internal static class QueueApi
         [
             .. call.State.Queues.Values
                 .Where(queue => scope.Contains(queue.Name.VirtualHost) && call.Permissions.AllowsQueue(AclOperation.Describe, queue.Name))
+                .Where(queue => !call.Permissions.IsHidden(queue))
                 .OrderByName(static queue => queue.Name),
         ];
     }
@@ -143,7 +144,7 @@ internal static class QueueApi
         view["messages_dlx"] = stats.PendingDeadLetters;
         view["head_message_enqueued_at"] = stats.HeadEnqueuedMs;
         view["message_stats"] = CountersOf([stats]);
-        view["problem"] = stats.FindProblem(call.Service.Shared.NowMs);
+        view["problem"] = stats.FindProblem(call.Service.Shared.NowMs) ?? call.Service.Topology.Access.FindDenial(queue);
         return AddTotals(view, [stats]);
     }
 }

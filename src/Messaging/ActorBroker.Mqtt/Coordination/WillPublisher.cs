@@ -92,6 +92,10 @@ internal sealed class WillPublisher(CoordinatorParts parts)
             {
                 write.Complete(WriteState.Refused, new(default, $"no rule has its topic {write.Message.KafkaTopic} any more"));
             }
+            else if (will.Message.Author is { } author && parts.Store.Logs.FindDenial(author, write.Message) is { } denial)
+            {
+                write.Complete(WriteState.Refused, new(default, denial));
+            }
             else if (write.Message.Qos < 2 || await TryBindAsync(write, writer))
             {
                 writer.Add(write);

@@ -1,6 +1,8 @@
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
+using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.Sessions;
 using ActorBroker.Mqtt.Wire;
 using ActorBroker.Services.Runtime;
@@ -12,6 +14,11 @@ namespace ActorBroker.Mqtt.Hosting;
 /// <summary>A client as one of Kafka's principals.</summary>
 internal sealed class KafkaIdentity(Caller caller, IServiceNode node) : IClientIdentity
 {
+    /// <summary>An ACL on a topic's name with this suffix applies only to MQTT. No topic can have such a name.</summary>
+    private const string MqttSuffix = ":mqtt";
+
+    public StoredUser Stored => StoredUser.Of(caller, node);
+
     public string Principal => caller.Principal;
 
     public IEnumerable<string> Groups => caller.Groups.Principals;
@@ -44,20 +51,52 @@ internal sealed class KafkaIdentity(Caller caller, IServiceNode node) : IClientI
         _ => ReasonCode.ServerUnavailable,
     };
 
+    /// <inheritdoc cref="Logs.IMessageLogs.FindDenial"/>
+    public static string? FindDenial(IServiceNode node, StoredUser user, MqttMessage message)
+    {
+        var permissions = ((IUserGateway)node.Gateway!).Permissions ?? throw new IOException("the node does not know the permissions yet");
+        var identity = user.ToIdentity();
+        var rules = SessionAccess.PermissionsOf(
+            [.. node.Options.Mqtt.Permissions.Select(static rule => MqttPermission.Parse(rule)!)],
+            user.Principal, identity.Groups.Principals, Encoding.UTF8.GetString(message.ClientId.Span));
+        if (rules.IsDenied(isPublish: true, message.Topic) || !rules.IsAllowed(isPublish: true, message.Topic))
+        {
+            return $"mqtt.permissions does not let {user.Principal} publish to its topic";
+        }
+
+        return user.FindDeletion(permissions) ?? (Allows(permissions, identity, AclOperation.Write, message.KafkaTopic)
+            ? null
+            : $"{user.Principal} needs Write on the Kafka topic {message.KafkaTopic}");
+    }
+
     public bool? Allows(bool isWrite, string kafkaTopic)
     {
         var operation = isWrite ? AclOperation.Write : AclOperation.Read;
-        if (caller.Allows(operation, AclResourceType.Topic, kafkaTopic))
+        if (!node.Health.IsReady || ((IUserGateway)node.Gateway!).Permissions is not { } permissions)
+        {
+            return null;
+        }
+
+        if (Allows(permissions, caller.Identity, operation, kafkaTopic))
         {
             return true;
         }
 
-        // A node denies everything while it rejoins the cluster. The second check writes to the audit log.
-        return node.Health.IsReady
-            ? node.Gateway!.Allows(caller.Identity, (sbyte)operation, (sbyte)AclResourceType.Topic, kafkaTopic, audit: true)
-            : null;
+        // This check only writes to the audit log.
+        var denied = caller.Allows(operation, AclResourceType.Topic, kafkaTopic) ? kafkaTopic + MqttSuffix : kafkaTopic;
+        node.Gateway.Allows(caller.Identity, (sbyte)operation, (sbyte)AclResourceType.Topic, denied, audit: true);
+        return false;
     }
 
     public int RecordQuota(string clientId, bool isProduce, long bytes) =>
         ((IQueueGateway)node.Gateway!).RecordQuota(caller.Identity, clientId, isProduce, bytes);
+
+    /// <summary>A deny on either name takes precedence.</summary>
+    private static bool Allows(IPermissionView permissions, CallerIdentity user, AclOperation operation, string topic)
+    {
+        const sbyte type = (sbyte)AclResourceType.Topic;
+        return permissions.FindAcl(user, (sbyte)operation, type, topic + MqttSuffix) is { } isAllowed
+            ? isAllowed && permissions.FindAcl(user, (sbyte)operation, type, topic) != false
+            : permissions.Allows(user, (sbyte)operation, type, topic);
+    }
 }

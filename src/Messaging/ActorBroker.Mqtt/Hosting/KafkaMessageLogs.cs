@@ -125,6 +125,8 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
         };
     }
 
+    public string? FindDenial(StoredUser user, MqttMessage message) => KafkaIdentity.FindDenial(context.Node, user, message);
+
     public Task CreateAsync(string topic) => GuardAsync(
         async () =>
         {
@@ -157,8 +159,9 @@ internal sealed class KafkaMessageLogs(ServiceContext context, CancellationToken
                 catch (KafkaException error) when (error.Error is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge
                     or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.PolicyViolation)
                 {
-                    var code =
-                        error.Error == ErrorCode.InvalidRecord ? ReasonCode.PayloadFormatInvalid : ReasonCode.ImplementationSpecificError;
+                    var code = error.Error == ErrorCode.InvalidRecord ? ReasonCode.PayloadFormatInvalid
+                        : error.Message.Contains("max_stored_bytes", StringComparison.Ordinal) ? ReasonCode.QuotaExceeded
+                        : ReasonCode.ImplementationSpecificError;
                     return new MqttAppend(-1, new(code, error.Message));
                 }
             },

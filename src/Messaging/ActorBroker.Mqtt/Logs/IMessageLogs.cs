@@ -1,6 +1,7 @@
 using ActorBroker.Model;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.Wire;
+using ActorBroker.Services.Runtime;
 
 namespace ActorBroker.Mqtt.Logs;
 
@@ -26,6 +27,9 @@ internal interface IMessageLogs
     TopicFacts? Describe(string topic);
 
     Task CreateAsync(string topic);
+
+    /// <summary>Returns why a user may not publish a message any more; null if it may.</summary>
+    string? FindDenial(StoredUser user, MqttMessage message) => null;
 
     Task<long> NewProducerIdAsync();
 

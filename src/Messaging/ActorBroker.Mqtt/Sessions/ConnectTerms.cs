@@ -89,6 +89,7 @@ internal sealed class ConnectTerms(ConnectPacket packet, bool isVersion5, MqttOp
             Will = new(topic, kafkaTopic, will.Payload, will.Qos, will.Retain, Encoding.UTF8.GetBytes(ClientId))
             {
                 Properties = will.Properties.Forwarded.IsEmpty ? null : will.Properties.Forwarded.ToArray(),
+                Author = access.Identity.Stored,
                 ExpirySeconds = will.Properties.Find(PropertyId.MessageExpiry),
             },
         };

@@ -1,5 +1,6 @@
 using System.Buffers;
 using ActorBroker.Mqtt.Wire;
+using ActorBroker.Services.Runtime;
 using ActorBroker.Services.Runtime.Connections;
 using ActorBroker.Services.Runtime.Listeners;
 
@@ -43,6 +44,9 @@ internal interface IClientIdentity : IQuotaAccount
 
     /// <summary>Gets the user's groups, as in <c>Group:devices</c>.</summary>
     IEnumerable<string> Groups { get; }
+
+    /// <summary>Gets the user as whom a will is published; null if permissions cannot change.</summary>
+    StoredUser? Stored => null;
 
     /// <summary>Returns whether the user may write or read a Kafka topic; null if the node cannot tell at the moment.</summary>
     bool? Allows(bool isWrite, string kafkaTopic);

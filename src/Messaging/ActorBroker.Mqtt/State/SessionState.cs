@@ -1,6 +1,7 @@
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.Topics;
+using ActorBroker.Services.Runtime;
 
 namespace ActorBroker.Mqtt.State;
 
@@ -71,6 +72,9 @@ internal sealed record SavedMessage(string Topic, string KafkaTopic, byte[] Payl
     public long TimestampMs { get; init; }
 
     public StreamOffset At { get; init; }
+
+    /// <summary>Gets the user of a will; null for a retained message, and in release 0.5.0.</summary>
+    public StoredUser? Author { get; init; }
 
     public static SavedMessage Of(MqttMessage message) =>
         new(message.Topic, message.KafkaTopic, message.Payload.ToArray(), message.Qos, message.Retain, message.ClientId.ToArray())

@@ -13,6 +13,9 @@ internal sealed class EntityForwarder(TransferSource source)
     private readonly BusStore store = source.Store;
     private readonly BusCore core = source.Core;
     private readonly Dictionary<long, EntityTransfer> transfers = [];
+    private readonly EntityName name = BusEntity.NameOf(source.Store.Settings.Path);
+    private bool isMainStopped;
+    private bool areDeadLettersStopped;
 
     /// <summary>Gets why messages are being retried; null if none is.</summary>
     public string? Problem => transfers.Values.FirstOrDefault(static one => one.IsOverdue)?.Problem;
@@ -20,7 +23,7 @@ internal sealed class EntityForwarder(TransferSource source)
     public bool HasWork => transfers.Count > 0 || ListLanes().Any(lane => store.Index.FirstIn(lane) is not null);
 
     /// <summary>Returns the offset below which all new messages have left, apart from those for an overdue destination.</summary>
-    public long FindSentEnd() => ListLanes().Union(transfers.Keys).Where(static lane => lane != BusLanes.Of(Subqueue.DeadLetters))
+    public long FindSentEnd() => ListLanes().Where(IsPermitted).Union(transfers.Keys).Where(static lane => lane != BusLanes.Of(Subqueue.DeadLetters))
         .Min(lane => transfers.GetValueOrDefault(lane) switch
         {
             null => store.Index.FirstIn(lane)?.Offset,
@@ -31,6 +34,15 @@ internal sealed class EntityForwarder(TransferSource source)
     /// <param name="state">The current definitions.</param>
     public void Advance(TopologyState state, long nowMs)
     {
+        // The destinations are those of the store's settings, so another revision must not decide about them.
+        var queue = state.Queues.GetValueOrDefault(name) is { } found && found.Bus?.Revision == store.Settings.Revision ? found : null;
+        isMainStopped = queue is null || source.Services.Topology.Access.FindDenial(queue, FlowKind.Forwarding) is not null;
+        areDeadLettersStopped = queue is null || source.Services.Topology.Access.FindDenial(queue, FlowKind.DeadLetters) is not null;
+        if (isMainStopped || areDeadLettersStopped)
+        {
+            source.Mailbox.WakeAt(nowMs + TransferSource.PermissionPollMs, nowMs);
+        }
+
         foreach (var (lane, transfer) in transfers)
         {
             if (transfer.Advance(nowMs))
@@ -40,7 +52,7 @@ internal sealed class EntityForwarder(TransferSource source)
             }
         }
 
-        foreach (var lane in ListLanes().Where(lane => !transfers.ContainsKey(lane)))
+        foreach (var lane in ListLanes().Where(lane => IsPermitted(lane) && !transfers.ContainsKey(lane)))
         {
             if (Gather(lane, state, nowMs) is { } transfer)
             {
@@ -49,6 +61,9 @@ internal sealed class EntityForwarder(TransferSource source)
             }
         }
     }
+
+    private bool IsPermitted(long lane) =>
+        !(isMainStopped && lane == BusLanes.Of(Subqueue.Main)) && !(areDeadLettersStopped && lane == BusLanes.Of(Subqueue.DeadLetters));
 
     private IEnumerable<long> ListLanes()
     {
@@ -65,7 +80,7 @@ internal sealed class EntityForwarder(TransferSource source)
         foreach (var entry in store.Index.ReadyIn(lane).Take(BusCore.MaxTransferCount))
         {
             if (bytes >= EntityTransfer.MaxBytes || !core.MayMove || !store.Index.MayLeave(entry, nowMs)
-                || !core.MayHandOut(entry, BusCore.MaxTransferCount))
+                || !core.MayHandOut(entry, BusCore.MaxTransferCount) || !source.Mailbox.Memory.TryRead(entry.Size))
             {
                 break;
             }

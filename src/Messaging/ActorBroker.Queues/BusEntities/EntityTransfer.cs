@@ -8,7 +8,11 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues.BusEntities;
 
 /// <summary>What the senders of an entity share.</summary>
-internal sealed record TransferSource(HostServices Services, QueueMailbox Mailbox, Guid Id, BusStore Store, BusCore Core, EntityLog Log);
+internal sealed record TransferSource(HostServices Services, QueueMailbox Mailbox, Guid Id, BusStore Store, BusCore Core, EntityLog Log)
+{
+    /// <summary>How often messages that wait for a permission check it.</summary>
+    public const int PermissionPollMs = 500;
+}
 
 /// <summary>Sends some messages to one destination until it has stored or rejected each. One request at a time keeps their order.</summary>
 internal sealed class EntityTransfer(TransferSource source, QueueDefinition destination)

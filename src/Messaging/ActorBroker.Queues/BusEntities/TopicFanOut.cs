@@ -1,3 +1,4 @@
+using ActorBroker.Model.Services;
 using ActorBroker.Queues.Bus;
 using ActorBroker.Queues.Filters;
 using ActorBroker.Queues.Messages;
@@ -13,6 +14,9 @@ internal sealed class TopicFanOut(TransferSource source, EntityWriter writer)
     private const int MaxBytesInFlight = 8 << 20;
 
     private const int MaxFinishedInTurn = 8192;
+
+    /// <summary>The share of a topic's limits up to which it keeps messages for other users' stopped subscriptions.</summary>
+    private const double NearlyFull = 0.75;
 
     private readonly BusStore store = source.Store;
     private readonly TopicCursors cursors = source.Store.Cursors;
@@ -30,7 +34,8 @@ internal sealed class TopicFanOut(TransferSource source, EntityWriter writer)
     /// <summary>Returns the offset below which all subscriptions have their copies, apart from those that lag.</summary>
     public long FindSentEnd() => definitions is null
         ? 0
-        : subscribers.Values.Where(static one => !one.IsLagging).Min(one => (long?)cursors[one.Queue.Id]) ?? long.MaxValue;
+        : subscribers.Values.Where(static one => !one.IsLagging && !one.IsStopped)
+        .Min(one => (long?)cursors[one.Queue.Id]) ?? long.MaxValue;
 
     /// <param name="state">The current definitions.</param>
     public void Advance(TopologyState state, long nowMs)
@@ -39,10 +44,11 @@ internal sealed class TopicFanOut(TransferSource source, EntityWriter writer)
         foreach (var subscriber in subscribers.Values)
         {
             Continue(subscriber, nowMs);
+            CheckAccess(subscriber, state, nowMs);
         }
 
         // The subscriptions at one position share a read.
-        foreach (var group in subscribers.Values.Where(static one => one.IsIdle).GroupBy(one => cursors[one.Queue.Id]))
+        foreach (var group in subscribers.Values.Where(static one => one.IsIdle && !one.IsStopped).GroupBy(one => cursors[one.Queue.Id]))
         {
             Start(group.Key, group, nowMs);
         }
@@ -72,10 +78,45 @@ internal sealed class TopicFanOut(TransferSource source, EntityWriter writer)
         cursors.Follow(hasChanged ? subscribers.Keys : null);
     }
 
+    /// <summary>The messages of a stopped subscription wait, until they would make another user's topic reject its senders.</summary>
+    private void CheckAccess(Subscriber subscriber, TopologyState state, long nowMs)
+    {
+        var access = source.Services.Topology.Access;
+        var queue = subscriber.Queue;
+        var denial = access.FindDenial(queue, FlowKind.Subscription);
+        subscriber.IsStopped = denial is not null;
+        denial ??= access.FindDenial(queue, FlowKind.Forwarding);
+        if (denial is null || !subscriber.IsIdle || cursors[queue.Id] >= store.Ledger.End)
+        {
+            return;
+        }
+
+        source.Mailbox.WakeAt(nowMs + TransferSource.PermissionPollMs, nowMs);
+        if (state.Queues.GetValueOrDefault(name) is { } topic && topic.Creator != queue.Creator && IsNearlyFull(topic))
+        {
+            subscriber.IsStopped = true;
+            Gather(cursors[queue.Id], out var end).ForEach(_ => Drop($"it is nearly full, and {denial}", nowMs));
+            if (end > cursors[queue.Id])
+            {
+                cursors.Advance(queue.Id, end);
+                source.Mailbox.Post();
+            }
+        }
+    }
+
+    private bool IsNearlyFull(QueueDefinition topic)
+    {
+        var context = source.Services.Context;
+        var account = (context.Node.Gateway as IUserGateway)?.StorageOfTopic(topic.Topic!);
+        return store.Totals.Bytes + Usage.Bytes > NearlyFull * (store.Settings.MaxSizeMegabytes << 20)
+            || store.Totals.Count + Usage.Fullest.Count > NearlyFull * context.Options.Azure.MaxMessages
+            || account?.UsedBytes > NearlyFull * account?.LimitBytes;
+    }
+
     private void Start(long cursor, IEnumerable<Subscriber> group, long nowMs)
     {
         var entries = Gather(cursor, out var end);
-        if (end == cursor || (entries is [.., var last] && !source.Core.MayHandOut(last)))
+        if (end == cursor || (entries is [.., var last] && !(source.Core.MayHandOut(last) && source.Mailbox.Memory.TryRead(last.Size))))
         {
             return;
         }
@@ -202,6 +243,9 @@ internal sealed class TopicFanOut(TransferSource source, EntityWriter writer)
 
         /// <summary>Gets or sets whether the subscription was overdue, and has not caught up.</summary>
         public bool IsLagging { get; set; }
+
+        /// <summary>Gets or sets whether the subscription gets no copies, because its creator is missing a permission.</summary>
+        public bool IsStopped { get; set; }
 
         public bool IsIdle => End is null;
     }

@@ -10,12 +10,14 @@ internal sealed record MessageOutlets(QueueClients Queues, TopicWriters Topics, 
 
 /// <summary>Collects one producer's messages into a batch for each queue, which keeps their order. This class is not thread-safe.</summary>
 /// <param name="user">The user who writes to a topic without a binding; null for the service's own messages.</param>
-internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? user)
+internal sealed class MessagePublisher(MessageOutlets outlets, StoredUser? user)
 {
     private const int MaxBatchBytes = 512 * 1024;
 
     private readonly Dictionary<QueueClient, PublishBatch> batches = [];
     private PublishBatch? last;
+
+    public StoredUser? User => user;
 
     /// <summary>Gets the function that starts the work, if any, for which a write to a Kafka topic must wait.</summary>
     public Func<string, QueueMessage, Task?>? PrepareWrite { get; init; }
@@ -23,8 +25,13 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
     /// <summary>Adds a message to the batches of its destinations. Call <see cref="Flush"/> before waiting for anything.</summary>
     public void Publish(MessageRoute route, QueueMessage message, Publication publication)
     {
-        publication.Expect(route.Count);
-        if (route.Count == 0)
+        var failure = user is not null && route.MissesOwnTopic ? route.OwnDenial : null;
+        publication.Expect(route.Count + (failure is null ? 0 : 1));
+        if (failure is not null)
+        {
+            publication.Complete(PublishOutcome.Failed, failure);
+        }
+        else if (route.Count == 0)
         {
             publication.Complete(PublishOutcome.Stored);
         }
@@ -44,7 +51,7 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
             outlets.Replies.Send(address, message, publication);
         }
 
-        foreach (var exchange in route.Delays)
+        foreach (var (exchange, owner) in route.Delays)
         {
             var (nowMs, delayMs) = (outlets.Queues.Time.GetUtcNow().ToUnixTimeMilliseconds(), MessageRouter.DelayOf(message));
             if (delayMs > DelayLevels.MaxDelayMs)
@@ -54,7 +61,10 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
                 continue;
             }
 
-            var schedule = new MessageSchedule(exchange.VirtualHost, exchange.Name, nowMs + delayMs, delayMs);
+            var schedule = new MessageSchedule(exchange.VirtualHost, exchange.Name, nowMs + delayMs, delayMs)
+            {
+                User = outlets.Queues.ServicesVersion >= 1 ? owner : null,
+            };
             Add(outlets.Queues.OfDelayLevel(DelayLevels.Next(schedule, nowMs)!.Value), message with { Schedule = schedule }, publication);
         }
     }
@@ -85,7 +95,7 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
 
     private void Add(QueueClient client, QueueMessage message, Publication publication)
     {
-        var batch = last = last?.Client == client ? last : batches.GetValueOrDefault(client) ?? (batches[client] = new(client));
+        var batch = last = last?.Client == client ? last : batches.GetValueOrDefault(client) ?? (batches[client] = new(client, user));
         if (batch.Add(message, publication) >= MaxBatchBytes)
         {
             batches.Remove(client);
@@ -94,7 +104,7 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
         }
     }
 
-    private sealed class PublishBatch(QueueClient client)
+    private sealed class PublishBatch(QueueClient client, StoredUser? user)
     {
         private readonly List<QueueMessage> messages = [];
         private readonly List<Publication> publications = [];
@@ -109,7 +119,8 @@ internal sealed class MessagePublisher(MessageOutlets outlets, BindingOwner? use
             return bytes += message.Footprint;
         }
 
-        public void Send() => client.Call(new PublishMessages { Messages = messages }, Complete);
+        public void Send() => client.Call(
+            new PublishMessages { Messages = messages, Publisher = client.Queue.Kind.IsInternal ? user?.Principal : null }, Complete);
 
         private void Complete(PeerReply reply, object? channel)
         {

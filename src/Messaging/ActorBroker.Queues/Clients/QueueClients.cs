@@ -24,6 +24,8 @@ internal sealed class QueueClients(ServiceContext context, TopologyStore topolog
 
     public int NodeId => context.NodeId;
 
+    public int ServicesVersion => context.ServicesVersion;
+
     /// <inheritdoc cref="RecallClient"/>
     public PeerReply Recall(RecallClient request) =>
         new() { Count = clients.GetValueOrDefault(request.Queue)?.Recall(request.Client) == true ? 1 : 0 };

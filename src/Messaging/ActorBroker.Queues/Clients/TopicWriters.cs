@@ -1,8 +1,6 @@
-using System.Net;
 using System.Threading.Channels;
 using ActorBroker.Client;
 using ActorBroker.Model;
-using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
@@ -18,9 +16,9 @@ internal sealed class TopicWriters(ServiceContext context)
 {
     private const int IdleMs = 300_000;
 
-    private readonly Dictionary<(string Topic, BindingOwner User), Channel<TopicWrite>> writers = [];
+    private readonly Dictionary<(string Topic, StoredUser User), Channel<TopicWrite>> writers = [];
 
-    public void Write(string topic, BindingOwner? user, TopicWrite write)
+    public void Write(string topic, StoredUser? user, TopicWrite write)
     {
         if (user is null)
         {
@@ -49,10 +47,9 @@ internal sealed class TopicWriters(ServiceContext context)
         },
         error is null ? null : $"failed to write to topic {topic}: {error.Message}");
 
-    private async Task RunAsync(string topic, BindingOwner user, ChannelReader<TopicWrite> messages)
+    private async Task RunAsync(string topic, StoredUser user, ChannelReader<TopicWrite> messages)
     {
-        var address = IPAddress.TryParse(user.Address, out var parsed) ? parsed : IPAddress.None;
-        var caller = context.CreateCaller(user.Principal, PrincipalGroups.Parse(user.Groups), address);
+        var caller = context.CreateCaller(user.ToIdentity(), null);
         var (maxBytes, timeoutMs) = (context.Options.Queues.MaxMessageBytes + (2 << 20), context.Options.Queues.RequestTimeoutMs);
         var producer = new KafkaProducer(new ProducerOptions
         {
@@ -110,7 +107,7 @@ internal sealed class TopicWriters(ServiceContext context)
         }
     }
 
-    private bool TryRetire(string topic, BindingOwner user, ChannelReader<TopicWrite> messages)
+    private bool TryRetire(string topic, StoredUser user, ChannelReader<TopicWrite> messages)
     {
         lock (writers)
         {

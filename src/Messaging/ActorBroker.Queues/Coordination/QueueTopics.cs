@@ -59,7 +59,13 @@ internal sealed class QueueTopics(ServiceContext context, TopologyStore store)
         else if (store.State.QueuesByTopic.TryGetValue(topic, out var queue))
         {
             var replicas = context.Options.Cluster.IsClustered ? context.Options.Queues.ReplicationFactor : (short)1;
-            await context.CreateTopicAsync(topic, 1, replicas, CreateSettings(queue), timeout.Token).ConfigureAwait(false);
+            var settings = CreateSettings(queue);
+            if (queue.Creator is { } creator && context.ServicesVersion >= 1)
+            {
+                settings[Model.Configs.LimitEntries.Creator] = creator.Split(':', 2)[^1];
+            }
+
+            await context.CreateTopicAsync(topic, 1, replicas, settings, timeout.Token).ConfigureAwait(false);
         }
     }
 

@@ -47,7 +47,9 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
         catch (KafkaException error) when (!error.IsRetriable)
         {
             await CommitAsync(change with { IsDeletion = true }, timeout.Token).ConfigureAwait(false);
-            throw QueueException.Invalid($"failed to create the topic of {declared!.Name.AsQueue}: {error.Message}");
+            throw error.Error == Protocol.ErrorCode.PolicyViolation
+                ? QueueException.OverLimit(declared!, error.Message)
+                : QueueException.Invalid($"failed to create the topic of {declared!.Name.AsQueue}: {error.Message}");
         }
 
         if (synced is not { } known || known.Term != position.Term || known.Position < position.Position)
@@ -131,6 +133,7 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
                 .Any(other => other != name && gateway.TopicNamesCollide(other, name)))
         {
             HasRestoredTopic = HasRestoredTopic,
+            MaxQueuesOf = principal => (gateway as IUserGateway)?.MaxQueuesOf(principal),
             PolicyTimeMs = context.ServicesVersion >= 1 ? context.Time.GetUtcNow().ToUnixTimeMilliseconds() : null,
         };
         foreach (var request in batch)

@@ -45,6 +45,8 @@ internal sealed class TopologyStore(ServiceContext context, PeerNetwork peers) :
 
     public TopologyState State => Topic.State;
 
+    public CreatorAccess Access => field ??= new(context, () => State);
+
     /// <summary>Gets whether the state has every change that has been acknowledged, so that messages can be routed by it.</summary>
     public bool IsCurrent =>
         Volatile.Read(ref refreshedMarks) >= Volatile.Read(ref staleMarks)

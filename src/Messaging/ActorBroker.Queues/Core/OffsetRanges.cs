@@ -8,6 +8,11 @@ internal sealed class OffsetRanges(IEnumerable<(long First, long Last)> initial)
 
     public int RangeCount => ranges.Count;
 
+    public bool Contains(long offset) => IndexAfter(offset) is > 0 and var next && ranges[next - 1].Last >= offset;
+
+    /// <summary>Removes the ranges that end below an offset.</summary>
+    public void RemoveBelow(long offset) => ranges.RemoveRange(0, IndexAfter(offset) - (Contains(offset) ? 1 : 0));
+
     /// <summary>Adds an offset that is not in the set, unless that needs a range beyond a limit.</summary>
     public bool TryAdd(long offset, int maxRanges)
     {

@@ -357,6 +357,9 @@ internal sealed class QueueCore : IProgressSource
         return count;
     }
 
+    /// <summary>Finishes the ready entries with some offsets.</summary>
+    public void Purge(HashSet<long> offsets) => ready.Remove(entry => offsets.Contains(entry.Offset)).Values.ToList().ForEach(Finish);
+
     public void Finish(QueueEntry entry)
     {
         Window.Finish(entry);

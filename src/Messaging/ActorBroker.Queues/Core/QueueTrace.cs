@@ -41,4 +41,16 @@ internal static partial class QueueTrace
 
     [LoggerMessage(8925, LogLevel.Warning, "The {Reader} cannot continue at its position: {Reason}")]
     public static partial void ReaderMoved(ILogger logger, string reader, LogBreak reason);
+
+    [LoggerMessage(8915, LogLevel.Warning, "A creator has lost access, so {Problem}")]
+    public static partial void FlowStopped(ILogger logger, string problem);
+
+    [LoggerMessage(8916, LogLevel.Information, "This no longer applies: {Problem}")]
+    public static partial void FlowResumed(ILogger logger, string problem);
+
+    [LoggerMessage(8917, LogLevel.Warning, "Removed a binding from the {Exchange} to topic {Topic}, because the topic was deleted")]
+    public static partial void TopicUnbound(ILogger logger, string exchange, string topic);
+
+    [LoggerMessage(8918, LogLevel.Warning, "Dropping the delayed messages of the deleted {Exchange}")]
+    public static partial void DelaysDropped(ILogger logger, string exchange);
 }

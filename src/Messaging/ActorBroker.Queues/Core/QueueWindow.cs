@@ -14,6 +14,7 @@ internal sealed class QueueWindow
     private readonly int maxRangesAhead;
     private readonly OffsetRanges finishedAhead;
     private readonly PriorityLevel?[] levelsByIndex;
+    private OffsetRanges? discarded;
     private long rangesEnd;
 
     public QueueWindow(ReadyEntries ready, long startOffset, QueueProgress? progress, int maxRangesAhead)
@@ -176,6 +177,21 @@ internal sealed class QueueWindow
         }
     }
 
+    /// <summary>Finishes a message of a durable queue's tail without loading it, unless that needs too many ranges.</summary>
+    public bool TryFinishInTail(in MessageFacts facts)
+    {
+        discarded ??= new([]);
+        discarded.RemoveBelow(LoadedEnd);
+        if (!discarded.TryAdd(facts.Offset, maxRangesAhead))
+        {
+            return false;
+        }
+
+        AddToTail(LevelOf(facts.Priority), facts.Size, -1);
+        progress!.Finish(facts.Offset, facts.Offset);
+        return true;
+    }
+
     public void FinishTails()
     {
         if (TailCount > 0)
@@ -243,7 +259,8 @@ internal sealed class QueueWindow
         && level.Cursor < (progress?.Inherited is null ? progress?.UncertainEnd : level.Inherited?.ReservedEnd);
 
     private bool WasFinished(PriorityLevel level, long offset) =>
-        progress is not null && (progress.IsFinished(offset) || progress.Inherited?.IsFinished(level.Inherited, offset) == true);
+        progress is not null && (progress.IsFinished(offset) || progress.Inherited?.IsFinished(level.Inherited, offset) == true
+            || discarded?.Contains(offset) == true);
 
     private PriorityLevel AddLevel(int index)
     {

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Queues.Coordination;
 using ActorBroker.Queues.Filters;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
@@ -11,6 +12,8 @@ namespace ActorBroker.Queues.Entities;
 internal sealed class EntityDirectory(QueueService service, Caller caller)
 {
     private readonly QueuePermissions permissions = new(caller, service.Context.Node);
+    private readonly QueueMutations mutations = new(service.Context, caller);
+    private readonly StoredUser user = StoredUser.Of(caller, service.Context.Node);
 
     /// <summary>Opens an entity, or any other queue that is not exclusive; null if it does not exist.</summary>
     /// <param name="operation">What the user must be allowed to do, whether or not it exists.</param>
@@ -61,7 +64,16 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
         settings = settings with { Revision = Guid.NewGuid(), Secret = Guid.NewGuid(), CreatedMs = nowMs, UpdatedMs = nowMs };
         Check(settings, null, state);
         var wanted = new QueueDefinition(
-            name, Guid.NewGuid(), true, false, FieldTable.Empty, Topic: ResourceNames.OfQueue(name)) { Bus = settings, Creator = caller.Principal };
+            name, Guid.NewGuid(), true, false, FieldTable.Empty, Topic: ResourceNames.OfQueue(name))
+        {
+            Bus = WithUsers(settings, null, state),
+            Creator = user.IsNode ? null : caller.Principal,
+        };
+        if (!state.Queues.ContainsKey(name))
+        {
+            await mutations.AwaitCreationAsync(wanted).ConfigureAwait(false);
+        }
+
         var created = (await service.Topology.ChangeAsync(new(wanted)).ConfigureAwait(false)).Queues.GetValueOrDefault(name) ?? wanted;
         caller.AuditChange($"Topic:{created.Topic}", $"created for {settings.Description}");
         AuditAccess(created, null);
@@ -83,7 +95,7 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
                 UpdatedMs = isOnlyRules ? before.UpdatedMs : service.Shared.NowMs,
             };
             Check(after, before, service.Topology.State);
-            var updated = current with { Bus = after };
+            var updated = current with { Bus = WithUsers(after, before, service.Topology.State) };
             try
             {
                 await service.Topology.ChangeAsync(new(updated) { Replaces = before.Revision }).ConfigureAwait(false);
@@ -108,6 +120,24 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
         var entity = await FindAsync(path, AclOperation.Delete).ConfigureAwait(false) ?? throw QueueException.NoEntity(path);
         await service.Outlets.Queues.ForgetAsync(entity).ConfigureAwait(false);
         caller.AuditChange($"Topic:{entity.Topic}", "deleted");
+        await mutations.CountDeletionAsync(entity).ConfigureAwait(false);
+    }
+
+    /// <summary>Gives this user the flows that it sets up, and those that have no creator or have stopped, if it may run them.</summary>
+    private BusEntity WithUsers(BusEntity entity, BusEntity? before, TopologyState state)
+    {
+        var earlier = before is null ? [] : StoredFlow.Of(before, state).ToList();
+        var users = StoredFlow.Of(entity, state).ToDictionary(
+            static flow => flow.Kind,
+            flow => earlier.Find(one => one.Kind == flow.Kind && one.Writes == flow.Writes) is { } same
+                ? service.Topology.Access.ChooseUser(same, user)
+                : user);
+        return entity with
+        {
+            Subscriber = users.GetValueOrDefault(FlowKind.Subscription),
+            Forwarder = users.GetValueOrDefault(FlowKind.Forwarding),
+            DeadLetterForwarder = users.GetValueOrDefault(FlowKind.DeadLetters),
+        };
     }
 
     /// <summary>Records changes of where an entity's messages go, and of its keys.</summary>

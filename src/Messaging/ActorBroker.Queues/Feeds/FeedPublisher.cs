@@ -28,7 +28,7 @@ internal sealed class FeedPublisher(HostServices services, EntityName source)
         foreach (var record in records)
         {
             var mayBeOvertaken = false;
-            foreach (var (destination, route) in Route(state, record))
+            foreach (var (destination, route) in await RouteAsync(record, cancellation).ConfigureAwait(false))
             {
                 var mode = route.Queues is not [var queue] ? OverflowMode.DropHead
                     : modes.TryGetValue(queue.Id, out var known) ? known : modes[queue.Id] = state.SettingsOf(queue).Overflow;
@@ -48,16 +48,29 @@ internal sealed class FeedPublisher(HostServices services, EntityName source)
     }
 
     /// <summary>Returns a route for each destination, so that a retry does not repeat the others.</summary>
-    private IEnumerable<(object Destination, MessageRoute Route)> Route(TopologyState state, FeedRecord record)
+    private async ValueTask<IEnumerable<(object Destination, MessageRoute Route)>> RouteAsync(
+        FeedRecord record, CancellationToken cancellation)
     {
-        var all = state.FindExchange(source) is { } exchange ? MessageRouter.Route(state, exchange, record.Message, record.Admits) : new();
+        var all = Route(services.Topology.State, record);
+        for (var failures = 1; all.OwnDenial is { } denial; failures++)
+        {
+            Blocker = denial;
+            publisher.Flush();
+            await Task.Delay(Retries.Delay(failures), services.Context.Time, cancellation).ConfigureAwait(false);
+            all = Route(await services.Topology.GetCurrentAsync().ConfigureAwait(false), record);
+        }
+
         return
         [
             .. all.Queues.Select(static queue => ((object)queue.Id, new MessageRoute { Queues = { queue } })),
             .. all.Topics.Select(static topic => ((object)topic.Topic, new MessageRoute { Topics = { topic } })),
-            .. all.Delays.Select(static delayed => ((object)delayed, new MessageRoute { Delays = { delayed } })),
+            .. all.Delays.Select(static delayed => ((object)delayed.Exchange, new MessageRoute { Delays = { delayed } })),
         ];
     }
+
+    private MessageRoute Route(TopologyState state, FeedRecord record) => state.FindExchange(source) is { } exchange
+        ? MessageRouter.Route(state, exchange, record.Message, services.Topology.Access, null, record.Admits)
+        : new();
 
     private Attempt Send(Attempt attempt, MessageRoute route)
     {
@@ -90,11 +103,12 @@ internal sealed class FeedPublisher(HostServices services, EntityName source)
 
             Blocker = $"offset {first.Record.Offset} of {first.Record.Partition} cannot be published: {first.Reason}";
             await Task.Delay(Retries.Delay(failures), services.Context.Time, cancellation).ConfigureAwait(false);
-            var state = await services.Topology.GetCurrentAsync().ConfigureAwait(false);
+            await services.Topology.GetCurrentAsync().ConfigureAwait(false);
             foreach (var attempt in failed)
             {
                 // The destination may have been unbound.
-                attempts.AddRange(Route(state, attempt.Record).Where(one => one.Destination.Equals(attempt.Destination))
+                var routes = await RouteAsync(attempt.Record, cancellation).ConfigureAwait(false);
+                attempts.AddRange(routes.Where(one => one.Destination.Equals(attempt.Destination))
                     .Select(one => Send(attempt.Repeat(), one.Route)));
             }
         }

@@ -1,7 +1,5 @@
-using System.Net;
 using ActorBroker.Client;
 using ActorBroker.Model;
-using ActorBroker.Model.Access;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Hosting;
@@ -76,14 +74,11 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
     private List<BindingDefinition> FindBindings() =>
         [.. services.Topology.State.BindingsTo(feed.Target, feed.IsToQueue).Where(feed.Includes)];
 
-    private List<BindingOwner> FindOwners() =>
-        [.. FindBindings().Select(static binding => binding.Owner).OfType<BindingOwner>().Distinct()
+    private List<StoredUser> FindOwners() =>
+        [.. FindBindings().Select(static binding => binding.Owner).OfType<StoredUser>().Distinct()
             .OrderBy(static owner => owner.ToString(), StringComparer.Ordinal)];
 
-    private Caller CallerOf(BindingOwner owner) => context.CreateCaller(
-        owner.Principal,
-        PrincipalGroups.Parse(owner.Groups),
-        IPAddress.TryParse(owner.Address, out var address) ? address : IPAddress.None);
+    private Caller CallerOf(StoredUser owner) => context.CreateCaller(owner.ToIdentity(), null);
 
     private async Task FollowAsync(CancellationToken stop)
     {
@@ -117,7 +112,7 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
     /// <summary>Returns when the topic or the owners have changed. The first owner reads, and every owner needs the permission.</summary>
     private async Task ReadAsync(StatePartition topic, List<Caller> owners, Func<bool> isUnchanged, CancellationToken stop)
     {
-        DemandRead(owners);
+        DemandAccess(owners);
         var positions = new FeedPositions(context, group, feed.Topic, topic.PartitionCount);
         await positions.LoadAsync(topic.TopicId, stop).ConfigureAwait(false);
         var reader = new LogReader(context, owners[0], group, services.Options.RequestTimeoutMs, OnBreak);
@@ -136,7 +131,7 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
                         throw new IOException("the topic was recreated");
                     }
 
-                    DemandRead(owners);
+                    DemandAccess(owners);
                     await PublishAsync(records, positions, current, stop).ConfigureAwait(false);
                     positions.Confirm(reader);
                     (failure, failures) = (null, 0);
@@ -151,8 +146,14 @@ internal sealed class TopicFeed(HostServices services, FeedDefinition feed) : ID
         }
     }
 
-    private void DemandRead(List<Caller> owners) =>
+    private void DemandAccess(List<Caller> owners)
+    {
         owners.ForEach(owner => owner.Demand(AclOperation.Read, AclResourceType.Topic, feed.Topic));
+        if (FindBindings().Select(binding => services.Topology.Access.FindDenial(binding)).OfType<string>().FirstOrDefault() is { } denial)
+        {
+            throw new IOException(denial);
+        }
+    }
 
     private async Task PublishAsync(List<ConsumeResult> records, FeedPositions positions, FeedPublisher target, CancellationToken stop)
     {

@@ -7,7 +7,7 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Queues.Hosting;
 
 /// <summary>
-/// Applies a topic's schema validation to every message that enters its queue, stream or entity. Requests keep their order.
+/// Applies schema validation and max_stored_bytes to every message that enters a queue, stream or entity. Requests keep their order.
 /// It runs in the queue's mailbox.
 /// </summary>
 /// <param name="accept">Gets each request, without its invalid messages.</param>
@@ -24,14 +24,35 @@ internal sealed class SchemaGate(
 
     private IRecordValidation Validation => (IRecordValidation)services.Context.Node.Gateway!;
 
+    private IUserGateway? Users => services.Context.Node.Gateway as IUserGateway;
+
     public void Receive(HostChannel channel, PeerMessage request)
     {
+        if (FindAccount(request)?.Rejection is { } rejection)
+        {
+            // Like invalid messages, dead letters and delayed messages wait at their source.
+            int[] all = [.. Enumerable.Range(0, request.Messages.Count)];
+            channel.Reply(request, request is PublishMessages
+                ? new() { Overflowed = all, Invalid = all.ToDictionary(static index => index, _ => rejection) }
+                : PeerReply.Failed(QueueError.Full, rejection));
+            return;
+        }
+
         waiting.Enqueue((channel, request));
         if (waiting.Count == 1)
         {
             Advance();
         }
     }
+
+    /// <summary>A repeated publish may be stored already, and a transaction with settlements frees space.</summary>
+    private StorageAccount? FindAccount(PeerMessage request) => request switch
+    {
+        PublishMessages { Since: null, Publisher: { } principal } => Users?.StorageOfUser(principal),
+        PublishMessages { Since: null } or SendToEntity { IsCounted: false } or ChangeEntity { Messages.Count: > 0, Settlements: [] }
+            when topic is not null => Users?.StorageOfTopic(topic),
+        _ => null,
+    };
 
     private void Advance()
     {

@@ -122,8 +122,8 @@ internal static class MessageDecoder
     {
         if (name == Names.Schedule)
         {
-            return Read(bytes, default, null) is object?[] and [string host, string exchange, long dueMs, long delayMs]
-                ? message with { Schedule = new(host, exchange, dueMs, delayMs) }
+            return MessageSchedule.FromFields(Read(bytes, default, null) as object?[]) is { } schedule
+                ? message with { Schedule = schedule }
                 : null;
         }
 

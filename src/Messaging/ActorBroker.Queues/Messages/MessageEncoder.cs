@@ -69,9 +69,9 @@ internal static class MessageEncoder
         Add(Names.Receipt, message.Receipt);
         Add(Names.Resent, message.IsResent ? "true" : null);
         Add(Names.Republished, message.IsRepublished ? "true" : null);
-        if (message.Schedule is var (host, exchange, dueMs, delayMs))
+        if (message.Schedule is { } schedule)
         {
-            headers.Add(new(Names.Schedule, FieldJson.Write(new object?[] { host, exchange, dueMs, delayMs }, FieldJson.WriteValue)));
+            headers.Add(new(Names.Schedule, FieldJson.Write(schedule.ToFields(), FieldJson.WriteValue)));
         }
 
         return [.. headers];

@@ -40,13 +40,31 @@ internal sealed record QueueMessage(string Exchange, string RoutingKey, MessageP
 
     /// <summary>Gets an estimate of the memory that the message uses, for flow control.</summary>
     public int Footprint => OverheadBytes + Body.Length + (2 * RoutingKey.Length) + Properties.Footprint
-        + SizeOf(HiddenKeys) + SizeOf(ViaTopics);
+        + SizeOf(HiddenKeys) + SizeOf(ViaTopics)
+        + (2 * Schedule?.User?.Groups.Length ?? 0);
 
     private static int SizeOf(IReadOnlyList<string> names) => names.Count == 0 ? 0 : names.Sum(static name => 32 + (2 * name.Length));
 }
 
 /// <summary>The exchange that routes a delayed message when it is due.</summary>
-internal sealed record MessageSchedule(string VirtualHost, string Exchange, long DueMs, long DelayMs);
+internal sealed record MessageSchedule(string VirtualHost, string Exchange, long DueMs, long DelayMs)
+{
+    /// <summary>Gets the user who has written to the exchange; null for a policy, and below services.version 1.</summary>
+    public StoredUser? User { get; init; }
+
+    /// <summary>Returns null if the fields are not those of a schedule.</summary>
+    public static MessageSchedule? FromFields(object?[]? fields) => fields switch
+    {
+        [string host, string exchange, long dueMs, long delayMs] => new(host, exchange, dueMs, delayMs),
+        [string host, string exchange, long dueMs, long delayMs, string principal, string groups, string address, bool hasAccount] =>
+            new(host, exchange, dueMs, delayMs) { User = new(principal, groups, address) { HasAccount = hasAccount } },
+        _ => null,
+    };
+
+    public object?[] ToFields() => User is { IsNode: false } user
+        ? [VirtualHost, Exchange, DueMs, DelayMs, user.Principal, user.Groups, user.Address, user.HasAccount]
+        : [VirtualHost, Exchange, DueMs, DelayMs];
+}
 
 /// <summary>The properties of AMQP 0-9-1 and 1.0; null where the publisher has set none.</summary>
 internal sealed record MessageProperties

@@ -153,6 +153,9 @@ internal sealed record QueueOpened(bool AcceptsClaims = false, long? End = null)
 /// <param name="Since">For a repeated request, the lowest offset at which an earlier attempt can have been stored.</param>
 internal sealed record PublishMessages(string? Tag = null, long? Since = null) : PeerMessage
 {
+    /// <summary>Gets the principal whose max_stored_bytes a delay queue applies; null for messages that are already accepted.</summary>
+    public string? Publisher { get; init; }
+
     /// <summary>Returns the request for a queue that may already have its messages.</summary>
     public PublishMessages AsResent() =>
         this with { Since = null, Messages = [.. Messages.Select(static message => message with { IsResent = true })] };

@@ -17,6 +17,10 @@ internal sealed record QueueStats(
 
     public DeadLetterLoss? LastLoss { get; init; }
 
+    /// <summary>Gets what each principal stores in a delay queue. It is known only on the leader's node.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public IReadOnlyDictionary<string, long>? DelayedBytes { get; init; }
+
     /// <summary>Gets the counts of a Service Bus entity; null for other queues, and in <see cref="Empty"/>.</summary>
     public BusCounts? Bus { get; init; }
 

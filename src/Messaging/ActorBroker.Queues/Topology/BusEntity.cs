@@ -71,6 +71,15 @@ internal sealed record BusEntity(BusKind Kind, string Path)
     /// <summary>Gets the path of the queue or topic that gets all dead letters.</summary>
     public string? ForwardDeadLettersTo { get; init; }
 
+    /// <summary>Gets the user as whom a subscription reads its topic; null in release 0.5.0.</summary>
+    public StoredUser? Subscriber { get; init; }
+
+    /// <summary>Gets the user who has set <see cref="ForwardTo"/>; null in release 0.5.0.</summary>
+    public StoredUser? Forwarder { get; init; }
+
+    /// <summary>Gets the user who has set <see cref="ForwardDeadLettersTo"/>; null in release 0.5.0.</summary>
+    public StoredUser? DeadLetterForwarder { get; init; }
+
     /// <summary>
     /// Gets the settings that have no effect on messages, such as UserMetadata, by their names in the administration
     /// API.

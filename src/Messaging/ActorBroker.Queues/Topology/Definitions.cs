@@ -48,6 +48,9 @@ internal sealed record VirtualHostDefinition(string Name, string Description = "
 internal sealed record ExchangeDefinition(
     EntityName Name, string Type, bool IsDurable, bool IsAutoDelete, bool IsInternal, FieldTable Arguments) : Definition
 {
+    /// <summary>Gets the user as whom messages go to the alternate exchange of the arguments; null in release 0.5.0.</summary>
+    public StoredUser? Owner { get; init; }
+
     public override string GetKey() => KeyOf("exchange", Name.VirtualHost, Name.Name);
 }
 
@@ -73,6 +76,9 @@ internal sealed record QueueDefinition(
     /// <summary>Gets the principal that has created the queue, against whose limits it counts; null in release 0.5.0.</summary>
     public string? Creator { get; init; }
 
+    /// <summary>Gets the user as whom messages go to the dead-letter exchange of the arguments; null in release 0.5.0.</summary>
+    public StoredUser? Owner { get; init; }
+
     /// <summary>Gets the message TTLs that policies have replaced, oldest first; null if there are none.</summary>
     public EarlierTtl[]? EarlierTtls { get; init; }
 
@@ -94,9 +100,9 @@ internal sealed record QueueDefinition(
 internal sealed record QueueHome(int Node, Guid Instance);
 
 /// <param name="Destination">A queue or an exchange in the source's virtual host.</param>
-/// <param name="Owner">The user as whom a bound topic is read or written; null if neither end is a topic.</param>
+/// <param name="Owner">The user as whom the binding routes. Release 0.5.0 stored it only if an end is a topic.</param>
 internal sealed record BindingDefinition(
-    EntityName Source, string Destination, bool IsToQueue, string RoutingKey, FieldTable Arguments, BindingOwner? Owner = null) : Definition
+    EntityName Source, string Destination, bool IsToQueue, string RoutingKey, FieldTable Arguments, StoredUser? Owner = null) : Definition
 {
     /// <summary>Gets the end of the source's topic when the binding was created; null if the source is not a topic.</summary>
     public FeedStart? Start { get; init; }
@@ -122,9 +128,6 @@ internal sealed record FeedStart(Guid TopicId, IReadOnlyList<long> Offsets)
     public IReadOnlyList<int>? Epochs { get; init; }
 }
 
-/// <param name="Groups">The principal's groups, separated by line feeds.</param>
-internal sealed record BindingOwner(string Principal, string Groups, string Address);
-
 /// <param name="Pattern">A regular expression that matches any part of a name.</param>
 /// <param name="ApplyTo">One of <see cref="Policies.Targets"/>.</param>
 internal sealed record PolicyDefinition(EntityName Name, string Pattern, string ApplyTo, long Priority, FieldTable Settings) : Definition
@@ -132,6 +135,9 @@ internal sealed record PolicyDefinition(EntityName Name, string Pattern, string 
     /// <summary>Gets whether RabbitMQ's rules for queue types and patterns apply. A policy from release 0.5.0 keeps its effect.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsTyped { get; init; }
+
+    /// <summary>Gets the user who has set the policy; null in release 0.5.0.</summary>
+    public StoredUser? Owner { get; init; }
 
     public override string GetKey() => KeyOf("policy", Name.VirtualHost, Name.Name);
 }

@@ -7,17 +7,26 @@ internal sealed class MessageRoute
 {
     public List<QueueDefinition> Queues { get; } = [];
 
-    /// <summary>Gets the Kafka topics, each with the user who writes to it. A null user is the publisher.</summary>
-    public List<(string Topic, BindingOwner? Owner)> Topics { get; } = [];
+    /// <summary>Gets the Kafka topics, each with the user who writes to it.</summary>
+    public List<(string Topic, StoredUser? Owner)> Topics { get; } = [];
 
-    /// <summary>Gets the delayed-message exchanges that hold the message back.</summary>
-    public List<EntityName> Delays { get; } = [];
+    /// <summary>Gets the delayed-message exchanges that hold the message back, each with the user who writes to it.</summary>
+    public List<(EntityName Exchange, StoredUser? Owner)> Delays { get; } = [];
 
     /// <summary>Gets the routing keys that name a direct reply-to consumer.</summary>
     public List<string> Replies { get; } = [];
 
     /// <summary>Gets or sets whether the route depends on more than the exchange and the routing key.</summary>
     public bool DependsOnHeaders { get; set; }
+
+    /// <summary>Gets or sets why a binding or an alternate exchange was passed over; null if none was.</summary>
+    public string? Denial { get; set; }
+
+    /// <summary>Gets or sets the same for an object of the user who moves the message. A stored message waits for that object.</summary>
+    public string? OwnDenial { get; set; }
+
+    /// <summary>Gets or sets whether such an object is a binding to a topic. A publisher then gets the error.</summary>
+    public bool MissesOwnTopic { get; set; }
 
     public int Count => Queues.Count + Topics.Count + Delays.Count + Replies.Count;
 }
@@ -42,15 +51,18 @@ internal static class MessageRouter
     /// <summary>Returns the routing keys of a CC or BCC header.</summary>
     public static IEnumerable<string> KeysIn(object? header) => (header as object?[] ?? []).OfType<string>();
 
+    /// <param name="access">Null to follow all bindings.</param>
+    /// <param name="user">The user who writes to the first exchange, if any.</param>
     /// <param name="feed">For a record of the exchange's topic, selects the exchange's bindings that route it; otherwise null.</param>
     public static MessageRoute Route(
-        TopologyState state, ExchangeDefinition start, QueueMessage message, Func<BindingDefinition, bool>? feed = null)
+        TopologyState state, ExchangeDefinition start, QueueMessage message, CreatorAccess? access, StoredUser? user,
+        Func<BindingDefinition, bool>? feed = null)
     {
         var headers = message.Properties.Headers ?? FieldTable.Empty;
         string[] keys = [message.RoutingKey, .. KeysIn(headers["CC"]), .. message.HiddenKeys];
         var route = new MessageRoute { DependsOnHeaders = keys.Length > 1 || message.ViaTopics.Count > 0 };
         HashSet<(string Name, bool IsQueue)> seen = [(start.Name.Name, false)];
-        var pending = new Queue<(ExchangeDefinition Exchange, BindingOwner? Owner)>([(start, null)]);
+        var pending = new Queue<(ExchangeDefinition Exchange, StoredUser? Owner)>([(start, user)]);
         for (; pending.TryDequeue(out var next); feed = null)
         {
             var (exchange, name) = (next.Exchange, next.Exchange.Name);
@@ -65,7 +77,7 @@ internal static class MessageRouter
             }
             else if (exchange.Type == Exchanges.Delayed && DelayOf(message) > 0)
             {
-                route.Delays.Add(name);
+                route.Delays.Add((name, next.Owner));
             }
             else
             {
@@ -73,23 +85,56 @@ internal static class MessageRouter
                 var bindings = state.BindingsBySource.GetValueOrDefault(name, BindingSet.Empty);
                 foreach (var binding in bindings.Match(Exchanges.RoutingTypeOf(exchange), keys, headers))
                 {
-                    isMatched = true;
-                    if (feed?.Invoke(binding) != false)
+                    // A feed checks the permissions of its own bindings, and waits for them.
+                    if (feed?.Invoke(binding) ?? MayFollow(binding))
                     {
+                        isMatched = true;
+                        user = feed is null ? user : binding.Owner;
                         Add(binding.Destination, binding.IsToQueue, binding.Owner);
                     }
                 }
 
-                if (!isMatched && feed is null && AlternateOf(state, exchange) is { } alternate && Exchanges.TopicOf(alternate) is null)
+                if (!isMatched && feed is null)
                 {
-                    Add(alternate, isQueue: false, null);
+                    AddAlternate(exchange);
                 }
             }
         }
 
         return route;
 
-        void Add(string destination, bool isQueue, BindingOwner? owner)
+        bool MayFollow(BindingDefinition binding)
+        {
+            var topic = binding.IsToQueue ? null : Exchanges.TopicOf(binding.Destination);
+            if (topic is not null && access?.WasDeleted(topic) == true)
+            {
+                return false;
+            }
+
+            var isPermitted = IsPermitted(binding, binding.Owner);
+            route.MissesOwnTopic |= !isPermitted && topic is not null && binding.Owner?.Principal == user?.Principal;
+            return isPermitted;
+        }
+
+        bool IsPermitted(Definition definition, StoredUser? owner)
+        {
+            var denial = access?.FindDenial(definition);
+            route.Denial ??= denial;
+            route.OwnDenial ??= owner?.Principal == user?.Principal ? denial : null;
+            return denial is null;
+        }
+
+        void AddAlternate(ExchangeDefinition exchange)
+        {
+            var policy = exchange.Arguments[Exchanges.AlternateArgument] is null ? Policies.Find(state.AllPolicies, exchange) : null;
+            if ((policy?.Settings ?? exchange.Arguments)[Exchanges.AlternateArgument] is string name && Exchanges.TopicOf(name) is null
+                && (policy is null ? IsPermitted(exchange, exchange.Owner) : IsPermitted(policy, policy.Owner)))
+            {
+                Add(name, isQueue: false, exchange.Owner);
+            }
+        }
+
+        void Add(string destination, bool isQueue, StoredUser? owner)
         {
             var name = start.Name with { Name = destination };
             if (!seen.Add((destination, isQueue)))
@@ -111,9 +156,4 @@ internal static class MessageRouter
             }
         }
     }
-
-    private static string? AlternateOf(TopologyState state, ExchangeDefinition exchange) =>
-        (exchange.Arguments[Exchanges.AlternateArgument]
-            ?? Policies.Find(state.AllPolicies, exchange)?.Settings[Exchanges.AlternateArgument])
-        as string;
 }

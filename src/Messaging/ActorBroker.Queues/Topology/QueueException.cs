@@ -47,5 +47,10 @@ internal sealed class QueueException(QueueError kind, string message)
 
     public static QueueException NoVirtualHost(string name) => new(QueueError.NotFound, $"vhost {name} not found");
 
+    /// <summary>Azure's SDKs expect an exceeded quota, and RabbitMQ's clients a failed precondition.</summary>
+    public static QueueException OverLimit(QueueDefinition queue, string reason) => queue.Bus is { } entity
+        ? new(QueueError.Full, $"Cannot create the {entity.Description}: {reason}")
+        : Invalid($"cannot declare {queue.Name.AsQueue}: {reason}");
+
     public static QueueException Invalid(string message) => new(QueueError.PreconditionFailed, message);
 }

@@ -43,6 +43,9 @@ internal sealed record QueueSettings
 
     public string? DeadLetterRoutingKey { get; init; }
 
+    /// <summary>Gets the policy that has chosen the dead-letter exchange; null if the queue's argument has.</summary>
+    public PolicyDefinition? DeadLetterPolicy { get; init; }
+
     /// <summary>Gets whether a dead letter stays in the queue while it is unroutable or rejected, instead of being dropped.</summary>
     public bool RetainsDeadLetters { get; init; }
 
@@ -72,6 +75,8 @@ internal sealed record QueueSettings
             DeliveryLimit = !isQuorum ? null : limits is [] ? QuorumDeliveryLimit : limits.Where(static limit => limit >= 0).Min(),
             DeadLetterExchange = Text(QueueArguments.DeadLetterExchange),
             DeadLetterRoutingKey = Text(QueueArguments.DeadLetterRoutingKey),
+            DeadLetterPolicy = Equals(Text(QueueArguments.DeadLetterExchange), arguments[QueueArguments.DeadLetterExchange])
+                ? null : policy,
             RetainsDeadLetters = isQuorum && Text(DeadLetterStrategy) == "at-least-once",
             ConsumerTimeoutMs = Integers(ConsumerTimeout).Min(),
         };

@@ -12,10 +12,14 @@ internal static class ResourceNames
     /// <summary>Leaves space for the suffix of <see cref="Alternative"/>.</summary>
     private const int MaxLength = TopicName.MaxLength - 9;
 
+    /// <summary>The name under which a user may route to any queue through the default exchange.</summary>
+    private const string DefaultExchange = "amq.default";
+
     public static string OfQueue(EntityName name) => Of("queue", name);
 
     /// <summary>Returns the topic itself for a topic's exchange.</summary>
-    public static string OfExchange(EntityName name) => Exchanges.TopicOf(name.Name) ?? Of("exchange", name);
+    public static string OfExchange(EntityName name) =>
+        Exchanges.TopicOf(name.Name) ?? Of("exchange", name.Name is "" ? name with { Name = DefaultExchange } : name);
 
     /// <summary>Returns the name for a queue's topic if another topic has the usual one.</summary>
     public static string Alternative(QueueDefinition queue) => $"{OfQueue(queue.Name)}-{queue.Id.ToString("N")[..8]}";

@@ -8,6 +8,9 @@ internal sealed record TopologyChange(Definition Definition, bool IsDeletion = f
 {
     /// <summary>Gets the revision of a Service Bus entity that the change updates; null if it creates the entity.</summary>
     public Guid? Replaces { get; init; }
+
+    /// <summary>Gets whether an existing queue or exchange gets the owner of this definition.</summary>
+    public bool SetsOwner { get; init; }
 }
 
 /// <summary>Decides a change against a state, and collects the records that store it. It does no I/O.</summary>
@@ -22,6 +25,9 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
     /// <summary>Gets the time from which a changed policy's TTL applies; null below services.version 1, where it applies to all.</summary>
     public long? PolicyTimeMs { get; init; }
 
+    /// <summary>Gets the lookup of a principal's max_queues.</summary>
+    public Func<string, long?> MaxQueuesOf { get; init; } = static _ => null;
+
     /// <summary>Gets the records, with null for a tombstone.</summary>
     public List<(string Key, Definition? Value)> Records { get; } = [];
 
@@ -30,6 +36,16 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
     {
         var before = State;
         Decide(change);
+        switch (change.SetsOwner ? before.All.GetValueOrDefault(change.Definition.GetKey()) : null, change.Definition)
+        {
+            case (QueueDefinition current, QueueDefinition wanted):
+                Put(current with { Owner = wanted.Owner });
+                break;
+            case (ExchangeDefinition current, ExchangeDefinition wanted):
+                Put(current with { Owner = wanted.Owner });
+                break;
+        }
+
         if (change.Definition is PolicyDefinition policy && PolicyTimeMs is { } nowMs)
         {
             TtlHistory.Record(before, State, policy.Name.VirtualHost, nowMs).ToList().ForEach(Put);
@@ -117,6 +133,11 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
         RequireHost(queue.Name.VirtualHost);
         QueueArguments.Validate(queue);
         CheckLimit(isNew: true, State.Queues.Count, limits.MaxQueues, "queues");
+        if (queue.Creator is { } creator && MaxQueuesOf(creator) is { } limit && State.QueueCounts.GetValueOrDefault(creator) >= limit)
+        {
+            throw QueueException.OverLimit(queue, $"{creator} has reached its max_queues of {limit}. Delete some, or raise the quota");
+        }
+
         var isTaken = queue.Topic is { } topic
             && (State.QueuesByTopic.ContainsKey(topic) || State.Removals.Contains(topic)
                 || (isTopicNameTaken(topic) && !HasRestoredTopic(queue)));

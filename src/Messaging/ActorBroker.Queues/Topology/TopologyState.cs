@@ -32,6 +32,13 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
     /// <summary>Gets the names of the Service Bus subscriptions by the names of their topics.</summary>
     private ImmutableDictionary<EntityName, ImmutableHashSet<EntityName>> Subscriptions { get; init; } = [];
 
+    /// <summary>Gets the number of queues and entities by their creator.</summary>
+    public ImmutableDictionary<string, int> QueueCounts { get; private init; } = [];
+
+    public IEnumerable<BindingDefinition> BindingsToTopics => BindingsByTarget.Keys
+        .Where(static target => !target.IsQueue && Exchanges.TopicOf(target.Name.Name) is not null)
+        .SelectMany(target => BindingsTo(target.Name, isQueue: false));
+
     public int BindingCount { get; private init; }
 
     /// <summary>Gets the number of records that could not be read, and were skipped.</summary>
@@ -113,6 +120,7 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
             QueueDefinition queue => state with
             {
                 Queues = state.Queues.Add(queue.Name, queue),
+                QueueCounts = state.ChangeCount(queue.Creator, +1),
                 QueuesByTopic = queue.Topic is null ? state.QueuesByTopic : state.QueuesByTopic.SetItem(queue.Topic, queue),
                 Subscriptions = state.ChangeSubscriptions(queue, names => names.Add(queue.Name)),
             },
@@ -139,6 +147,7 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
             QueueDefinition queue => state with
             {
                 Queues = Queues.Remove(queue.Name),
+                QueueCounts = ChangeCount(queue.Creator, -1),
                 QueuesByTopic = QueuesByTopic.Remove(queue.Topic ?? ""),
                 Subscriptions = ChangeSubscriptions(queue, names => names.Remove(queue.Name)),
             },
@@ -161,6 +170,11 @@ internal sealed record TopologyState(LogTerm Term = default, long Position = 0) 
         var names = change(Subscriptions.GetValueOrDefault(topic, []));
         return names.IsEmpty ? Subscriptions.Remove(topic) : Subscriptions.SetItem(topic, names);
     }
+
+    private ImmutableDictionary<string, int> ChangeCount(string? creator, int added) =>
+        creator is null ? QueueCounts
+        : QueueCounts.GetValueOrDefault(creator) + added is > 0 and var count ? QueueCounts.SetItem(creator, count)
+        : QueueCounts.Remove(creator);
 
     private TopologyState WithBindings(
         BindingDefinition binding, BindingSet set, Func<ImmutableHashSet<string>, ImmutableHashSet<string>> change, int added)

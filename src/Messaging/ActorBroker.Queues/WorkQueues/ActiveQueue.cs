@@ -34,6 +34,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
     private readonly QueueBacklog backlog;
     private readonly QueueConsumers consumers;
     private readonly ClaimGate claims;
+    private readonly DelayCensus? census;
 
     /// <summary>The offset up to which a new leader must count before it knows the message with the highest priority.</summary>
     private readonly long unorderedEnd;
@@ -60,6 +61,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
         backlog = new(queue, log is null ? (from, _, out next) => spill!.Read(from, out next) : log.Read, core);
         consumers = new(queue, core, progress);
         claims = new(services, mailbox, queue.Id, log, progress, this);
+        census = DelayLevels.LevelOf(queue) >= DelayCensus.MinLevel ? new(services, mailbox, log!, core) : null;
         unorderedEnd = log is not null && (core.Settings.MaxPriority > 0 || core.Window.Levels.Length > 1) ? log.StableOffset : 0;
         intake = durable is null
             ? new MemoryIntake(services, mailbox, core, OnOverflowed, spill!)
@@ -77,6 +79,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
     {
         IsBlocked = intake.Blocker is not null,
         LastLoss = deadLetters?.LastLoss,
+        DelayedBytes = census?.StoredBytes,
     };
 
     /// <remarks>On a standalone node, publishers do not outlive the leader.</remarks>
@@ -141,6 +144,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
             return;
         }
 
+        census?.Advance(nowMs);
         var endMs = FindEndMs(nowMs);
         IsRetired |= endMs <= nowMs;
         core.Reservation?.Review(nowMs);

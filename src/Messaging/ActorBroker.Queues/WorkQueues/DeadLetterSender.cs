@@ -54,6 +54,8 @@ internal sealed class DeadLetterSender(
 
     public Peers.DeadLetterLoss? LastLoss { get; private set; }
 
+    private CreatorAccess Access => services.Topology.Access;
+
     /// <summary>Sends what is waiting, and returns whether the queue needs another turn.</summary>
     /// <param name="isLast">Whether the queue is about to be deleted, so that nothing can wait for a later turn.</param>
     public bool Send(long nowMs, bool isLast)
@@ -74,7 +76,7 @@ internal sealed class DeadLetterSender(
             SendWaiting(lane, nowMs);
         }
 
-        while (budget > 0 && core.DeadLetters.Count > 0 && !IsWaitingForLane(nowMs))
+        while (budget > 0 && core.DeadLetters.Count > 0 && !IsWaitingForLane(nowMs) && MayRead(core.DeadLetters.Peek().Entry))
         {
             TakeNext(nowMs);
         }
@@ -88,7 +90,8 @@ internal sealed class DeadLetterSender(
     /// <summary>Dead-letters a message that the queue has rejected. Its publisher knows that, so one attempt is enough.</summary>
     public void SendOverflowed(QueueMessage message, long nowMs)
     {
-        var routed = LetterRouter.RouteDead(services.Topology.State, queue.Name, core.Settings, message, DeathReason.MaxLength, nowMs);
+        var routed = LetterRouter.RouteDead(services.Topology.State, Access, queue, core.Settings, message, DeathReason.MaxLength, nowMs);
+        routed.Destinations.RemoveAll(static destination => destination.Key is MissingPermission);
         core.Counters.DeadLettered += Math.Min(1, routed.Destinations.Count);
         foreach (var destination in routed.Destinations)
         {
@@ -102,6 +105,8 @@ internal sealed class DeadLetterSender(
     }
 
     private bool IsWaitingForLane(long nowMs) => !isLastTurn && busy is { Waiting.Count: > 0 } && nowMs < busyUntilMs;
+
+    private bool MayRead(QueueEntry entry) => isLastTurn || entry.Message is not null || mailbox.Memory.TryRead(entry.Size);
 
     private bool HasRoom(LetterLane lane) => lane.Problem is null
         && (isLastTurn || lane.BytesInFlight == 0 || (lane.BytesInFlight < WindowBytes && bytesInFlight < MaxBytesInFlight));
@@ -161,8 +166,8 @@ internal sealed class DeadLetterSender(
         budget -= message.Footprint;
         message = letter.WasSent ? message with { IsResent = true } : message;
         return letter.IsPostponed ? LetterRouter.Postpone(message, letter.LeftMs)
-            : delayLevel is { } level ? LetterRouter.RouteDelayed(state, level, message, letter.LeftMs)
-            : LetterRouter.RouteDead(state, queue.Name, core.Settings, message, letter.Reason, letter.LeftMs);
+            : delayLevel is { } level ? LetterRouter.RouteDelayed(state, Access, level, message, letter.LeftMs)
+            : LetterRouter.RouteDead(state, Access, queue, core.Settings, message, letter.Reason, letter.LeftMs);
     }
 
     /// <summary>Enters a letter in the lanes of the destinations that are new to it.</summary>
@@ -215,7 +220,7 @@ internal sealed class DeadLetterSender(
     {
         while (HasRoom(lane) && lane.Waiting.Count > 0)
         {
-            if (budget <= 0)
+            if (budget <= 0 || !MayRead(lane.Waiting.Peek().Entry))
             {
                 return;
             }
@@ -240,10 +245,16 @@ internal sealed class DeadLetterSender(
 
     private void Publish(LetterLane lane, Destination destination, Letter? letter, QueueMessage message, long sentMs)
     {
+        if (destination.Key is MissingPermission missing)
+        {
+            Retry(lane, letter!, missing.Reason, sentMs);
+            return;
+        }
+
         var bytes = message.Footprint;
         lane.BytesInFlight += bytes;
         bytesInFlight += bytes;
-        destination.Publish(publisher, message, new Attempt((outcome, problem, isInvalid) => mailbox.Post(() =>
+        destination.Publish!(publisher, message, new Attempt((outcome, problem, isInvalid) => mailbox.Post(() =>
         {
             lane.BytesInFlight -= bytes;
             bytesInFlight -= bytes;

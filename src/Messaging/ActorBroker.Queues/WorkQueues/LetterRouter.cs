@@ -7,7 +7,10 @@ namespace ActorBroker.Queues.WorkQueues;
 
 /// <summary>One place to which a dead letter or a delayed message goes.</summary>
 /// <param name="Key">Equal for all messages to that place.</param>
-internal readonly record struct Destination(object Key, Action<MessagePublisher, QueueMessage, Publication> Publish);
+internal readonly record struct Destination(object Key, Action<MessagePublisher, QueueMessage, Publication>? Publish);
+
+/// <summary>The key of the destination at which letters wait for a permission. Nothing can be published to it.</summary>
+internal sealed record MissingPermission(string Reason);
 
 /// <summary>A message in the form in which it leaves its queue, with its destinations.</summary>
 internal sealed record RoutedLetter(QueueMessage Message, List<Destination> Destinations)
@@ -22,21 +25,28 @@ internal static class LetterRouter
     private const int PostponementLevel = 14;
 
     public static RoutedLetter RouteDead(
-        TopologyState state, EntityName queue, QueueSettings settings, QueueMessage message, DeathReason reason, long diedMs)
+        TopologyState state, CreatorAccess access, QueueDefinition queue, QueueSettings settings, QueueMessage message, DeathReason reason,
+        long diedMs)
     {
-        var letter = DeathHistory.ToDeadLetter(message, queue.Name, settings, reason, diedMs);
-        if (settings.DeadLetterExchange is not { } name || state.FindExchange(queue with { Name = name }) is not { } exchange)
+        var letter = DeathHistory.ToDeadLetter(message, queue.Name.Name, settings, reason, diedMs);
+        if (settings.DeadLetterExchange is not { } name || state.FindExchange(queue.Name with { Name = name }) is not { } exchange)
         {
             return new(letter, []);
         }
 
-        var route = MessageRouter.Route(state, exchange, letter);
+        var latest = state.Contains(queue) ? state.Queues[queue.Name] : queue;
+        if (access.FindDenial(settings.DeadLetterPolicy ?? (Definition)latest) is { } denial)
+        {
+            return new(letter, Hold(denial));
+        }
+
+        var route = MessageRouter.Route(state, exchange, letter, access, settings.DeadLetterPolicy is null ? latest.Owner : null);
         var cycles = route.Queues.RemoveAll(target => DeathHistory.IsCycle(letter, target.Name.Name));
         return new(letter, Split(route)) { DependsOnHeaders = route.DependsOnHeaders || cycles > 0 };
     }
 
     /// <summary>A due message's delay becomes negative, as with RabbitMQ's plug-in, so that no exchange delays it again.</summary>
-    public static RoutedLetter RouteDelayed(TopologyState state, int level, QueueMessage message, long leftMs)
+    public static RoutedLetter RouteDelayed(TopologyState state, CreatorAccess access, int level, QueueMessage message, long leftMs)
     {
         if (message.Schedule is { } pending && DelayLevels.Next(pending, leftMs) is { } next && next < level)
         {
@@ -48,11 +58,16 @@ internal static class LetterRouter
             return new(message, []);
         }
 
+        if (access.FindDenial(schedule) is { } denial)
+        {
+            return new(message, Hold(denial));
+        }
+
         var headers = message.Properties.Headers ?? FieldTable.Empty;
         var negated = headers[MessageRouter.DelayHeader] is int ms ? (object)-ms : -MessageRouter.DelayOf(message);
         headers = headers.With(MessageRouter.DelayHeader, negated);
         var due = message with { Schedule = null, Properties = message.Properties with { Headers = headers } };
-        return new(due, Split(MessageRouter.Route(state, exchange, due)));
+        return new(due, Split(MessageRouter.Route(state, exchange, due, access, schedule.User)));
     }
 
     /// <summary>Delays a due message again, so that it waits on disk.</summary>
@@ -66,11 +81,15 @@ internal static class LetterRouter
     private static RoutedLetter ToLevel(int level, QueueMessage message) =>
         new(message, [new(level, (publisher, letter, publication) => publisher.Delay(level, letter, publication))]);
 
+    private static List<Destination> Hold(string denial) => [new(new MissingPermission(denial), null)];
+
+    /// <summary>Another user's stopped binding holds back only the letters that have nowhere else to go.</summary>
     private static List<Destination> Split(MessageRoute route) =>
     [
+        .. (route.Count == 0 ? route.Denial : route.OwnDenial) is { } denial ? Hold(denial) : [],
         .. route.Queues.Select(queue => To(queue.Id, route.Count == 1 ? route : new() { Queues = { queue } })),
         .. route.Topics.Select(static topic => To(topic, new() { Topics = { topic } })),
-        .. route.Delays.Select(static exchange => To(exchange, new() { Delays = { exchange } })),
+        .. route.Delays.Select(static delay => To(delay.Exchange, new() { Delays = { delay } })),
         .. route.Replies.Select(static address => To(address, new() { Replies = { address } })),
     ];
 
