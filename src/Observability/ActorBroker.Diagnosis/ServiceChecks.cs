@@ -53,6 +53,14 @@ internal static partial class ServiceChecks
             return Finding.Problem(text, $"Check the queue with actorbroker queues --describe, and see {logs}") with { Reporters = nodes };
         }
 
+        if (CreatorProblem().Match(problem) is { Success: true, Groups: [_, { Value: var subject }, { Success: var isStopped }] })
+        {
+            var found = isStopped
+                ? Finding.Problem(subject, "Restore that user's access, declare the object again as another user, or delete it")
+                : Finding.Warning(subject, "It is from an earlier release, so no ACL stops it. Declare or update it again as its user");
+            return found with { Reporters = nodes };
+        }
+
         if (PolicyProblem().Match(problem) is { Success: true, Groups: [_, { Value: var policy }] })
         {
             const string advice = "Set the policy again: unchanged to exempt those queues, or without that key to include them";
@@ -82,6 +90,9 @@ internal static partial class ServiceChecks
 
     [GeneratedRegex("^the queues service is unhealthy: (policy '.*)$")]
     private static partial Regex PolicyProblem();
+
+    [GeneratedRegex("^the queues service is unhealthy: (.* ha(?:s|ve) (?:no creator|(stopped: .*)))$")]
+    private static partial Regex CreatorProblem();
 
     [GeneratedRegex("^the mqtt service is unhealthy: (.*)$")]
     private static partial Regex MqttProblem();

@@ -153,8 +153,15 @@ const directories: Column<Directory>[] = [
 
 type Quota = NonNullable<Node["quotas"]>[number];
 
-const names: Record<string, string> = { producer_byte_rate: "producing", consumer_byte_rate: "fetching", request_percentage: "request time" };
-const amount = (one: Quota, value: number): string => (one.quota === "request_percentage" ? percent(value) : `${bytes(value)}/s`);
+const names: Record<string, string> = {
+    producer_byte_rate: "producing", consumer_byte_rate: "fetching", request_percentage: "request time", max_connections: "connections",
+    max_queues: "queues", max_partitions: "partitions", max_memory_bytes: "memory", max_stored_bytes: "stored bytes",
+};
+const amount = (one: Quota, value: number): string =>
+    one.quota === "request_percentage" ? percent(value)
+    : one.quota.endsWith("_rate") ? `${bytes(value)}/s`
+    : one.quota.endsWith("_bytes") ? bytes(value)
+    : `${value}`;
 
 const quotas: Column<Quota>[] = [
     { id: "user", head: "User", value: (one) => one.user, cell: (one) => one.user || <span class="muted">all</span> },

@@ -89,6 +89,21 @@ const limits: Record<string, [string, (value: number) => string]> = {
     connection_creation_rate: ["Connections", (value) => `${value}/s`],
 };
 
+/** The quotas that only a user can have, each with the label of its input. */
+const userLimits: Record<string, [string, (value: number) => string, string]> = {
+    max_connections: ["Open connections", String, "Connections on each node"],
+    max_queues: ["Queues", String, "Queues and entities"],
+    max_partitions: ["Partitions", String, "Partitions"],
+    max_memory_bytes: ["Memory", bytes, "Bytes on each node"],
+    max_stored_bytes: ["Stored bytes", bytes, "Bytes on each node"],
+};
+
+function limitsOf(quota: Quota): string {
+    return Object.entries(userLimits)
+        .flatMap(([name, [head, format]]) => (quota.values[name] === undefined ? [] : [`${head}: ${format(quota.values[name])}`]))
+        .join(", ");
+}
+
 function Quotas(): JSX.Element {
     const loaded = useApi<Quota[]>("/quotas");
     const [adds, setAdds] = useState(false);
@@ -101,6 +116,7 @@ function Quotas(): JSX.Element {
         ...Object.entries(limits).map(([name, [head, format]], index): Column<Quota> => ({
             id: name, head, width: 8.6, number: true, ...(index > 1 ? { from: "wide" } : {}), value: (quota) => quota.values[name] ?? null, cell: (quota) => (quota.values[name] === undefined ? <span class="muted">no limit</span> : format(quota.values[name])),
         })),
+        ...(all.some(limitsOf) ? [{ id: "limits", head: "Limits", value: limitsOf, cell: limitsOf, title: limitsOf }] : []),
         ...(has("PUT", "/quotas") ? [{ id: "remove", head: "", width: 6.3, cell: (quota: Quota) => <button type="button" class="small" onClick={() => setRemoved(quota)}>Remove</button> }] : []),
     ];
     return (
@@ -138,8 +154,9 @@ function SetQuota({ onClose }: { onClose: () => void }): JSX.Element {
             <div class="row">
                 <Field label="Quota type"><select value={limit} onChange={(event) => setLimit(event.currentTarget.value)}>
                     {Object.entries(limits).filter(([one]) => (one === "connection_creation_rate") === (kind === "ip")).map(([one, [head]]) => <option key={one} value={one}>{head}</option>)}
+                    {kind === "user" && Object.entries(userLimits).map(([one, [head]]) => <option key={one} value={one}>{head}</option>)}
                 </select></Field>
-                <Field label={limit.endsWith("byte_rate") ? "Bytes per second" : limit === "request_percentage" ? "Percent of one CPU" : "Per second"}>
+                <Field label={limit.endsWith("byte_rate") ? "Bytes per second" : limit === "request_percentage" ? "Percent of one CPU" : userLimits[limit]?.[2] ?? "Per second"}>
                     <input type="number" min={0} step="any" value={value} onInput={(event) => setValue(event.currentTarget.value)} />
                 </Field>
             </div>

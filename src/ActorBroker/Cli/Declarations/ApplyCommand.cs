@@ -22,7 +22,7 @@ internal sealed class ApplyCommand(CommandContext context)
     public static Command Build(CommandContext context)
     {
         var self = new ApplyCommand(context);
-        var command = new Command("apply", "Create and update the topics, users, ACLs, schemas and connectors that a file declares.")
+        var command = new Command("apply", "Create and update the topics, users, ACLs, quotas, schemas and connectors that a file declares.")
         {
             self.file, self.dryRun, self.prune, self.yes, self.url, self.access, self.json,
         };
@@ -39,6 +39,7 @@ internal sealed class ApplyCommand(CommandContext context)
             "topics", declared.Topics, topics => new DeclaredTopicPlanner(target, plan, cancellation).PlanAsync(topics, managed));
         await PlanKindAsync("users", declared.Users, new UserPlanner(target, plan, cancellation).PlanAsync);
         await PlanKindAsync("acls", declared.Acls, new AclPlanner(target, plan, cancellation).PlanAsync);
+        await PlanKindAsync("quotas", declared.Quotas, new QuotaPlanner(target, plan, cancellation).PlanAsync);
         await PlanKindAsync("schemas", declared.Schemas, async subjects =>
         {
             if (subjects.Count > 0 || await target.MayHaveStateAsync("registry"))

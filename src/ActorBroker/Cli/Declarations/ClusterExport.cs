@@ -20,6 +20,7 @@ internal sealed class ClusterExport(CommandContext context, DeclarationTarget ta
         "topics" => await ReadTopicsAsync(),
         "users" => await ReadUsersAsync(),
         "acls" => Acls(await target.ListAclsAsync() ?? []),
+        "quotas" => (await QuotaPlanner.ListAsync(target.Admin, cancellation)).ConvertAll(Quota),
         "schemas" => await target.MayHaveStateAsync("registry") ? await ReadSchemasAsync() : [],
         _ => await target.MayHaveStateAsync("connect") ? await ReadConnectorsAsync() : [],
     };
@@ -48,6 +49,12 @@ internal sealed class ClusterExport(CommandContext context, DeclarationTarget ta
                 ("permission", same.Key.Permission == AclPermission.Deny ? "deny" : null))),
     ];
 
+    private static JsonObject Quota(DeclaredQuota quota) => Entry(
+    [
+        .. quota.Names.Select(static one => (one.Key, (JsonNode?)one.Name)),
+        ("config", Map(quota.Values.ToDictionary(static one => one.Key, static one => DeclaredQuota.Format(one.Value)))),
+    ]);
+
     private static JsonObject Version(FetchedVersion version) => Entry(
         ("version", version.Version),
         ("format", version.Schema.SchemaType switch { SchemaType.Protobuf => "protobuf", SchemaType.Json => "jsonschema", _ => "avro" }),
@@ -63,6 +70,7 @@ internal sealed class ClusterExport(CommandContext context, DeclarationTarget ta
     private async Task<List<JsonObject>> ReadTopicsAsync()
     {
         var (owners, entries) = (await ReadManagedAsync(), new List<JsonObject>());
+        var hasLimits = await HasTopicLimitsAsync();
         var queues = new QueueTopicFinder(target, cancellation);
         foreach (var topic in (await target.Admin.ListTopicsAsync(cancellation: cancellation)).Where(one => !owners.IsInternal(one.Name)))
         {
@@ -78,14 +86,31 @@ internal sealed class ClusterExport(CommandContext context, DeclarationTarget ta
                 continue;
             }
 
+            var creator = hasLimits ? await DeclaredTopicPlanner.ReadCreatorAsync(target.Admin, topic.Name, cancellation) : "";
             var config = await DeclaredTopicPlanner.ReadConfigAsync(target.Admin, topic.Name, cancellation);
             entries.Add(Entry(
                 ("name", topic.Name), ("partitions", topic.Partitions.Count),
                 ("replicationFactor", DeclaredTopicPlanner.ReplicationFactorOf(topic)),
+                ("creator", creator is "" ? null : creator),
                 ("config", Map(config.Where(static setting => !ManagedTopics.IsManagedSetting(setting.Key))))));
         }
 
         return entries;
+    }
+
+    /// <summary>Applying a creator needs the permission for quotas, so it is exported only where it has an effect.</summary>
+    private async Task<bool> HasTopicLimitsAsync()
+    {
+        try
+        {
+            return (await QuotaPlanner.ListAsync(target.Admin, cancellation)).Exists(static quota =>
+                quota.Values.ContainsKey(Metadata.QuotaKey.MaxPartitions.Name)
+                || quota.Values.ContainsKey(Metadata.QuotaKey.MaxStoredBytes.Name));
+        }
+        catch (KafkaException error) when (!error.IsRetriable)
+        {
+            return false;
+        }
     }
 
     private async Task<List<JsonObject>> ReadUsersAsync() =>

@@ -34,7 +34,8 @@ internal sealed class DeclarationParser(DeclarationSource source, List<Declarati
             return new(
                 Entries(root, "topics", Topic), Entries(root, "users", User),
                 Entries(root, "acls", Acls)?.SelectMany(static acls => acls).ToList(), Entries(root, "schemas", Subject),
-                Entries(root, "connectors", Connector));
+                Entries(root, "connectors", Connector),
+                Entries(root, "quotas", Quota));
         }
         catch (DeclarationException error)
         {
@@ -111,7 +112,7 @@ internal sealed class DeclarationParser(DeclarationSource source, List<Declarati
 
     private DeclaredTopic Topic(YamlValue value)
     {
-        var entry = new DeclarationFields(value, "a topic", "name", "partitions", "replicationFactor", "config");
+        var entry = new DeclarationFields(value, "a topic", "name", "partitions", "replicationFactor", "config", "creator");
         var name = entry.Name("name");
         if (TopicName.Problem(name) is { } problem)
         {
@@ -120,9 +121,23 @@ internal sealed class DeclarationParser(DeclarationSource source, List<Declarati
 
         RequireUnique(entry, "topic", name, $"topic {name}");
         RequireUnique(entry, "metric", name.Replace('.', '_'), $"a topic that differs from {name} only in . and _");
+        var config = entry.Settings("config", TopicSetting);
+        if (entry["creator"] is not null)
+        {
+            config[Model.Configs.LimitEntries.Creator] = entry.Name("creator");
+        }
+
         return new(
             entry.Line, name, entry.Number("partitions", 1, int.MaxValue), entry.Number("replicationFactor", 1, short.MaxValue),
-            entry.Settings("config", TopicSetting));
+            config);
+    }
+
+    private DeclaredQuota Quota(YamlValue value)
+    {
+        var quota = DeclaredQuota.Parse(value);
+        return lines.TryAdd(("quota", quota.Title), quota.Line)
+            ? quota
+            : throw new DeclarationException(quota.Line, $"this entity already has quotas on line {lines[("quota", quota.Title)]}.");
     }
 
     private DeclaredUser User(YamlValue value)

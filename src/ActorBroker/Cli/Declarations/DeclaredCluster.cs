@@ -7,9 +7,9 @@ namespace ActorBroker.Cli.Declarations;
 /// <summary>The contents of a declaration file. A list is null if the file does not have its key.</summary>
 internal sealed record DeclaredCluster(
     List<DeclaredTopic>? Topics, List<DeclaredUser>? Users, List<DeclaredAcl>? Acls, List<DeclaredSubject>? Schemas,
-    List<DeclaredConnector>? Connectors)
+    List<DeclaredConnector>? Connectors, List<DeclaredQuota>? Quotas)
 {
-    public static readonly string[] Kinds = ["topics", "users", "acls", "schemas", "connectors"];
+    public static readonly string[] Kinds = ["topics", "users", "acls", "quotas", "schemas", "connectors"];
 }
 
 internal sealed record DeclaredTopic(int Line, string Name, int? Partitions, int? ReplicationFactor, Dictionary<string, string> Config);

@@ -1,6 +1,7 @@
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Protocol;
+using LimitEntries = ActorBroker.Model.Configs.LimitEntries;
 using TopicConfigs = ActorBroker.Model.Configs.TopicConfigs;
 
 namespace ActorBroker.Cli.Declarations;
@@ -24,6 +25,11 @@ internal sealed class DeclaredTopicPlanner(DeclarationTarget target, ApplyPlan p
             .OrderBy(static entry => entry.Name, StringComparer.Ordinal)
             .ToDictionary(static entry => entry.Name, static one => one.Value ?? "");
     }
+
+    /// <summary>Returns the user against whose limits a topic counts, or an empty string.</summary>
+    public static async Task<string> ReadCreatorAsync(KafkaAdmin admin, string topic, CancellationToken cancellation) =>
+        (await admin.DescribeConfigsAsync([ConfigResource.Topic(topic)], [LimitEntries.Creator], cancellation: cancellation))[0]
+        .Entries.FirstOrDefault(static entry => entry.Name == LimitEntries.Creator)?.Value ?? "";
 
     public async Task PlanAsync(List<DeclaredTopic> topics, Lazy<Task<ManagedTopics>> managed)
     {
@@ -146,12 +152,17 @@ internal sealed class DeclaredTopicPlanner(DeclarationTarget target, ApplyPlan p
 
     private async Task PlanConfigAsync(DeclaredTopic topic, Dictionary<string, string> current)
     {
+        if (topic.Config.ContainsKey(LimitEntries.Creator))
+        {
+            current[LimitEntries.Creator] = await ReadCreatorAsync(Admin, topic.Name, cancellation);
+        }
+
         List<PlannedField> changed =
         [
             .. from setting in topic.Config
                let old = current.GetValueOrDefault(setting.Key)
-               let definition = TopicConfigs.Find(setting.Key)!
-               where definition.Shown(old) != definition.Shown(setting.Value)
+               let definition = TopicConfigs.Find(setting.Key)
+               where definition is null ? old != setting.Value : definition.Shown(old) != definition.Shown(setting.Value)
                select new PlannedField(setting.Key, old, setting.Value),
         ];
         List<PlannedField> removed =

@@ -20,7 +20,7 @@ internal sealed class ExportCommand(CommandContext context)
     public static Command Build(CommandContext context)
     {
         var self = new ExportCommand(context);
-        var command = new Command("export", "Write a cluster's topics, users, ACLs, schemas and connectors as a file for apply.")
+        var command = new Command("export", "Write a cluster's topics, users, ACLs, quotas, schemas and connectors as a file for apply.")
         {
             self.file, self.only, self.url, self.access, self.json,
         };
@@ -51,7 +51,17 @@ internal sealed class ExportCommand(CommandContext context)
             try
             {
                 var entries = await export.ReadAsync(kind);
-                document[kind] = new JsonArray([.. entries]);
+
+                // Without this key, the file also works with an earlier release.
+                if (kind != "quotas" || entries.Count > 0 || arguments.GetValue(only) is not null)
+                {
+                    document[kind] = new JsonArray([.. entries]);
+                }
+            }
+            catch (Client.KafkaException error) when (
+                kind == "quotas" && error.Error == Protocol.ErrorCode.ClusterAuthorizationFailed && arguments.GetValue(only) is null)
+            {
+                context.Warn("quotas are not exported, because that needs DescribeConfigs on the cluster.");
             }
             catch (Exception error) when (ApplyPlan.MessageOf(error) is { } message)
             {

@@ -33,6 +33,9 @@ internal sealed class QuotasCommand(CommandContext context)
         HelpName = "quota",
         Arity = ArgumentArity.ZeroOrMore,
     };
+    private readonly Option<bool> usage = CommonOptions.Flag(
+        "--usage", "Show what users use of their quotas, on the node where each uses most. Can be combined with --user.");
+
     private readonly Option<string?> user = CommonOptions.Text("--user", "name", "The user.");
     private readonly Option<string?> client = CommonOptions.Text(
         "--client", "id", "The client id. Can be combined with --user or --user-defaults.");
@@ -46,7 +49,8 @@ internal sealed class QuotasCommand(CommandContext context)
         var self = new QuotasCommand(context);
         var command = new Command("quotas", "Show, set and remove quotas for users, clients and IP addresses.")
         {
-            self.set, self.remove, self.user, self.client, self.ip, self.userDefaults, self.clientDefaults, self.ipDefaults, self.access, self.json,
+            self.set, self.remove, self.usage,
+            self.user, self.client, self.ip, self.userDefaults, self.clientDefaults, self.ipDefaults, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -64,6 +68,17 @@ internal sealed class QuotasCommand(CommandContext context)
 
         changes.AddRange((removed ?? []).Select(static key => new QuotaChange(Known(key, "--remove"), null)));
         await using var admin = access.Admin(arguments);
+        if (arguments.GetValue(usage))
+        {
+            if (changes.Count > 0 || removed is not null || subjects is not ([] or [{ Type: QuotaSubject.UserType, Name: not null }]))
+            {
+                throw CommandException.Usage("--usage can be combined only with --user.");
+            }
+
+            await ShowUsageAsync(admin, arguments.GetValue(user), arguments.GetValue(json), cancellation);
+            return ExitCode.Ok;
+        }
+
         if (removed is { Length: 0 })
         {
             var now = await admin.Quotas.DescribeAsync(subjects, strict: true, cancellation);
@@ -140,6 +155,23 @@ internal sealed class QuotasCommand(CommandContext context)
             [
                 quota.Names, value.Key, value.Value.ToString("0.####", CultureInfo.InvariantCulture), Units.GetValueOrDefault(value.Key, ""),
             ])));
+    }
+
+    private async Task ShowUsageAsync(KafkaAdmin admin, string? name, bool asJson, CancellationToken cancellation)
+    {
+        var brokers = (await admin.DescribeClusterAsync(cancellation)).Brokers;
+        var rows = from one in await Diagnosis.LimitChecks.ReadAsync(admin, brokers, cancellation)
+                   where name is null || one.Usage.User == name
+                   select new { one.Usage.User, one.Usage.ClientId, one.Usage.Quota, one.Usage.Used, one.Usage.Limit, one.Node };
+        if (asJson)
+        {
+            context.Json(rows);
+            return;
+        }
+
+        context.Table(
+            ["USER", "CLIENT", "QUOTA", "#USED", "#LIMIT", "#NODE"],
+            rows.Select(static row => (string[])[row.User, row.ClientId, row.Quota, $"{row.Used:0}", $"{row.Limit:0}", $"{row.Node}"]));
     }
 
     private static string Name(QuotaSubject subject)
