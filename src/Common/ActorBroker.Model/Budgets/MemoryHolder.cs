@@ -5,7 +5,7 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
 {
     public const string QuotaKey = "max_memory_bytes";
 
-    // A holder may have twice the free memory, and all holders of a principal four times.
+    // A holder may have twice the free memory, or half if it can wait. All holders of a principal may have four times.
     private const int HolderFactor = 2;
     private const int AccountFactor = 4;
 
@@ -35,6 +35,9 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
 
     private MemoryBudget Budget => account.Budget;
 
+    /// <summary>Gets whether a shortage only slows this use. A burst must not cause errors for the user's other uses.</summary>
+    private bool CanWait => use is MemoryUse.Publishes or MemoryUse.Deliveries or MemoryUse.Unacknowledged;
+
     private long SharedRoom
     {
         get
@@ -46,7 +49,7 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
 
             var (total, held) = (Budget.SharedBytes, Bytes);
             var free = total - Budget.UsedBytes;
-            var ofHolder = ((HolderFactor * free) - held) / (HolderFactor + 1);
+            var ofHolder = (CanWait ? free - (HolderFactor * held) : (HolderFactor * free) - held) / (HolderFactor + 1);
             var ofAccount = ((AccountFactor * free) - account.SharedBytes) / (AccountFactor + 1);
 
             // Overdrafts and stored objects can leave nothing free, and small users must still get in.

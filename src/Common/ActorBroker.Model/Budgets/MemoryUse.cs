@@ -18,6 +18,12 @@ internal enum MemoryUse
     /// <summary>Queues, entities, exchanges and bindings, without their messages.</summary>
     Queues,
 
+    /// <summary>The node's replicas of users' topics and queues.</summary>
+    Partitions,
+
+    /// <summary>The schemas in the registry.</summary>
+    Schemas,
+
     /// <summary>The messages of transient queues.</summary>
     Transient,
 

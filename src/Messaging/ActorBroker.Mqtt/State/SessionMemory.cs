@@ -6,8 +6,8 @@ namespace ActorBroker.Mqtt.State;
 internal static class SessionMemory
 {
     private const int SessionBytes = 2 << 10;
-    private const int SubscriptionBytes = 600;
-    private const int LevelBytes = 250;
+    private const int SubscriptionBytes = 450;
+    private const int LevelBytes = 150;
 
     public static long Of(string clientId, SessionTerms terms, MqttSubscription[]? subscriptions) => SessionBytes + (6L * clientId.Length)
         + (3L * (terms.Will?.Payload.Length ?? 0)) + (subscriptions?.Sum(static one => Of(one.Filter)) ?? 0);

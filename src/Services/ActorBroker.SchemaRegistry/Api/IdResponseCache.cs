@@ -35,7 +35,8 @@ internal sealed class IdResponseCache
             }
 
             response = (version.Name, RegistryApiJson.Serialize(RegistryEntry.Of(version) with { Id = null }));
-            if (generation.Bytes < MaxBytes && generation.Responses.TryAdd(id, response))
+            var maxBytes = Math.Min(MaxBytes, call.Store.Context.Memory.SharedBytes / 16);
+            if (generation.Bytes < maxBytes && generation.Responses.TryAdd(id, response))
             {
                 Interlocked.Add(ref generation.Bytes, response.Body.Length + EntryOverheadBytes);
             }

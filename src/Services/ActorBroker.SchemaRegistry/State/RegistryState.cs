@@ -35,6 +35,9 @@ internal sealed record RegistryState : ITopicState<RegistryState>
 
     public RedpandaSequence Sequence { get; init; } = new(-1, -1, false);
 
+    /// <summary>Gets an estimate of the memory of all versions.</summary>
+    public long MemoryBytes { get; init; }
+
     public int SkippedCount { get; init; }
 
     /// <summary>Gets the first few invalid records.</summary>

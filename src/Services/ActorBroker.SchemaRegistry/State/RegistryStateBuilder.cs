@@ -22,6 +22,7 @@ internal sealed class RegistryStateBuilder(RegistryState start)
 
     /// <summary>A full load builds the hash-ordered indexes at its end: one sort is much cheaper than random inserts.</summary>
     private readonly bool isFullLoad = start.BySubject.IsEmpty;
+    private long memoryBytes = start.MemoryBytes;
     private ImmutableList<(long, string)> skipped = start.Skipped;
     private int skippedCount = start.SkippedCount;
     private RedpandaSequence sequence = start.Sequence;
@@ -63,6 +64,7 @@ internal sealed class RegistryStateBuilder(RegistryState start)
     public RegistryState Build(long position) => start with
     {
         Position = position,
+        MemoryBytes = memoryBytes,
         BySubject = bySubject.ToImmutable(),
         ById = byId.ToImmutable(),
         ByGuid = isFullLoad ? start.ByGuid.Union(bySubject) : byGuid.ToImmutable(),
@@ -262,6 +264,7 @@ internal sealed class RegistryStateBuilder(RegistryState start)
     private void Add(StoredVersion version)
     {
         bySubject.Add(version);
+        memoryBytes += version.MemoryBytes;
         byId.Add(version);
         if (!isFullLoad)
         {
@@ -278,6 +281,7 @@ internal sealed class RegistryStateBuilder(RegistryState start)
     private void Remove(StoredVersion version)
     {
         bySubject.Remove(version);
+        memoryBytes -= version.MemoryBytes;
         byId.Remove(version);
         byGuid.Remove(version);
         bySketch.Remove(version);

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.SchemaRegistry.Decisions;
 using ActorBroker.SchemaRegistry.State;
 using ActorBroker.Services.Runtime.State;
@@ -14,11 +15,13 @@ internal sealed class RegistryReader : IDisposable
     private readonly ServiceContext context;
     private readonly ILogger logger;
     private readonly CancellationToken stopping;
+    private readonly MemoryLease memory;
     private volatile bool wasDeleted;
 
     public RegistryReader(ServiceContext context, ILogger logger, CancellationToken stopping)
     {
         (this.context, this.logger, this.stopping) = (context, logger, stopping);
+        memory = context.Memory.Lease(null, MemoryUse.Schemas);
 
         // Confluent's registry reads without transaction isolation too.
         var options = new StateTopicOptions(context.Options.Registry.Topic, "actorbroker-registry") { ReadsMirror = true };
@@ -86,10 +89,25 @@ internal sealed class RegistryReader : IDisposable
 
     public Task RunAsync() => Topic.RunAsync(stopping);
 
-    public void Dispose() => Topic.Dispose();
+    /// <summary>Rejects a change that would take more memory than the node can spare for schemas.</summary>
+    public void RequireMemory(long bytes)
+    {
+        memory.Set(State.MemoryBytes);
+        if (bytes > Math.Min(memory.Holder.Room, (context.Memory.SharedBytes / 4) - memory.Bytes))
+        {
+            throw new RegistryRejection(RegistryCode.NotPermitted, $"The schema cannot be stored: {memory.Holder.Deny()}.");
+        }
+    }
+
+    public void Dispose()
+    {
+        memory.Dispose();
+        Topic.Dispose();
+    }
 
     private void Report(RegistryState known, RegistryState next, long elapsedMs)
     {
+        memory.Set(next.MemoryBytes);
         var isSameTopic = known.Term.TopicId == next.Term.TopicId;
         if (!isSameTopic && known.BySubject.Count > 0)
         {

@@ -136,6 +136,11 @@ internal sealed class RegistryWriter(ServiceContext context, RegistryReader read
             }
 
             var batch = RegistryBatch.Of(state, decision.Records, context.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            if (batch.Next.MemoryBytes > state.MemoryBytes)
+            {
+                reader.RequireMemory(batch.Next.MemoryBytes - state.MemoryBytes);
+            }
+
             var body = decision.Result(batch.Next);
             return await AppendAsync(batch, write.IsIdempotent, cancellation).ConfigureAwait(false) is { } failed
                 ? new(failed)
