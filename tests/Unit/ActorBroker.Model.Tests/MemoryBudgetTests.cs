@@ -1,0 +1,78 @@
+using ActorBroker.Model.Budgets;
+
+namespace ActorBroker.Model.Tests;
+
+public sealed class MemoryBudgetTests
+{
+    private const int MiB = 1 << 20;
+
+    private readonly MemoryBudget budget = new(new(512 * MiB), TimeProvider.System);
+
+    [Fact]
+    public void A_user_that_exhausts_every_use_leaves_memory_for_another()
+    {
+        var leases = Enum.GetValues<MemoryUse>().Select(use => Fill("User:red", use)).ToList();
+
+        Assert.InRange(budget.UsedBytes, budget.SharedBytes * 3 / 4, budget.SharedBytes);
+        Assert.All(Enum.GetValues<MemoryUse>(), use => Assert.True(budget.Lease("User:blue", use).TryAdd(MiB)));
+        Assert.Contains("User:red holds", leases[0].Holder.Deny());
+    }
+
+    [Fact]
+    public void Many_small_users_leave_memory_for_the_other_uses()
+    {
+        var leases = Enumerable.Range(0, 500).Select(index => Fill($"User:{index}", MemoryUse.Sessions)).ToList();
+
+        Assert.Equal(budget.SharedBytes * 3 / 4, leases.Sum(lease => lease.Bytes));
+        Assert.True(budget.Lease("User:blue", MemoryUse.Queries).TryAdd(16 * MiB));
+    }
+
+    [Fact]
+    public void A_quota_covers_all_uses_of_its_user_and_can_change()
+    {
+        budget.Quotas = user => user == "User:red" ? 3 * MiB : null;
+        using var first = budget.Lease("User:red", MemoryUse.Queries);
+        first.Add(MiB);
+
+        using var second = Fill("User:red", MemoryUse.Http);
+
+        Assert.Equal(2 * MiB, second.Bytes);
+        Assert.Contains("max_memory_bytes", second.Holder.Deny());
+        budget.Quotas = _ => null;
+        Assert.True(second.TryAdd(MiB));
+    }
+
+    [Fact]
+    public void One_lease_overdraws_at_a_time_and_its_end_wakes_the_next()
+    {
+        var first = Fill("User:red", MemoryUse.Publishes);
+        using var second = budget.Lease("User:red", MemoryUse.Publishes);
+        var wakes = 0;
+        Assert.Equal((true, false), (first.TryOverdraw(), second.TryOverdraw()));
+        second.Await(() => wakes++);
+
+        first.Dispose();
+
+        Assert.Equal((1, true), (wakes, second.TryOverdraw()));
+    }
+
+    [Fact]
+    public void A_lease_that_is_disposed_during_its_use_leaves_nothing()
+    {
+        for (var run = 0; run < 2000; run++)
+        {
+            var lease = budget.Lease("User:red", MemoryUse.Publishes);
+            Parallel.Invoke(() => lease.Set(MiB), lease.Dispose, () => lease.TryOverdraw());
+        }
+
+        Assert.Equal(0, budget.UsedBytes);
+        Assert.True(budget.Lease("User:red", MemoryUse.Publishes).TryOverdraw());
+    }
+
+    private MemoryLease Fill(string user, MemoryUse use)
+    {
+        var lease = budget.Lease(user, use);
+        lease.Add(Math.Max(0, lease.Holder.Room));
+        return lease;
+    }
+}
