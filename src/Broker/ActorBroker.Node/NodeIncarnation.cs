@@ -334,6 +334,8 @@ internal sealed class NodeIncarnation : IDisposable
             Storage = storage,
         };
         node.Broker.QuotaUsage = () => quotas.Used(environment.Clocks.Policy);
+        using var partitionMemory = node.Broker.PartitionMemory =
+            environment.Memory is { } budget ? new(node.Broker, budget, environment.Clocks.Waits) : null;
         quotas.Follow(metadata.Cluster);
         quotas.Declare(meters, environment.Clocks.Policy);
         await using var access = NodeAccess.Of(node, environment);

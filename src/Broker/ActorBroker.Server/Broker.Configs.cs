@@ -18,6 +18,9 @@ public sealed partial class Broker
     /// <summary>Gets or sets the source of <see cref="ServiceProblemsEntry"/>; null if the process hosts no services.</summary>
     internal Func<IReadOnlyList<string>>? ServiceProblems { get; set; }
 
+    /// <summary>Gets or sets the check of new partitions; null if the node has no memory budget.</summary>
+    internal Quotas.PartitionMemory? PartitionMemory { get; set; }
+
     /// <summary>Logs a warning if a setting that a client has just stored has no effect.</summary>
     internal void WarnIfInert(ConfigResource resource, string name, string? value)
     {

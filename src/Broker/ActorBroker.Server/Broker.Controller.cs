@@ -40,6 +40,11 @@ public sealed partial class Broker
     public async Task<ControllerAnswer<TReply>> AskController<TReply>(ControllerCommand command, int timeoutMs = 0)
         where TReply : ControllerReply
     {
+        if (PartitionMemory?.Admit(command) is { } shortage)
+        {
+            return new(null, ErrorCode.PolicyViolation, shortage);
+        }
+
         var wait = Bounded(timeoutMs);
         try
         {

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using ActorBroker.Model.Budgets;
 
 namespace ActorBroker.Platform;
@@ -14,6 +15,9 @@ internal sealed class ConnectionLease(MemoryBudget budget, long descriptor, long
     private readonly Lock gate = new();
     private MemoryLease? lease;
     private bool isDisposed;
+
+    /// <summary>Returns -1 on Windows, whose handles have no order or limit.</summary>
+    public static long DescriptorOf(Socket socket) => OperatingSystem.IsWindows() ? -1 : socket.SafeHandle.DangerousGetHandle();
 
     /// <summary>Counts a connection that has not authenticated. Returns why it must be closed, or null.</summary>
     public string? Admit(IPAddress address) => MoveTo(budget.AccountOf($"Address:{address}"));

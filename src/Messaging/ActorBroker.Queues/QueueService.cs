@@ -151,6 +151,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
             await Task.WhenAll(Hosts.StopAsync(), Feeds.Stopped).WaitAsync(TimeSpan.FromSeconds(2), Context.Time)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Shared.Transients.DeleteLeftovers();
+            Leader.Memory.Release();
             Topology.Dispose();
         }
     }
@@ -237,6 +238,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
                 Hosts.Maintain();
                 Clients.DisconnectFromDeletedHosts(() => Topology.State);
                 janitor.Sweep();
+                Leader.Memory.Count();
                 watching = watching.IsCompleted ? Task.Run(Creators.SweepAsync, stopping) : watching;
             }
             else if (tick > 1 && Hosts.HavePoliciesChanged)

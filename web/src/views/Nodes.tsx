@@ -8,6 +8,7 @@ import { bytes, count, duration, none, plural, share, time } from "../ui/format"
 import { Facts, Meter, Page, Section, Show, Tabs, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
 import { Configs } from "./Configs";
+import { NodeMemory } from "./NodeMemory";
 
 /** All nodes, or one. */
 export const Nodes = (): JSX.Element => (parts.value[1] === undefined ? <List /> : <One key={parts.value[1]} id={parts.value[1]} />);
@@ -126,6 +127,7 @@ function Details({ node }: { node: Node }): JSX.Element {
                 {node.health && <><dt>Clock offset</dt><dd>{clockOffset(node.health)}</dd></>}
                 {node.listeners.map((listener) => [<dt key={listener.name}>Listener {listener.name}</dt>, <dd key={listener.address}>{listener.address}</dd>])}
             </dl>
+            {node.memory && <NodeMemory memory={node.memory} />}
             {node.quotas && node.quotas.length > 0 && (
                 <Section title="Quotas" aside="usage on this node">
                     <Table label="Quotas in use" rows={node.quotas} columns={quotas} rowKey={(one) => `${one.quota} ${one.user} ${one.clientId}`} sort="-share" param="quotas" />

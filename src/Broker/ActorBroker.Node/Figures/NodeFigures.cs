@@ -93,6 +93,7 @@ internal sealed class NodeFigures : IAsyncDisposable
             Groups = question.Traffic ? now.Groups : null,
             Actors = question.Actors ? [.. MailboxLoad.Of(source.System, source.Node).Select(static load => new PartFigures(load.Part, load.Actors, load.Waiting)).OrderBy(static part => part.Path, StringComparer.Ordinal)] : null,
             Quotas = question.Quotas ? source.Quotas() : null,
+            Memory = question.Quotas ? source.Report().Memory : null,
             Clients = question.Clients ? clients?.All ?? [] : null,
             TopicClients = question.TopicClients is { } query ? source.Broker.TopicClients?.Read(query.Topic) : null,
             GroupReport = question.Group is { } group ? JsonSerializer.Serialize(await reporter.ReportAsync(group).ConfigureAwait(false), NodeReportJson.Default.GroupReport) : null,

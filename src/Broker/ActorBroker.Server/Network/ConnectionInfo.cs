@@ -41,6 +41,9 @@ public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint
     /// <summary>Gets whether a service has opened the connection. The client's connection to that service is what counts.</summary>
     internal bool IsOfService { get; init; }
 
+    /// <summary>Gets or sets the connection's share of the node's budget; null if it has no socket of its own.</summary>
+    internal Platform.ConnectionLease? Lease { get; set; }
+
     /// <inheritdoc cref="CallerIdentity.Origin"/>
     internal CallerOrigin? Origin { get; init; }
 

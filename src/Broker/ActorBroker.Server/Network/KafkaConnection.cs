@@ -1,8 +1,10 @@
 using System.Net.Sockets;
 using ActorBroker.Engine;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Security;
 using ActorBroker.Network;
 using ActorBroker.Network.Tls;
+using ActorBroker.Platform;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
@@ -94,7 +96,9 @@ internal sealed class KafkaConnection
         var reason = "the client closed the connection";
         try
         {
-            var isAdmitted = tls is null || await AdmitAsync(tls).ConfigureAwait(false);
+            using var lease = Info.Lease;
+            var isAdmitted = Report(lease?.Admit(Info.Remote.Address)) is null
+                && (tls is null || await AdmitAsync(tls).ConfigureAwait(false));
             if (isAdmitted && Info is { Sasl: null, IsOfService: false })
             {
                 isAdmitted = CountFor(Info.Principal) is null;
@@ -227,6 +231,12 @@ internal sealed class KafkaConnection
     /// <summary>Counts the connection for its user until it is closed. Returns why that exceeds max_connections, or null.</summary>
     public string? CountFor(Principal principal)
     {
+        // Anonymous clients are told apart only by their addresses.
+        if (principal != Principal.Anonymous && Report(Info.Lease?.Assign(principal.ToString())) is { } shortage)
+        {
+            return shortage;
+        }
+
         var limit = services.Quotas.LimitOf(Metadata.QuotaKey.MaxConnections, principal.ToString());
         if (services.Quotas.Usage.Connect(principal.Name, limit) is { } rejection)
         {
@@ -237,6 +247,21 @@ internal sealed class KafkaConnection
 
         Info.WhenClosed(() => services.Quotas.Usage.Disconnect(principal.Name));
         return null;
+    }
+
+    /// <summary>Creates the lease of an idle connection. Requests use the reserve instead.</summary>
+    public static ConnectionLease CreateLease(MemoryBudget budget, Socket socket, bool isEncrypted) =>
+        new(budget, ConnectionLease.DescriptorOf(socket), (8 << 10) + (isEncrypted ? ConnectionLease.TlsBytes : 0));
+
+    private string? Report(string? shortage)
+    {
+        if (shortage is not null)
+        {
+            services.Metrics.Refused();
+            NetworkTrace.OverBudget(services.Logger, Info.Listener.Name, Info.Remote.Address, shortage);
+        }
+
+        return shortage;
     }
 
     /// <inheritdoc cref="RequestContext.LogIn"/>

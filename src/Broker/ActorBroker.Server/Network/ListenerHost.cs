@@ -518,6 +518,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         Begin(listener, remote, info =>
         {
             Configure(socket);
+            info.Lease = quotas.Memory is { } budget ? KafkaConnection.CreateLease(budget, socket, listener.Tls is not null) : null;
             if (listener.Options.AdvertisesRoute)
             {
                 info.RouteHost = ClientRoute.FindHost(remote.Address, AddressQuotas.Plain(((IPEndPoint)socket.LocalEndPoint!).Address));

@@ -47,6 +47,9 @@ internal static partial class NetworkTrace
         "listener {Listener}: rejected a connection from {Remote}: {Limit} connections are open, the maximum that {Setting} allows")]
     public static partial void Refused(ILogger logger, string listener, IPAddress remote, int limit, string setting);
 
+    [LoggerMessage(1108, LogLevel.Warning, "listener {Listener}: rejected a connection from {Remote}: {Reason}")]
+    public static partial void OverBudget(ILogger logger, string listener, IPAddress remote, string reason);
+
     [LoggerMessage(1103, LogLevel.Information, "{Client}: closed after {Seconds:F0} s without traffic (connections.max.idle.ms)")]
     public static partial void Idle(ILogger logger, ConnectionInfo client, double seconds);
 

@@ -6,9 +6,11 @@ internal sealed class UserLeases(MemoryBudget budget, MemoryUse use)
     private readonly Dictionary<string, MemoryLease> leases = [];
     private bool isReleased;
 
+    public bool Fits(string? principal, long bytes) => bytes <= budget.AccountOf(principal)[use].Room;
+
     /// <summary>Returns why a principal may not have more; null if it may.</summary>
     public string? FindShortage(string? principal, long bytes) =>
-        budget.AccountOf(principal)[use] is var holder && bytes > holder.Room ? holder.Deny() : null;
+        Fits(principal, bytes) ? null : budget.AccountOf(principal)[use].Deny();
 
     /// <summary>Counts objects that exist or have ended, whatever the budget allows.</summary>
     public void Add(string? principal, long change)

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ActorBroker.Model.Budgets;
 
 namespace ActorBroker.Model.Figures;
 
@@ -56,6 +57,9 @@ public sealed record NodeAnswer(int Node)
     public IReadOnlyList<PartFigures>? Actors { get; init; }
 
     public IReadOnlyList<QuotaFigures>? Quotas { get; init; }
+
+    /// <summary>Gets who holds the node's memory. It accompanies <see cref="Quotas"/>.</summary>
+    public MemoryReport? Memory { get; init; }
 
     public IReadOnlyList<ClientFigures>? Clients { get; init; }
 

@@ -22,6 +22,8 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
     private readonly QueueTopics topics = new(context, store);
     private volatile SyncTopology? synced;
 
+    public DefinitionMemory Memory { get; } = new(context, store);
+
     public bool IsLeader => store.Topic.Locate()?.Leader == context.NodeId;
 
     /// <inheritdoc cref="QueueTopics.ReconcileAsync"/>
@@ -133,6 +135,7 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
                 .Any(other => other != name && gateway.TopicNamesCollide(other, name)))
         {
             HasRestoredTopic = HasRestoredTopic,
+            FindShortage = Memory.Admit,
             MaxQueuesOf = principal => (gateway as IUserGateway)?.MaxQueuesOf(principal),
             PolicyTimeMs = context.ServicesVersion >= 1 ? context.Time.GetUtcNow().ToUnixTimeMilliseconds() : null,
         };

@@ -28,6 +28,9 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
     /// <summary>Gets the lookup of a principal's max_queues.</summary>
     public Func<string, long?> MaxQueuesOf { get; init; } = static _ => null;
 
+    /// <summary>Gets the function that returns why the memory does not allow a definition, given its earlier version.</summary>
+    public Func<Definition, Definition?, string?> FindShortage { get; init; } = static (_, _) => null;
+
     /// <summary>Gets the records, with null for a tombstone.</summary>
     public List<(string Key, Definition? Value)> Records { get; } = [];
 
@@ -258,6 +261,11 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
 
     private void Put(Definition definition)
     {
+        if (FindShortage(definition, State.All.GetValueOrDefault(definition.GetKey())) is { } shortage)
+        {
+            throw definition is QueueDefinition queue ? QueueException.OverLimit(queue, shortage) : QueueException.Invalid(shortage);
+        }
+
         var key = definition.GetKey();
         State = State.With(key, definition);
         Records.Add((key, definition));

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Client;
 using ActorBroker.Diagnosis;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Figures;
 using ActorBroker.Protocol;
 using ActorBroker.WebConsole.Http;
@@ -21,6 +22,10 @@ public sealed record Node(
     /// <summary>Gets the health of the node's disk and clock; null on a standalone node, and for a node that reports none.</summary>
     [JsonInclude]
     internal NodeCondition? Health { get; init; }
+
+    /// <summary>Gets who holds the node's memory. Only a request for a single node returns it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public MemoryReport? Memory { get; init; }
 }
 
 /// <summary>The health of a broker's disk and clock, as the controller assesses it.</summary>
@@ -77,7 +82,10 @@ internal static class NodeEndpoints
             node.Id, node.IsAlive, node.Epoch >= 0 && !node.IsAlive, node.Roles, node.Rack, process?.Version, node.Listeners, node.Epoch, leaders, replicas, process?.CpuPercent, process?.MemoryBytes, process?.Connections,
             process?.StartedMs, [.. disks.Where(disk => disk.Directory.BrokerId == node.Id).Select(disk => Of(disk, time))],
             process is null or { Phase: "Serving" } ? null : new NodeRecovery(process.Phase, process.Logs, process.OpenedLogs),
-            answer?.Actors, answer?.Quotas);
+            answer?.Actors, answer?.Quotas)
+        {
+            Memory = answer?.Memory,
+        };
     }
 
     private static NodeDirectory Of(DirectoryForecast disk, TimeProvider time) => new(

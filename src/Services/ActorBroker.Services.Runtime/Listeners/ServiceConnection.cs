@@ -30,7 +30,7 @@ internal sealed class ServiceConnection(
     public Stream Stream => accepted.Stream;
 
     public ConnectionMemory Memory { get; } = new(
-        instance.Context.Memory, accepted.Address, OperatingSystem.IsWindows() ? -1 : accepted.Socket.SafeHandle.DangerousGetHandle(),
+        instance.Context.Memory, accepted.Address, ConnectionLease.DescriptorOf(accepted.Socket),
         ((IConnectionService)instance.Service).ConnectionBytes + (accepted.Endpoint.Handshake is null ? 0 : ConnectionLease.TlsBytes));
 
     public IPEndPoint RemoteEndPoint => accepted.RemoteEndPoint;
