@@ -356,6 +356,24 @@ export interface components {
             assigned: components["schemas"]["Place"][];
             target: null | components["schemas"]["Place"][];
         };
+        MemoryReport: {
+            /** Format: int64 */
+            limitBytes: number;
+            /** Format: int64 */
+            reservedBytes: number;
+            /** Format: int64 */
+            sharedBytes: number;
+            /** Format: int64 */
+            usedBytes: number;
+            holders: components["schemas"]["MemoryShare"][];
+        };
+        MemoryShare: {
+            user: string;
+            use: string;
+            /** Format: int64 */
+            bytes: number;
+            isHeldBack: boolean;
+        };
         Message: {
             /** Format: int32 */
             partition: number;
@@ -588,6 +606,7 @@ export interface components {
             actors: null | components["schemas"]["PartFigures"][];
             quotas: null | components["schemas"]["QuotaFigures"][];
             health?: null | components["schemas"]["NodeCondition"];
+            memory?: null | components["schemas"]["MemoryReport"];
         };
         NodeCondition: {
             disk: string;
