@@ -68,7 +68,6 @@ internal sealed class NodeIncarnation : IDisposable
             Files = environment.Files,
             HasSockets = environment.HasStatusSockets,
             ServiceProblems = environment.ServiceProblems,
-            Memory = environment.Memory,
         };
         var isMonitored = NodeMonitoring.IsWanted(options);
         meters = new NodeMeters { Owner = options, AreCollected = isMonitored, TracedShare = options.Otlp is { Endpoint: not null, TraceOneOf: > 0 and var one } ? 1.0 / one : 0 };
@@ -441,7 +440,10 @@ internal sealed class NodeIncarnation : IDisposable
     {
         var source = new FiguresSource(
             node.Start.System, node.Start.Node, node.Broker, node.Groups, node.Shares, () => host.ConnectionCount, () => quotas.Used(environment.Clocks.Policy), () => status.Report);
-        var figures = new NodeFigures(source, clients, environment.Loggers.CreateLogger("ActorBroker.Console"), environment.Clocks);
+        var figures = new NodeFigures(source, clients, environment.Loggers.CreateLogger("ActorBroker.Console"), environment.Clocks)
+        {
+            Memory = environment.Memory,
+        };
         await node.Start.StartPart(figures.Peers.Service, NodePeers.ServiceName).ConfigureAwait(false);
         return figures;
     }

@@ -19,7 +19,7 @@ public sealed partial class Broker
     internal Func<IReadOnlyList<string>>? ServiceProblems { get; set; }
 
     /// <summary>Gets or sets the check of new partitions; null if the node has no memory budget.</summary>
-    internal Quotas.PartitionMemory? PartitionMemory { get; set; }
+    internal PartitionMemory? PartitionMemory { get; set; }
 
     /// <summary>Logs a warning if a setting that a client has just stored has no effect.</summary>
     internal void WarnIfInert(ConfigResource resource, string name, string? value)

@@ -20,7 +20,9 @@ internal sealed class ConnectionLease(MemoryBudget budget, long descriptor, long
     public static long DescriptorOf(Socket socket) => OperatingSystem.IsWindows() ? -1 : socket.SafeHandle.DangerousGetHandle();
 
     /// <summary>Counts a connection that has not authenticated. Returns why it must be closed, or null.</summary>
-    public string? Admit(IPAddress address) => MoveTo(budget.AccountOf($"Address:{address}"));
+    /// <param name="isKafka">Kafka's clients count separately, so that other protocols at their address cannot crowd them out.</param>
+    public string? Admit(IPAddress address, bool isKafka = false) =>
+        MoveTo(budget.AccountOf($"{(isKafka ? "Kafka" : "Address")}:{address}"));
 
     /// <summary>Counts the connection for its user. Returns why it must be closed, or null.</summary>
     public string? Assign(string principal)

@@ -12,9 +12,6 @@ internal sealed class DuckDbMemory : IDisposable
 
     private const long MinBufferBytes = 64 << 20;
 
-    /// <summary>The budget leaves as much again for garbage, of which a child process has none.</summary>
-    private const int BytesPerLeasedByte = 2;
-
     private const int MaxWaitMs = 10_000;
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
     private static readonly Lock Gate = new();
@@ -57,9 +54,8 @@ internal sealed class DuckDbMemory : IDisposable
     /// <exception cref="SqlLimitException">The budget does not allow that.</exception>
     public void Check(long usedBytes)
     {
-        var total = ProcessBytes + Math.Max(BufferBytes, usedBytes);
-        Budget.Children[lease] = total;
-        if (!lease.TrySet(total / BytesPerLeasedByte))
+        Budget.Children[lease] = ProcessBytes + Math.Max(BufferBytes, usedBytes);
+        if (!lease.TrySet(Math.Max(lease.Bytes, (ProcessBytes + usedBytes) / MemoryPlan.BytesPerLeasedByte)))
         {
             throw SqlMemoryErrors.Denied(lease);
         }
@@ -76,7 +72,11 @@ internal sealed class DuckDbMemory : IDisposable
         lock (Gate)
         {
             var bufferBytes = Math.Min(wantedBytes, Math.Max(MinBufferBytes, lease.Holder.Room));
-            return lease.TrySet((ProcessBytes + bufferBytes) / BytesPerLeasedByte) ? bufferBytes : null;
+
+            // Most queries need far less than their limit, so one may also start without it, and lease as it grows.
+            var isLeased = lease.TrySet((ProcessBytes + bufferBytes) / MemoryPlan.BytesPerLeasedByte)
+                || lease.TrySet(ProcessBytes / MemoryPlan.BytesPerLeasedByte);
+            return isLeased ? bufferBytes : null;
         }
     }
 }

@@ -70,14 +70,16 @@ async function run(names, { node, red, blue, offenders, notes }) {
     const quiet = await bystander.measure(1.5);
     const states = {};
     for (const name of names) {
-        const offender = fork(new URL("offender.mjs", import.meta.url), [name, `${node.limitMib > 512 ? 2 : 1}`]);
+        // The leaks start later, or the node would refuse the clients of the other mistakes.
+        const waitSeconds = names.length > 1 && name.startsWith("leaked-") ? options.seconds : "0";
+        const offender = fork(new URL("offender.mjs", import.meta.url), [name, `${node.limitMib > 512 ? 2 : 1}`, waitSeconds]);
         offenders.push(offender.on("message", state => { states[name] = state; }));
         os.setPriority(offender.pid, 5);
     }
 
     const busy = await bystander.measure(options.seconds * (names.length > 1 ? 3 : 1), () => names.every(name => states[name]?.isOver));
     notes.push(`p99 ${busy.toFixed(1)} ms, quiet ${quiet.toFixed(1)} ms; MiB: ${await node.describeMemory()}`);
-    notes.push(...names.map(name => `${name}: ${states[name]?.done} done; ${states[name]?.refusals.slice(0, 4).join(" | ")}`));
+    notes.push(...names.map(name => `${name}: ${states[name]?.done} done; ${states[name]?.refusals.slice(0, 2).join(" | ")}`));
     await useEveryPort(blue);
     node.check();
     assert.ok(names.some(name => states[name].done > 0), "the mistake was not made");

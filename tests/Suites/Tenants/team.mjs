@@ -21,7 +21,7 @@ export class Team {
     }
 
     note = error => {
-        this.refusals.add(`${error?.message ?? error}`.replace(/[\d.]*\d/g, "N").slice(0, 300));
+        this.refusals.add(`${error?.message ?? error}`.replace(/[\d.]*\d/g, "N").slice(0, 200));
     };
 
     async amqp() {

@@ -23,8 +23,17 @@ public sealed class MemoryBudgetTests
     {
         var leases = Enumerable.Range(0, 500).Select(index => Fill($"User:{index}", MemoryUse.Sessions)).ToList();
 
-        Assert.Equal(budget.SharedBytes * 3 / 4, leases.Sum(lease => lease.Bytes));
-        Assert.True(budget.Lease("User:blue", MemoryUse.Queries).TryAdd(16 * MiB));
+        Assert.Equal(budget.SharedBytes * 7 / 8, leases.Sum(lease => lease.Bytes));
+        Assert.True(budget.Lease("User:blue", MemoryUse.Queries).TryAdd(8 * MiB));
+    }
+
+    [Fact]
+    public void Two_users_that_leak_connections_do_not_lock_out_a_third()
+    {
+        using var first = Fill("User:red", MemoryUse.Connections);
+        using var second = Fill("User:green", MemoryUse.Connections);
+
+        Assert.True(budget.Lease("User:blue", MemoryUse.Connections).TryAdd(4 * MiB));
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using ActorBroker.Coordinators.Sharing;
 using ActorBroker.Engine;
 using ActorBroker.History;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
 using ActorBroker.Node.Status;
@@ -75,6 +76,8 @@ internal sealed class NodeFigures : IAsyncDisposable
 
     public NodePeers Peers { get; }
 
+    public MemoryBudget? Memory { get; init; }
+
     public async ValueTask DisposeAsync()
     {
         isStopping = true;
@@ -93,7 +96,7 @@ internal sealed class NodeFigures : IAsyncDisposable
             Groups = question.Traffic ? now.Groups : null,
             Actors = question.Actors ? [.. MailboxLoad.Of(source.System, source.Node).Select(static load => new PartFigures(load.Part, load.Actors, load.Waiting)).OrderBy(static part => part.Path, StringComparer.Ordinal)] : null,
             Quotas = question.Quotas ? source.Quotas() : null,
-            Memory = question.Quotas ? source.Report().Memory : null,
+            Memory = question.Quotas && Memory is not null ? MemoryReport.Of(Memory) : null,
             Clients = question.Clients ? clients?.All ?? [] : null,
             TopicClients = question.TopicClients is { } query ? source.Broker.TopicClients?.Read(query.Topic) : null,
             GroupReport = question.Group is { } group ? JsonSerializer.Serialize(await reporter.ReportAsync(group).ConfigureAwait(false), NodeReportJson.Default.GroupReport) : null,

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
 
 namespace ActorBroker.Node.Status;
@@ -49,9 +48,6 @@ public sealed record NodeReport(int NodeId, int Process, string Version, NodePha
 
     /// <summary>Gets one sentence for each failed or unhealthy service; null if the node does not report services.</summary>
     public IReadOnlyList<string>? ServiceProblems { get; init; }
-
-    /// <summary>Gets who holds the node's memory; null if the node has no budget.</summary>
-    public MemoryReport? Memory { get; init; }
 }
 
 /// <summary>A registered broker.</summary>

@@ -2,7 +2,6 @@ using System.Text.Json;
 using ActorBroker.Coordination;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
-using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Node.Status;
@@ -27,8 +26,6 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
 
     public Func<IReadOnlyList<string>>? ServiceProblems { get; init; }
 
-    public MemoryBudget? Memory { get; init; }
-
     private readonly Lock gate = new();
     private readonly SortedDictionary<string, DirectoryReport> directories = new(StringComparer.Ordinal);
     private readonly List<StatusSocket> sockets = [];
@@ -51,7 +48,6 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
                 {
                     BrokerEpoch = brokerEpoch,
                     ServiceProblems = ServiceProblems?.Invoke(),
-                    Memory = Memory is null ? null : MemoryReport.Of(Memory),
                     Brokers = metadata is { } image ? [.. image().Brokers.Values.OrderBy(broker => broker.Id).Select(Of)] : [],
                 };
             }

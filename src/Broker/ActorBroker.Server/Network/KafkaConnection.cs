@@ -1,10 +1,8 @@
 using System.Net.Sockets;
 using ActorBroker.Engine;
-using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Security;
 using ActorBroker.Network;
 using ActorBroker.Network.Tls;
-using ActorBroker.Platform;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
@@ -97,7 +95,7 @@ internal sealed class KafkaConnection
         try
         {
             using var lease = Info.Lease;
-            var isAdmitted = Report(lease?.Admit(Info.Remote.Address)) is null
+            var isAdmitted = Report(lease?.Admit(Info.Remote.Address, isKafka: true)) is null
                 && (tls is null || await AdmitAsync(tls).ConfigureAwait(false));
             if (isAdmitted && Info is { Sasl: null, IsOfService: false })
             {
@@ -248,10 +246,6 @@ internal sealed class KafkaConnection
         Info.WhenClosed(() => services.Quotas.Usage.Disconnect(principal.Name));
         return null;
     }
-
-    /// <summary>Creates the lease of an idle connection. Requests use the reserve instead.</summary>
-    public static ConnectionLease CreateLease(MemoryBudget budget, Socket socket, bool isEncrypted) =>
-        new(budget, ConnectionLease.DescriptorOf(socket), (8 << 10) + (isEncrypted ? ConnectionLease.TlsBytes : 0));
 
     private string? Report(string? shortage)
     {

@@ -517,8 +517,8 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
 
         Begin(listener, remote, info =>
         {
-            Configure(socket);
-            info.Lease = quotas.Memory is { } budget ? KafkaConnection.CreateLease(budget, socket, listener.Tls is not null) : null;
+            ClientSocket.Configure(socket, network);
+            info.Lease = quotas.Memory is { } budget ? ClientSocket.CreateLease(budget, socket, listener.Tls is not null) : null;
             if (listener.Options.AdvertisesRoute)
             {
                 info.RouteHost = ClientRoute.FindHost(remote.Address, AddressQuotas.Plain(((IPEndPoint)socket.LocalEndPoint!).Address));
@@ -566,20 +566,6 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         connections.Remove(connection);
         connections.Dismiss(connection.Info.Remote.Address, connection.Info.Listener.Name);
         metrics.Closed();
-    }
-
-    private void Configure(Socket socket)
-    {
-        socket.NoDelay = true;
-        if (network.SocketReceiveBufferBytes > 0)
-        {
-            socket.ReceiveBufferSize = network.SocketReceiveBufferBytes;
-        }
-
-        if (network.SocketSendBufferBytes > 0)
-        {
-            socket.SendBufferSize = network.SocketSendBufferBytes;
-        }
     }
 
     /// <summary>One coarse timer for all connections: an idle one is closed up to an eighth of the limit late.</summary>

@@ -11,6 +11,7 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
 
     /// <summary>Below this fraction of the memory, a holder does not suffer for its principal's other uses.</summary>
     private const int SmallFraction = 64;
+    private const int SmallConnectionsFraction = 16;
 
     private const int ReportMs = 60_000;
 
@@ -53,11 +54,12 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
             var ofAccount = ((AccountFactor * free) - account.SharedBytes) / (AccountFactor + 1);
 
             // Overdrafts and stored objects can leave nothing free, and small users must still get in.
-            var ofSmall = Math.Min((total / SmallFraction) - held, free + (total / 2));
+            var small = total / (use == MemoryUse.Connections ? SmallConnectionsFraction : SmallFraction);
+            var ofSmall = Math.Min(small - held, free + (total / 2));
 
-            // Many small holders, such as the users of a fleet, must leave memory for the other uses.
+            // Many holders of one use, such as the users of a fleet, must leave memory for the other uses.
             var ofUse = (total * 3 / 4) - Budget.BytesOf(use);
-            return Math.Min(ofUse, Math.Max(ofSmall, Math.Min(ofHolder, ofAccount)));
+            return Math.Max(Math.Min(ofSmall, ofUse + (total / 8)), Math.Min(ofUse, Math.Min(ofHolder, ofAccount)));
         }
     }
 

@@ -8,6 +8,9 @@ internal readonly record struct MemoryPlan(long LimitBytes)
 {
     public const string Setting = "limits.memory";
 
+    /// <summary>A leased byte comes with another for its garbage. Native memory, or a limit that includes garbage, leases half.</summary>
+    public const int BytesPerLeasedByte = 2;
+
     /// <summary>The runtime, compiled code and stacks of a node that uses every service.</summary>
     private const long ProcessBytes = 192 << 20;
 

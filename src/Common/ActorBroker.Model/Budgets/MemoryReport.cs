@@ -5,7 +5,7 @@ namespace ActorBroker.Model.Budgets;
 /// <summary>One principal's memory for one use.</summary>
 /// <param name="User">A principal, the address of clients that have not authenticated, or "node".</param>
 /// <param name="IsHeldBack">Whether it had to wait or was refused in the last minute.</param>
-public sealed record MemoryShare(string User, string Use, long Bytes, bool IsHeldBack);
+internal sealed record MemoryShare(string User, string Use, long Bytes, bool IsHeldBack);
 
 /// <summary>Who holds a node's memory.</summary>
 /// <param name="LimitBytes">The limit of the container or machine, or <c>limits.memory</c>.</param>
@@ -13,15 +13,16 @@ public sealed record MemoryShare(string User, string Use, long Bytes, bool IsHel
 /// <param name="SharedBytes">The part that the users share.</param>
 /// <param name="UsedBytes">The shared memory in use.</param>
 /// <param name="Holders">The largest holders, after those that are held back.</param>
-public sealed record MemoryReport(long LimitBytes, long ReservedBytes, long SharedBytes, long UsedBytes, IReadOnlyList<MemoryShare> Holders)
+internal sealed record MemoryReport(
+    long LimitBytes, long ReservedBytes, long SharedBytes, long UsedBytes, IReadOnlyList<MemoryShare> Holders)
 {
     /// <summary>Starts the entries of a node's problems that concern its memory.</summary>
-    internal const string ProblemPrefix = "memory: ";
+    public const string ProblemPrefix = "memory: ";
 
     private const int MaxHolders = 50;
     private const int MaxNamed = 5;
 
-    internal static MemoryReport Of(MemoryBudget budget) => new(
+    public static MemoryReport Of(MemoryBudget budget) => new(
         budget.Plan.LimitBytes, budget.Plan.ReservedBytes, budget.SharedBytes, budget.UsedBytes,
         [.. budget.ListAccounts().SelectMany(static account => account.Holders)
             .Where(static holder => holder.Bytes > 0 || holder.IsHeldBack)
@@ -29,10 +30,10 @@ public sealed record MemoryReport(long LimitBytes, long ReservedBytes, long Shar
             .Take(MaxHolders)
             .Select(static holder => new MemoryShare(holder.Account.Principal, holder.UseName, holder.Bytes, holder.IsHeldBack))]);
 
-    internal static string Format(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):0.#} MiB");
+    public static string Format(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):0.#} MiB");
 
     /// <summary>Names the holders if one is held back, or if more than half of the shared memory is in use.</summary>
-    internal IEnumerable<string> FindProblems(int nodeId)
+    public IEnumerable<string> FindProblems(int nodeId)
     {
         if (Holders is [{ IsHeldBack: true }, ..] || UsedBytes > SharedBytes / 2)
         {

@@ -59,7 +59,8 @@ public sealed record NodeAnswer(int Node)
     public IReadOnlyList<QuotaFigures>? Quotas { get; init; }
 
     /// <summary>Gets who holds the node's memory. It accompanies <see cref="Quotas"/>.</summary>
-    public MemoryReport? Memory { get; init; }
+    [JsonInclude]
+    internal MemoryReport? Memory { get; init; }
 
     public IReadOnlyList<ClientFigures>? Clients { get; init; }
 

@@ -29,7 +29,8 @@ internal sealed class TaskMemoryBudget(long totalBytes)
     public long ClientBytes => Math.Min(ShareBytes / 4, MaxClientBytes);
 
     /// <summary>Returns the limit of a connector's own buffers.</summary>
-    public static long ConnectorBytesOf(MemoryLease task) => Math.Max(MinShareBytes, task.Bytes - TaskBytes) / 2;
+    public static long ConnectorBytesOf(MemoryLease task) =>
+        Math.Max(MinShareBytes, (task.Bytes - TaskBytes) * MemoryPlan.BytesPerLeasedByte) / 2;
 
     private long ShareBytes => Math.Max(MinShareBytes, totalBytes / Math.Max(1, Volatile.Read(ref tasks)));
 
@@ -98,7 +99,7 @@ internal sealed class TaskMemoryBudget(long totalBytes)
         Volatile.Write(ref tasks, leases.Count);
         foreach (var lease in leases)
         {
-            lease.Set(TaskBytes + ShareOf(lease));
+            lease.Set(TaskBytes + (ShareOf(lease) / MemoryPlan.BytesPerLeasedByte));
         }
     }
 

@@ -25,7 +25,8 @@ public sealed record Node(
 
     /// <summary>Gets who holds the node's memory. Only a request for a single node returns it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public MemoryReport? Memory { get; init; }
+    [JsonInclude]
+    internal MemoryReport? Memory { get; init; }
 }
 
 /// <summary>The health of a broker's disk and clock, as the controller assesses it.</summary>

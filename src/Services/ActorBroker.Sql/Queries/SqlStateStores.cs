@@ -135,8 +135,9 @@ internal sealed class SqlStateStores(ServiceContext context, SqlCommandLog log, 
     {
         var options = context.Options.Sql;
         var shares = Math.Min(options.MaxQueryMemoryBytes, options.StateBudgetBytes) * (Int128)inUse.Count;
-        memory.Set((long)Int128.Min(shares, options.StateBudgetBytes));
-        engine.Value!.LimitMemory(memory.Bytes);
+        var bytes = (long)Int128.Min(shares, options.StateBudgetBytes);
+        memory.Set(bytes / MemoryPlan.BytesPerLeasedByte);
+        engine.Value!.LimitMemory(bytes);
     }
 
     /// <summary>The rename is atomic and fast, so a crash leaves no part of a database, and no query waits for the deletion.</summary>

@@ -108,7 +108,8 @@ public sealed class MemoryTests : IAsyncLifetime
         });
 
         Assert.Contains("limits.memory", failure.ReplyText);
-        await cluster.Kafka.Nodes[0].RestartAsync();
+        await cluster.Kafka.Nodes[0].KillAsync();
+        await cluster.Kafka.Nodes[0].StartAsync();
         channel = await OpenAsync();
         await channel.SendAsync(queues[^1], "kept");
         Assert.Equal("kept", await channel.DrainAsync(queues[^1]));

@@ -4,7 +4,7 @@ using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Inventories;
 
-namespace ActorBroker.Server.Quotas;
+namespace ActorBroker.Server;
 
 /// <summary>Leases the memory of a broker's replicas for their creators, and refuses partitions that would not fit.</summary>
 /// <remarks>It assumes that the replicas are spread evenly, and that the other brokers have as much memory as this one.</remarks>
