@@ -12,9 +12,12 @@ internal sealed class CreatorWatch(QueueService service)
     /// <summary>The findings of each kind. All of a node's findings must fit into one response.</summary>
     private const int MaxFindings = 50;
 
+    private const int SweepsBetweenScans = 30;
+
     private (object? Definitions, object? Permissions) checkedFor;
     private (object? Bindings, ILookup<string, BindingDefinition>? ByTopic) bound;
     private volatile HashSet<string> stopped = [];
+    private long sweeps;
 
     private CreatorAccess Access => service.Topology.Access;
 
@@ -32,8 +35,11 @@ internal sealed class CreatorWatch(QueueService service)
     }
 
     /// <summary>Runs the checks. Calls must not overlap, and what fails is repeated by the next one.</summary>
-    public async Task SweepAsync()
+    public Task SweepAsync() => service.Context.Node.Gateway is IUserGateway ? Task.Run(CheckAsync) : Task.CompletedTask;
+
+    private async Task CheckAsync()
     {
+        service.Outlets.Topics.ReleaseDeleted();
         var state = service.Topology.State;
         var isLeader = service.Topology.IsCurrent && service.Leader.IsLeader;
         FindStopped(state, isLeader);
@@ -69,8 +75,12 @@ internal sealed class CreatorWatch(QueueService service)
 
     private void FindStopped(TopologyState state, bool isLeader)
     {
-        (object?, object?) basis = (isLeader ? state.All : null, Access.Permissions);
-        if (basis == checkedFor)
+        (object? Definitions, object? Permissions) basis = (isLeader ? state.All : null, Access.Permissions);
+        sweeps++;
+
+        // Short-lived queues change the definitions all the time, but a new definition has just passed its checks.
+        var mayWait = stopped.Count == 0 && checkedFor.Definitions is not null && checkedFor.Permissions == basis.Permissions;
+        if (basis == checkedFor || (mayWait && sweeps % SweepsBetweenScans != 0))
         {
             return;
         }

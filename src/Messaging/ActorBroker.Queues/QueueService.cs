@@ -79,7 +79,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         (Context, Home, Peers) = (context, new(context.NodeId, Guid.NewGuid()), new(context, logger, Accept));
         Topology = new(context, Peers);
         (Leader, HubLeaders) = (new(context, Topology, Peers), new(context));
-        Shared = new(context, Topology, new(new(context, Topology, Peers), new(context), new(context, Peers)), logger);
+        Shared = new(context, Topology, new(new(context, Topology, Peers), new(context, Topology.Access), new(context, Peers)), logger);
         (Feeds, ShareGroups, Hosts) = (new(Shared), new(Shared), new(Shared, Home, ActiveQueues.LoadAsync));
         Shared.Transients.DeleteLeftovers();
         new QueueMetrics(this).Register();
@@ -239,7 +239,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
                 Clients.DisconnectFromDeletedHosts(() => Topology.State);
                 janitor.Sweep();
                 Leader.Memory.Count();
-                watching = watching.IsCompleted ? Task.Run(Creators.SweepAsync, stopping) : watching;
+                watching = watching.IsCompleted ? Creators.SweepAsync() : watching;
             }
             else if (tick > 1 && Hosts.HavePoliciesChanged)
             {

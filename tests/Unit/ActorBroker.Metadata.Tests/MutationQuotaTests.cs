@@ -102,6 +102,20 @@ public sealed class MutationQuotaTests
         Assert.InRange(buckets.FullAtMs.Count, 1, 1_000);
     }
 
+    [Theory]
+    [InlineData(0, null)]
+    [InlineData(1, "u")]
+    public void Limits_and_creators_wait_for_the_services_version(short level, string? creator)
+    {
+        controller.Succeed(controller.Image with { Features = controller.Image.Features.SetItem("services.version", level) });
+
+        var reply = controller.Do<AlterQuotasReply>(new AlterQuotas([new([new("user", "u")], [new("max_partitions", 1)])], false));
+        Create("a", 1);
+
+        Assert.Equal(level == 1, reply.Verdicts[0].IsOk);
+        Assert.Equal(creator, controller.Image.CreatorOf(controller.Image.Topics["a"].Id));
+    }
+
     private (MetadataError Error, int ThrottleTimeMs) Create(string topic, int partitions)
     {
         var reply = controller.Do<CreateTopicsReply>(Clusters.Create(topic, partitions) with { Client = Strict });

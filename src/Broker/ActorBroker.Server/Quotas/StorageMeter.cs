@@ -20,6 +20,8 @@ internal sealed class StorageMeter : IDisposable
     {
         this.broker = broker;
         this.usage = usage;
+        broker.Partitions.AccountOf = topic =>
+            accounts.Count > 0 && broker.Cluster.Image.CreatorOf(topic) is { } user ? accounts.GetValueOrDefault(user) : null;
         timer = time.CreateTimer(_ => Refresh(), null, Interval, Interval);
     }
 

@@ -1,5 +1,6 @@
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Bus;
+using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Filters;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
@@ -95,7 +96,14 @@ internal sealed class TopicFanOut(TransferSource source, EntityWriter writer)
         if (state.Queues.GetValueOrDefault(name) is { } topic && topic.Creator != queue.Creator && IsNearlyFull(topic))
         {
             subscriber.IsStopped = true;
-            Gather(cursors[queue.Id], out var end).ForEach(_ => Drop($"it is nearly full, and {denial}", nowMs));
+            source.Core.Counters.Dropped += Gather(cursors[queue.Id], out var end).Count;
+            var loss = new DeadLetterLoss(nowMs, $"it is nearly full, and {denial}", "the copies for a subscription");
+            if (LastLoss?.Subject != loss.Subject)
+            {
+                QueueTrace.Dropping(source.Services.Logger, name.AsQueue, loss.Reason);
+            }
+
+            LastLoss = loss;
             if (end > cursors[queue.Id])
             {
                 cursors.Advance(queue.Id, end);

@@ -43,7 +43,10 @@ internal sealed class MessagePublisher(MessageOutlets outlets, StoredUser? user)
 
         foreach (var (topic, owner) in route.Topics)
         {
-            outlets.Topics.Write(topic, owner ?? user, new(message, publication, PrepareWrite?.Invoke(topic, message)));
+            outlets.Topics.Write(topic, owner ?? user, new(message, publication, PrepareWrite?.Invoke(topic, message))
+            {
+                IsForeign = user is not null && owner is not null && owner.Principal != user.Principal,
+            });
         }
 
         foreach (var address in route.Replies)

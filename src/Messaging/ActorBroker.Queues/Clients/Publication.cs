@@ -40,7 +40,7 @@ internal abstract class Publication
         }
     }
 
-    /// <summary>Called on any thread, before the completion, for each queue whose schema validation has rejected the message.</summary>
+    /// <summary>Called on any thread, before the completion, for each rejection by a schema, an ACL or a limit, which can change.</summary>
     public virtual void OnInvalid(Guid queue)
     {
     }

@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Services;
+using ActorBroker.Protocol;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 using ActorBroker.Services.Runtime.State;
@@ -9,14 +11,32 @@ using ActorBroker.Services.Runtime.State;
 namespace ActorBroker.Queues.Clients;
 
 /// <param name="Preparation">What must complete before the message is written; null for nothing.</param>
-internal readonly record struct TopicWrite(QueueMessage Message, Publication Publication, Task? Preparation);
+internal readonly record struct TopicWrite(QueueMessage Message, Publication Publication, Task? Preparation)
+{
+    /// <summary>Gets whether another user's binding has led here. If that binding ends meanwhile, the publisher gets no error.</summary>
+    public bool IsForeign { get; init; }
+}
 
 /// <summary>Writes routed messages to Kafka topics, with a producer for each topic and user. This class is thread-safe.</summary>
-internal sealed class TopicWriters(ServiceContext context)
+internal sealed class TopicWriters(ServiceContext context, CreatorAccess access)
 {
     private const int IdleMs = 300_000;
 
     private readonly Dictionary<(string Topic, StoredUser User), Channel<TopicWrite>> writers = [];
+    private readonly ConcurrentDictionary<(string Topic, Publication Publication), bool> foreign = [];
+
+    /// <summary>Completes the foreign writes to deleted topics, which the producer would retry until its timeout.</summary>
+    public void ReleaseDeleted()
+    {
+        foreach (var write in foreign.Keys.GroupBy(static one => one.Topic).Where(one => access.WasDeleted(one.Key))
+            .SelectMany(static one => one))
+        {
+            if (foreign.TryRemove(write, out _))
+            {
+                write.Publication.Complete(PublishOutcome.Stored);
+            }
+        }
+    }
 
     public void Write(string topic, StoredUser? user, TopicWrite write)
     {
@@ -24,6 +44,11 @@ internal sealed class TopicWriters(ServiceContext context)
         {
             write.Publication.Complete(PublishOutcome.Failed, $"no user is known who may write to topic {topic}");
             return;
+        }
+
+        if (write.IsForeign)
+        {
+            foreign[(topic, write.Publication)] = true;
         }
 
         lock (writers)
@@ -38,14 +63,31 @@ internal sealed class TopicWriters(ServiceContext context)
         }
     }
 
-    private static void Complete(Publication publication, string topic, Exception? error) => publication.Complete(
-        error switch
+    private void Complete(TopicWrite write, string topic, Exception? error)
+    {
+        if (write.IsForeign && !foreign.TryRemove((topic, write.Publication), out _))
         {
-            null => PublishOutcome.Stored,
-            KafkaException { IsRetriable: false } => PublishOutcome.Failed,
-            _ => PublishOutcome.Unknown,
-        },
-        error is null ? null : $"failed to write to topic {topic}: {error.Message}");
+            return;
+        }
+
+        var code = (error as KafkaException)?.Error;
+        if (error is null || (write.IsForeign && (code == ErrorCode.TopicAuthorizationFailed || access.WasDeleted(topic))))
+        {
+            write.Publication.Complete(PublishOutcome.Stored);
+            return;
+        }
+
+        if (code is ErrorCode.TopicAuthorizationFailed or ErrorCode.PolicyViolation)
+        {
+            write.Publication.OnInvalid(Guid.Empty);
+        }
+
+        write.Publication.Complete(
+            error is KafkaException { IsRetriable: false } or QueueException { Kind: QueueError.NotFound }
+                ? PublishOutcome.Failed
+                : PublishOutcome.Unknown,
+            $"failed to write to topic {topic}: {error.Message}");
+    }
 
     private async Task RunAsync(string topic, StoredUser user, ChannelReader<TopicWrite> messages)
     {
@@ -84,12 +126,12 @@ internal sealed class TopicWriters(ServiceContext context)
 
     private async ValueTask WriteAsync(KafkaProducer producer, string topic, TopicWrite write)
     {
-        var (message, publication, preparation) = write;
+        var (message, _, preparation) = write;
 
         // The producer would wait for the topic, once for each message.
         if (context.FindTopic(topic) is null)
         {
-            publication.Complete(PublishOutcome.Failed, $"failed to write to topic {topic}: it does not exist");
+            Complete(write, topic, new QueueException(QueueError.NotFound, "it does not exist"));
             return;
         }
 
@@ -98,12 +140,12 @@ internal sealed class TopicWriters(ServiceContext context)
             await (preparation ?? Task.CompletedTask).ConfigureAwait(false);
             var key = message.RoutingKey is "" ? default(ReadOnlyMemory<byte>?) : RawText.Encode(message.RoutingKey);
             var record = new ProducerRecord(topic, key, message.Body, Headers: MessageEncoder.HeadersOf(message with { HiddenKeys = [] }));
-            await producer.EnqueueAsync(record, report => Complete(publication, topic, report.Error), context.Stopping)
+            await producer.EnqueueAsync(record, report => Complete(write, topic, report.Error), context.Stopping)
                 .ConfigureAwait(false);
         }
         catch (Exception error)
         {
-            Complete(publication, topic, error);
+            Complete(write, topic, error);
         }
     }
 

@@ -28,11 +28,11 @@ internal sealed record QueueStats(
 
     /// <summary>Returns <see cref="Problem"/>, or else a recent loss of dead letters.</summary>
     public string? FindProblem(long nowMs) =>
-        Problem ?? (nowMs - LastLoss?.AtMs < DeadLetterLoss.ReportedMs ? $"it drops dead letters, because {LastLoss!.Reason}" : null);
+        Problem ?? (nowMs - LastLoss?.AtMs < DeadLetterLoss.ReportedMs ? $"it drops {LastLoss!.Subject}, because {LastLoss.Reason}" : null);
 }
 
 /// <summary>The drop of a message that should have reached the queue's dead-letter exchange.</summary>
-internal sealed record DeadLetterLoss(long AtMs, string Reason)
+internal sealed record DeadLetterLoss(long AtMs, string Reason, string Subject = "dead letters")
 {
     /// <summary>How long health checks report a loss.</summary>
     public const int ReportedMs = 300_000;

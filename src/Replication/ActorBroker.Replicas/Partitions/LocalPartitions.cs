@@ -40,8 +40,12 @@ public sealed class LocalPartitions
     /// <summary>Gets the test for a topic whose records must all stay until a service has reported its offsets.</summary>
     internal Predicate<string>? AwaitsRequiredOffsets { get; init; }
 
+    /// <summary>Gets or sets the source of a new replica's <see cref="Partition.Account"/>. It must not block.</summary>
+    internal Func<TopicId, Model.Services.StorageAccount?>? AccountOf { get; set; }
+
     internal void Add(Partition partition)
     {
+        partition.Account = AccountOf?.Invoke(partition.TopicId);
         byName[partition.Id] = partition;
         byId[new TopicIdPartition(partition.TopicId, partition.Id.Partition)] = partition;
     }

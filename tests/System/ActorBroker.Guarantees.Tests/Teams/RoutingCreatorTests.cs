@@ -55,6 +55,24 @@ public sealed class RoutingCreatorTests : TeamTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public async Task A_publish_in_flight_is_confirmed_when_a_readers_binding_ends(bool isDeleted)
+    {
+        await Blue.ExchangeDeclareAsync("blue.news", "fanout");
+        await Red.ExchangeBindAsync("amq.kafka.red.events", "blue.news", "");
+        var outage = Site.Kafka.Faults.Answer(
+            Protocol.ApiKey.Produce, Protocol.ErrorCode.NotEnoughReplicas, times: 100_000, new(Topic: "red.events"));
+        var publish = SendAsync(Blue, "blue.news", "", "in flight");
+        await outage.WhenFiredAsync(Eventually.Deadline);
+
+        await (isDeleted ? (Task)Site.Admin.DeleteTopicsAsync(["red.events"]) : WithdrawAsync(AclOperation.Write, "red.events"));
+        outage.Stop();
+
+        Assert.Null(await Record.ExceptionAsync(() => publish));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public async Task Dead_letters_wait_for_the_permission_across_a_restart(bool byPolicy)
     {
         await DeclareAsync(Red, "red.failed");

@@ -106,6 +106,8 @@ public sealed class UserLimitTests : TeamTest
 
         await Assert.ThrowsAsync<PublishException>(() => SendAsync(Red, "", "red.jobs", "x"));
         await FailsAsync("max_stored_bytes", () => HttpAsync("red", "POST", "/rest/topics/red.events/records", "x"));
+        await DeclareAsync(Red, "red.new");
+        await Assert.ThrowsAsync<PublishException>(() => SendAsync(Red, "", "red.new", "x"));
         await FailsAsync("QuotaExceeded", () => BusOf("red").CreateSender("red.entity").SendMessageAsync(new("x")));
         var published = await device.PublishStringAsync("state", "off", MqttQualityOfServiceLevel.AtLeastOnce);
         Assert.Equal(MqttClientPublishReasonCode.QuotaExceeded, published.ReasonCode);
@@ -114,6 +116,23 @@ public sealed class UserLimitTests : TeamTest
 
         await ExpectAsync(Red, "red.jobs", Large);
         await Eventually.Holds(async () => await Record.ExceptionAsync(() => SendAsync(Red, "", "red.jobs", "x")) is null);
+    }
+
+    [Fact]
+    public async Task A_dead_letter_waits_for_a_topic_at_its_limit()
+    {
+        await SendAsync(Red, "amq.kafka.red.events", "", Large);
+        await LimitRedAsync("max_stored_bytes=50000");
+        await Eventually.Holds(async () => await UsageAsync("max_stored_bytes") > Large.Length);
+        await Blue.ExchangeDeclareAsync("blue.news", "fanout");
+        await Red.ExchangeBindAsync("amq.kafka.red.events", "blue.news", "");
+        await DeclareAsync(Blue, "blue.jobs", ("x-dead-letter-exchange", "blue.news"), ("x-message-ttl", 0));
+
+        await SendAsync(Blue, "", "blue.jobs", "kept");
+        await UntilReportedAsync("max_stored_bytes");
+        await ApplyAsync(Guide);
+
+        await Site.Kafka.ExpectAsync("red.events", record => record.ValueText == "kept", Eventually.Deadline);
     }
 
     [Fact]
