@@ -324,7 +324,8 @@ internal sealed class NodeIncarnation : IDisposable
         await using var tiering = new NodeTiering(node, environment);
         CoordinatorMetrics.Declare(meters, node.Broker, node.Groups, node.Transactions.Coordinators);
         status.Explain(new GroupReporter(metadata.Cluster, node.Groups, environment.Clocks.Policy));
-        using var storage = new StorageMeter(node.Broker, environment.Usage, environment.Clocks.Waits);
+        using var storage = new StorageMeter(
+            options.Node.Id, metadata.Cluster, node.Broker.Partitions, environment.Usage, environment.Clocks.Waits);
         var quotas = new NodeQuotas(options.Quotas)
         {
             Time = environment.Clocks.Policy,

@@ -139,7 +139,8 @@ internal sealed class Scenario
             }
             else
             {
-                publisher.Publish(queue is null ? new() { Delays = { Layout.Delayed } } : new() { Queues = { queue } }, message, confirm);
+                publisher.Publish(
+                    queue is null ? new() { Delays = { (Layout.Delayed, null) } } : new() { Queues = { queue } }, message, confirm);
             }
         }
 

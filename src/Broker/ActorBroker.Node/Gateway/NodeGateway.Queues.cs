@@ -36,7 +36,7 @@ internal sealed partial class NodeGateway : IQueueGateway, IQueueCleaner, IPeerP
         await Target.Peers.HasExitedAsync(new NodeId(nodeId), TunnelHeader.EncodePeer(service), cancellation).ConfigureAwait(false);
 
     public int RecordQuota(CallerIdentity caller, string clientId, bool isProduce, long bytes) =>
-        caller.IsNode ? 0 : current()?.Host.RecordQuota(caller.Principal, clientId, isProduce, bytes) ?? 0;
+        caller.IsNode ? 0 : Quotas?.Record(caller.Principal, clientId, isProduce, bytes) ?? 0;
 
     private Partition? FindFirstPartition(string topic) =>
         Image?.FindTopic(topic) is { } found ? current()?.Broker.Partitions.Find(new TopicIdPartition(found.Id, 0)) : null;

@@ -298,12 +298,6 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
 
     internal ListenerAccess AccessOf(string listener) => new(OptionsOf(listener), logins.GetValueOrDefault(listener), services);
 
-    /// <summary>Counts bytes that another protocol has moved for a principal, and returns its throttle time in milliseconds.</summary>
-    internal int RecordQuota(string principal, string clientId, bool isProduce, long bytes) =>
-        quotas.Clients?.Find(principal[(principal.IndexOf(':', StringComparison.Ordinal) + 1)..], clientId) is { } found
-            ? (isProduce ? found.Produce : found.Fetch)?.Add(bytes, MonotonicTime.Of(quotaTime), out _) ?? 0
-            : 0;
-
     private ListenerOptions OptionsOf(string listener) =>
         options.FirstOrDefault(one => one.Name == listener) ?? throw new IOException($"this node has no listener named {listener}");
 
@@ -569,16 +563,8 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
     }
 
     /// <summary>One coarse timer for all connections: an idle one is closed up to an eighth of the limit late.</summary>
-    private TimeSpan SweepInterval()
-    {
-        if (limits.ConnectionsMaxIdleMs < 0)
-        {
-            return LongestSweepInterval;
-        }
-
-        var eighth = DurationLimit.ToTimeSpan(limits.ConnectionsMaxIdleMs) / 8;
-        return eighth < ShortestSweepInterval ? ShortestSweepInterval : eighth < LongestSweepInterval ? eighth : LongestSweepInterval;
-    }
+    private TimeSpan SweepInterval() => limits.ConnectionsMaxIdleMs < 0 ? LongestSweepInterval : TimeSpan.FromTicks(Math.Clamp(
+        DurationLimit.ToTimeSpan(limits.ConnectionsMaxIdleMs).Ticks / 8, ShortestSweepInterval.Ticks, LongestSweepInterval.Ticks));
 
     private void LookForStalled()
     {

@@ -50,6 +50,12 @@ public sealed class NodeQuotas
 
     private long? MemoryLimitOf(string principal) => LimitOf(QuotaKey.MaxMemoryBytes, principal);
 
+    /// <summary>Counts bytes that another protocol has moved for a principal, and returns its throttle time in milliseconds.</summary>
+    internal int Record(string principal, string clientId, bool isProduce, long bytes) =>
+        clients?.Find(UserLimits.UserOf(principal), clientId) is { } found
+            ? (isProduce ? found.Produce : found.Fetch)?.Add(bytes, MonotonicTime.Of(Time ?? TimeProvider.System), out _) ?? 0
+            : 0;
+
     /// <summary>Shows what clients use of their quotas, where they have some.</summary>
     public void Declare(NodeMeters meters, TimeProvider time)
     {

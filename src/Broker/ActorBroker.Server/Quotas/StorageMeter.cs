@@ -11,17 +11,21 @@ internal sealed class StorageMeter : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly Lock measuring = new();
-    private readonly Broker broker;
+    private readonly NodeId node;
+    private readonly ClusterState cluster;
+    private readonly LocalPartitions partitions;
     private readonly UserUsage usage;
     private readonly ITimer timer;
     private volatile Dictionary<string, StorageAccount> accounts = [];
 
-    public StorageMeter(Broker broker, UserUsage usage, TimeProvider time)
+    public StorageMeter(NodeId node, ClusterState cluster, LocalPartitions partitions, UserUsage usage, TimeProvider time)
     {
-        this.broker = broker;
+        this.node = node;
+        this.cluster = cluster;
+        this.partitions = partitions;
         this.usage = usage;
-        broker.Partitions.AccountOf = topic =>
-            accounts.Count > 0 && broker.Cluster.Image.CreatorOf(topic) is { } user ? accounts.GetValueOrDefault(user) : null;
+        partitions.AccountOf = topic =>
+            accounts.Count > 0 && cluster.Image.CreatorOf(topic) is { } user ? accounts.GetValueOrDefault(user) : null;
         timer = time.CreateTimer(_ => Refresh(), null, Interval, Interval);
     }
 
@@ -30,7 +34,7 @@ internal sealed class StorageMeter : IDisposable
     /// <summary>Measures now, unless a measurement is still waiting for a disk.</summary>
     public void Refresh()
     {
-        var image = broker.Cluster.Image;
+        var image = cluster.Image;
         if ((accounts.Count == 0 && !image.HasLimit(QuotaKey.MaxStoredBytes)) || !measuring.TryEnter())
         {
             return;
@@ -53,7 +57,7 @@ internal sealed class StorageMeter : IDisposable
         Dictionary<string, StorageAccount> next = [];
         Dictionary<TopicId, string> creators = image.CreatedTopics().ToDictionary(static one => one.Topic.Id, static one => one.User);
         List<(Partition Partition, StorageAccount? Account)> assigned =
-            [.. broker.Partitions.All.Select(partition => (partition, AccountOf(creators.GetValueOrDefault(partition.TopicId))))];
+            [.. partitions.All.Select(partition => (partition, AccountOf(creators.GetValueOrDefault(partition.TopicId))))];
         foreach (var (user, bytes) in usage.Of(QuotaKey.MaxStoredBytes))
         {
             AccountOf(user)?.Add(bytes);
@@ -65,7 +69,7 @@ internal sealed class StorageMeter : IDisposable
         accounts = next;
 
         StorageAccount? AccountOf(string? user) => user is not null && image.LimitOf(QuotaKey.MaxStoredBytes, user) is { } limit
-            ? next.GetValueOrDefault(user) ?? (next[user] = new(user, broker.NodeId, limit))
+            ? next.GetValueOrDefault(user) ?? (next[user] = new(user, node, limit))
             : null;
     }
 }

@@ -36,8 +36,8 @@ internal sealed class EntityForwarder(TransferSource source)
     {
         // The destinations are those of the store's settings, so another revision must not decide about them.
         var queue = state.Queues.GetValueOrDefault(name) is { } found && found.Bus?.Revision == store.Settings.Revision ? found : null;
-        isMainStopped = queue is null || source.Services.Topology.Access.FindDenial(queue, FlowKind.Forwarding) is not null;
-        areDeadLettersStopped = queue is null || source.Services.Topology.Access.FindDenial(queue, FlowKind.DeadLetters) is not null;
+        isMainStopped = queue is null || source.Services.Topology.Access.FindDenial(queue, FlowRole.Forwarding) is not null;
+        areDeadLettersStopped = queue is null || source.Services.Topology.Access.FindDenial(queue, FlowRole.DeadLetters) is not null;
         if (isMainStopped || areDeadLettersStopped)
         {
             source.Mailbox.WakeAt(nowMs + TransferSource.PermissionPollMs, nowMs);

@@ -84,9 +84,9 @@ internal sealed class TopicFanOut(TransferSource source, EntityWriter writer)
     {
         var access = source.Services.Topology.Access;
         var queue = subscriber.Queue;
-        var denial = access.FindDenial(queue, FlowKind.Subscription);
+        var denial = access.FindDenial(queue, FlowRole.Subscription);
         subscriber.IsStopped = denial is not null;
-        denial ??= access.FindDenial(queue, FlowKind.Forwarding);
+        denial ??= access.FindDenial(queue, FlowRole.Forwarding);
         if (denial is null || !subscriber.IsIdle || cursors[queue.Id] >= store.Ledger.End)
         {
             return;

@@ -134,9 +134,9 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
                 : user);
         return entity with
         {
-            Subscriber = users.GetValueOrDefault(FlowKind.Subscription),
-            Forwarder = users.GetValueOrDefault(FlowKind.Forwarding),
-            DeadLetterForwarder = users.GetValueOrDefault(FlowKind.DeadLetters),
+            Subscriber = users.GetValueOrDefault(FlowRole.Subscription),
+            Forwarder = users.GetValueOrDefault(FlowRole.Forwarding),
+            DeadLetterForwarder = users.GetValueOrDefault(FlowRole.DeadLetters),
         };
     }
 

@@ -19,7 +19,7 @@ internal sealed class CreatorAccess(ServiceContext context, Func<TopologyState> 
 
     /// <summary>Returns why a flow of a definition has stopped; null if it runs, or if there is no such flow.</summary>
     /// <param name="kind">Null for any of its flows.</param>
-    public string? FindDenial(Definition definition, FlowKind? kind = null)
+    public string? FindDenial(Definition definition, FlowRole? kind = null)
     {
         var permissions = Permissions;
         if (!decisions.TryGetValue(definition, out var decision) || decision.Permissions != permissions)
@@ -41,7 +41,7 @@ internal sealed class CreatorAccess(ServiceContext context, Func<TopologyState> 
 
     /// <summary>Returns why a due message may not be routed; null if it may. The authorizer caches this decision.</summary>
     public string? FindDenial(MessageSchedule schedule) =>
-        FindReason(new(FlowKind.Binding, schedule.User, null, ResourceNames.OfExchange(new(schedule.VirtualHost, schedule.Exchange))));
+        FindReason(new(FlowRole.Binding, schedule.User, null, ResourceNames.OfExchange(new(schedule.VirtualHost, schedule.Exchange))));
 
     /// <summary>Returns the user of a flow that another user declares again, which takes it over only if the flow needs one.</summary>
     public StoredUser? ChooseUser(StoredFlow? flow, StoredUser candidate) =>
@@ -92,7 +92,7 @@ internal sealed class CreatorAccess(ServiceContext context, Func<TopologyState> 
         }
 
         var identity = user.ToIdentity();
-        return user.FindDeletion(permissions) ?? (flow.Kind == FlowKind.Policy
+        return user.FindDeletion(permissions) ?? (flow.Kind == FlowRole.Policy
             ? Check(AclOperation.Alter, AclResourceType.Cluster, AclResource.Cluster.Name)
             : Check(AclOperation.Read, AclResourceType.Topic, flow.Reads) ?? Check(AclOperation.Write, AclResourceType.Topic, flow.Writes));
 
@@ -102,5 +102,5 @@ internal sealed class CreatorAccess(ServiceContext context, Func<TopologyState> 
                 : $"{user.Principal} needs {operation} on {(type == AclResourceType.Cluster ? "the cluster" : $"topic {name}")}";
     }
 
-    private sealed record Decision(IPermissionView? Permissions, (FlowKind Kind, string Text)[] Denials);
+    private sealed record Decision(IPermissionView? Permissions, (FlowRole Kind, string Text)[] Denials);
 }

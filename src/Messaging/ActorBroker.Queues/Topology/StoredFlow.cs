@@ -1,6 +1,6 @@
 namespace ActorBroker.Queues.Topology;
 
-internal enum FlowKind
+internal enum FlowRole
 {
     Binding,
     DeadLetters,
@@ -14,7 +14,7 @@ internal enum FlowKind
 /// <param name="User">Null if release 0.5.0 has stored the definition.</param>
 /// <param name="Reads">The topic name on which the user needs Read, if any.</param>
 /// <param name="Writes">The topic name on which the user needs Write, if any.</param>
-internal sealed record StoredFlow(FlowKind Kind, StoredUser? User, string? Reads, string? Writes)
+internal sealed record StoredFlow(FlowRole Kind, StoredUser? User, string? Reads, string? Writes)
 {
     public const string DeadLetterPolicyKey = "dead-letter-exchange";
 
@@ -22,24 +22,24 @@ internal sealed record StoredFlow(FlowKind Kind, StoredUser? User, string? Reads
     {
         BindingDefinition binding =>
         [
-            new(FlowKind.Binding, binding.Owner, ResourceNames.OfExchange(binding.Source),
+            new(FlowRole.Binding, binding.Owner, ResourceNames.OfExchange(binding.Source),
                 binding.IsToQueue ? ResourceNames.OfQueue(binding.Target) : ResourceNames.OfExchange(binding.Target)),
         ],
         ExchangeDefinition { Name: var name } exchange when exchange.Arguments[Exchanges.AlternateArgument] is string alternate =>
         [
-            new(FlowKind.AlternateExchange, exchange.Owner, ResourceNames.OfExchange(name),
+            new(FlowRole.AlternateExchange, exchange.Owner, ResourceNames.OfExchange(name),
                 ResourceNames.OfExchange(name with { Name = alternate })),
         ],
         QueueDefinition { Bus: { } entity } => Of(entity, state),
         QueueDefinition { Name: var name } queue when queue.Arguments[QueueArguments.DeadLetterExchange] is string exchange =>
         [
-            new(FlowKind.DeadLetters, queue.Owner, ResourceNames.OfQueue(name),
+            new(FlowRole.DeadLetters, queue.Owner, ResourceNames.OfQueue(name),
                 exchange is "" && queue.Arguments[QueueArguments.DeadLetterRoutingKey] is string target
                     ? ResourceNames.OfQueue(name with { Name = target })
                     : ResourceNames.OfExchange(name with { Name = exchange })),
         ],
         PolicyDefinition policy when (policy.Settings[DeadLetterPolicyKey] ?? policy.Settings[Exchanges.AlternateArgument]) is not null =>
-            [new(FlowKind.Policy, policy.Owner, null, null)],
+            [new(FlowRole.Policy, policy.Owner, null, null)],
         _ => [],
     };
 
@@ -47,17 +47,17 @@ internal sealed record StoredFlow(FlowKind Kind, StoredUser? User, string? Reads
     {
         if (entity.TopicPath is { } topic)
         {
-            yield return new(FlowKind.Subscription, entity.Subscriber, ResourceOf(topic), null);
+            yield return new(FlowRole.Subscription, entity.Subscriber, ResourceOf(topic), null);
         }
 
         if (entity.ForwardTo is { } target)
         {
-            yield return new(FlowKind.Forwarding, entity.Forwarder, ResourceOf(entity.Path), ResourceOf(target));
+            yield return new(FlowRole.Forwarding, entity.Forwarder, ResourceOf(entity.Path), ResourceOf(target));
         }
 
         if (entity.ForwardDeadLettersTo is { } letters)
         {
-            yield return new(FlowKind.DeadLetters, entity.DeadLetterForwarder, ResourceOf(entity.Path), ResourceOf(letters));
+            yield return new(FlowRole.DeadLetters, entity.DeadLetterForwarder, ResourceOf(entity.Path), ResourceOf(letters));
         }
 
         string ResourceOf(string path) => ResourceNames.OfQueue(state.FindEntity(path)?.Name ?? BusEntity.NameOf(path));
@@ -68,8 +68,8 @@ internal sealed record StoredFlow(FlowKind Kind, StoredUser? User, string? Reads
     {
         (BindingDefinition binding, _) => $"binding '{binding.RoutingKey}' from {binding.Source.AsExchange} to '{binding.Destination}'",
         (ExchangeDefinition exchange, _) => $"alternate exchange of {exchange.Name.AsExchange}",
-        (QueueDefinition queue, FlowKind.Subscription) => queue.Bus!.Description,
-        (QueueDefinition queue, FlowKind.Forwarding) => $"forwarding of {queue.Bus!.Description}",
+        (QueueDefinition queue, FlowRole.Subscription) => queue.Bus!.Description,
+        (QueueDefinition queue, FlowRole.Forwarding) => $"forwarding of {queue.Bus!.Description}",
         (QueueDefinition queue, _) => $"dead-lettering of {queue.Bus?.Description ?? queue.Name.AsQueue}",
         (PolicyDefinition policy, _) => $"routing by policy '{policy.Name.Name}' in vhost '{policy.Name.VirtualHost}'",
         _ => definition.GetKey(),

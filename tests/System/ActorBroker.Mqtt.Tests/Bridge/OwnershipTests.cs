@@ -45,7 +45,9 @@ public sealed class OwnershipTests : RawTest
             .Config("mqtt.rules", "#=site").Config("log.retention.check.interval.ms", "100").Config("log.cleaner.backoff.ms", "100"));
         var login = await OfflineSubscriberAsync(Topic, 2);
         await PublishAsync([.. Numbered(3, qos: 2), .. Enumerable.Repeat(new Message("video", new('v', 300_000), 0), 12)]);
-        await Eventually.Holds(async () => (await Kafka.RecordsAsync("site"))[0].Offset >= 2);
+
+        // A read returns nothing if retention deletes its range meanwhile.
+        await Eventually.Holds(async () => await Kafka.RecordsAsync("site") is [{ Offset: >= 2 }, ..]);
 
         await Kafka.Nodes[0].KillAsync();
         await Kafka.Nodes[0].StartAsync();
