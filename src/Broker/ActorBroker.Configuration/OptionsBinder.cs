@@ -29,6 +29,7 @@ internal static class OptionsBinder
             Listeners = ListenerParser.Read(read),
             Limits = Limits(read, options.Limits),
             Authorizer = AuthorizerBinder.Bind(read, options.Authorizer),
+            Encryption = EncryptionBinder.Bind(read, options.Encryption),
             Metrics = options.Metrics with { Listener = read.OptionalAddress("metrics.listener", "host:port or null") },
             Otlp = MonitoringBinder.Bind(read, options.Otlp),
             Console = ConsoleBinder.Bind(read, options.Console),

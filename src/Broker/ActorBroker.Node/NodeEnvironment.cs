@@ -1,6 +1,7 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using ActorBroker.Network;
 using ActorBroker.Server.Configs;
@@ -29,6 +30,9 @@ public sealed record NodeEnvironment
 
     /// <summary>Gets the budget that the node shares with its services; null if the process hosts none.</summary>
     internal MemoryBudget? Memory { get; init; }
+
+    /// <summary>Gets the function that lists a service's secrets. It returns null unless the service has read its state.</summary>
+    internal Func<string, IEnumerable<StoredSecrets>?>? ListSecrets { get; init; }
 
     /// <summary>Gets the source of the services' part of the actor tree; null if the process hosts no services.</summary>
     internal Func<string>? DescribeServiceActors { get; init; }

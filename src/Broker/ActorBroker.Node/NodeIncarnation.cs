@@ -268,6 +268,11 @@ internal sealed class NodeIncarnation : IDisposable
         var metadata = await MetadataParts.StartAsync(
             start, journal, () => new ControllerCore(NodeParts.RulesOf(options, logs)), stop).ConfigureAwait(false);
         discovery.OnJoined();
+        if (options.Node.Roles.HasFlag(NodeRoles.Broker) || options.Node.IsWorker)
+        {
+            NodeEncryption.DemandKeys(options.Encryption.Keys, metadata.Cluster.Image);
+        }
+
         status.Follow(() => metadata.Cluster.Image);
         if (options.Cluster.IsClustered)
         {
@@ -372,6 +377,7 @@ internal sealed class NodeIncarnation : IDisposable
             host.Listeners.Select(listener => new BrokerEndpoint(listener.Name, listener.AdvertisedHost, listener.AdvertisedPort, listener.Protocol)), stop).ConfigureAwait(false);
         registration = epoch;
         status.Registered(epoch);
+        await new NodeEncryption(node.Broker, environment, logger).StartAsync(stop).ConfigureAwait(false);
         start.Progress.Enter("the partitions that this broker leads");
         await node.Broker.WhenLeading(epoch).WaitAsync(stop).ConfigureAwait(false);
         storage.Refresh();

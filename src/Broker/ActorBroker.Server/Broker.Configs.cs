@@ -1,5 +1,6 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Security;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Configs;
 using Microsoft.Extensions.Logging;
@@ -20,6 +21,8 @@ public sealed partial class Broker
 
     /// <summary>Gets or sets the check of new partitions; null if the node has no memory budget.</summary>
     internal PartitionMemory? PartitionMemory { get; set; }
+
+    internal Func<SecretsReport>? DescribeSecrets { get; set; }
 
     /// <summary>Logs a warning if a setting that a client has just stored has no effect.</summary>
     internal void WarnIfInert(ConfigResource resource, string name, string? value)

@@ -33,6 +33,7 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
     private readonly MetadataJournal journal;
     private readonly ClusterState cluster;
     private readonly SnapshotPolicy policy;
+    private readonly SecretErasure erasure = new();
     private readonly TimeProvider time;
     private readonly SnapshotServer snapshots;
     private readonly JournalAcceptor acceptor;
@@ -354,7 +355,8 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
         {
             JournalRepairTrace.Replacing(log, damage.Path, damage.Reason);
         }
-        else if (!policy.IsDue(acceptor.Outline, journal.BytesSinceSnapshot, applied))
+        else if (!policy.IsDue(acceptor.Outline, journal.BytesSinceSnapshot, applied)
+            && (erasure.FindEnd(image) <= journal.FirstStoredOffset.Value || applied == acceptor.Outline.Start.Offset))
         {
             return;
         }

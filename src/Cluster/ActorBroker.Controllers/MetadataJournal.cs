@@ -77,6 +77,9 @@ public sealed class MetadataJournal
     /// <summary>Bytes of the log that no snapshot holds yet, about. Any thread.</summary>
     internal long BytesSinceSnapshot => Snapshot is { } stored ? log.View.BytesBetween(stored.Position.Offset, log.View.LogEndOffset) : log.View.SizeInBytes;
 
+    /// <summary>Gets the lowest offset that the files may have, which can be below the start of the log. Any thread.</summary>
+    internal Offset FirstStoredOffset => log.View.SegmentBaseOffsets.First();
+
     internal JournalSpace Space { get; }
 
     internal OriginMarker Origin => new(Files, log.Directory.Path);

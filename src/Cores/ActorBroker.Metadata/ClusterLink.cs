@@ -29,6 +29,10 @@ internal sealed record ClusterLink(Guid Id, string Name, ClusterLinkSettings Set
 
     /// <summary>Gets the groups that <see cref="Owner"/> had when it configured the link, separated by line feeds.</summary>
     public string OwnerGroups { get; init; } = "";
+
+    /// <summary>Returns the link with each hidden property replaced by a function of its value and its place.</summary>
+    public ClusterLink MapSecrets(Func<string, string, string> map) =>
+        this with { Settings = Settings with { Properties = Settings.Properties.MapSecrets(Name, map) } };
 }
 
 /// <summary>What a link mirrors, and how it connects. Patterns are regular expressions that match a whole source name.</summary>
@@ -69,6 +73,10 @@ internal sealed record ClusterLinkProperties(ImmutableSortedDictionary<string, s
     /// <summary>Returns the properties with <see cref="Hidden"/> in place of each secret.</summary>
     public ImmutableSortedDictionary<string, string> Redact() => Values.ToImmutableSortedDictionary(
         static entry => entry.Key, static entry => IsPublic(entry.Key) ? entry.Value : Hidden, StringComparer.Ordinal);
+
+    /// <summary>Replaces each hidden property by a function of its value and its place.</summary>
+    public ClusterLinkProperties MapSecrets(string link, Func<string, string, string> map) => Of(Values.Select(
+        entry => IsPublic(entry.Key) ? entry : new(entry.Key, map(entry.Value, $"{entry.Key} of link {link}"))));
 
     public bool Equals(ClusterLinkProperties? other) => other?.Values.Count == Values.Count && Values.All(other.Values.Contains);
 

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Azure.Administration.Emulator;
 using ActorBroker.Http.Hosting;
 using ActorBroker.Model.Inventories;
+using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using ActorBroker.Network;
 using ActorBroker.Queues;
@@ -73,6 +74,13 @@ internal sealed class LoadedHost : IAsyncDisposable
         .. services.Health.Read(includesAdvice: true).Where(static finding => finding.Part != HealthBoard.NodePart)
             .Select(static finding => finding.Text),
     ];
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public IEnumerable<StoredSecrets>? ListSecrets(string service) =>
+        Array.Exists(catalog, entry => entry.Name == service)
+        && services[service].Current is { Started.Task.IsCompleted: true, Stopping.IsCancellationRequested: false } running
+            ? (running.Service as ISecretHolder)?.ListSecrets()
+            : null;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public string DescribeActors() => actors.Describe();

@@ -91,6 +91,7 @@ internal sealed class NodeServices : IAsyncDisposable
         FindQueue = FindQueueAsync,
         DescribeServiceActors = () => host is { IsCompletedSuccessfully: true } running ? running.Result.DescribeActors() : "",
         Services = new(Array.ConvertAll(services, static service => service.Name), ListInventoryAsync),
+        ListSecrets = service => host is { IsCompletedSuccessfully: true } running ? running.Result.ListSecrets(service) : null,
         ServiceProblems = () =>
         [
             .. host is { IsCompletedSuccessfully: true } loaded

@@ -3,6 +3,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using ActorBroker.Node;
 
@@ -14,6 +15,9 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
     : IServiceNode
 {
     private volatile MirrorIndex mirrors = new(ClusterImage.Empty, options.Registry.Topic);
+
+    /// <summary>A node has no metadata while it rejoins, and must not take that for the end of encryption.</summary>
+    private volatile KeyRing keys = options.Encryption.Keys;
 
     public BrokerOptions Options => options;
 
@@ -40,6 +44,8 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
         .Select(static entry => entry.Name);
 
     public int ServicesVersion => find()?.Image?.LevelOf(Feature.ServicesVersion) ?? 0;
+
+    public KeyRing Keys => keys = find()?.Image is { } image ? keys.In(image) : keys;
 
     public IEnumerable<MirroredTopic> Mirrors => CurrentMirrors.ByName.Values;
 

@@ -28,7 +28,8 @@ internal sealed class AdministrationCall
     {
         (this.request, this.service, this.keys, this.path, resource) = (request, service, keys, path, ResourcePath.Parse(path));
         (directory, response) = (new(service, request.Caller), new(request, service.Shared.NowMs));
-        entities = new(new(service.Context.Options), new(request.Caller, service.Context.ServicesVersion), response);
+        entities = new(
+            new(service.Context.Options), new(request.Caller, service.Context.ServicesVersion, service.Context.Node.Keys), response);
     }
 
     public required AdmittedUser User { get; init; }

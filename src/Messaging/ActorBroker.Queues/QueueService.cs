@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Model.Inventories;
+using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Coordination;
@@ -12,12 +13,13 @@ using ActorBroker.Queues.Sharing;
 using ActorBroker.Queues.Topology;
 using ActorBroker.Queues.WorkQueues;
 using ActorBroker.Services.Runtime.Standby;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Queues;
 
 /// <summary>Queues and routing on one broker, for any protocol. See docs/internals/queues.md.</summary>
 /// <remarks>Protocols get it from the <see cref="IServiceDirectory"/>, and must close their connections when it stops.</remarks>
-internal sealed class QueueService : IPeerService, IInventorySource, IStandbyService
+internal sealed class QueueService : IPeerService, IInventorySource, IStandbyService, ISecretHolder
 {
     public const string Name = "queues";
 
@@ -90,8 +92,13 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         return Task.CompletedTask;
     }
 
-    public Task RunAsync(CancellationToken stopping) =>
-        Task.WhenAny(Topology.Topic.RunAsync(stopping), Leader.RunAsync(stopping), MaintainAsync(stopping)).Unwrap();
+    public Task RunAsync(CancellationToken stopping) => Task.WhenAny(
+        Topology.Topic.RunAsync(stopping),
+        Leader.RunAsync(stopping),
+        MaintainAsync(stopping),
+        SecretRenewal.RunAsync(Context, Topology.Topic, new EntitySecrets(Topology).RenewAsync, stopping)).Unwrap();
+
+    public IEnumerable<StoredSecrets>? ListSecrets() => new EntitySecrets(Topology).List();
 
     /// <summary>Opens a virtual host for a caller. The session must be disposed.</summary>
     /// <param name="client">The connection, which can own exclusive queues; null for a single request.</param>

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using ActorBroker.Client;
 using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Inventories;
+using ActorBroker.Model.Security;
 
 namespace ActorBroker.Diagnosis;
 
@@ -26,17 +27,23 @@ internal static partial class ServiceChecks
     {
         List<(int Node, string Problem)> reports = [];
         List<(int Node, string? Doors)> doors = [];
+        List<(int Node, SecretsReport Report)> secrets = [];
         foreach (var node in brokers.Select(static broker => broker.NodeId).Order())
         {
             var described = await admin.DescribeConfigsAsync(
-                [new(ConfigResourceType.Broker, $"{node}")], [EntryName, DoorsName], cancellation: cancellation);
+                [new(ConfigResourceType.Broker, $"{node}")], [EntryName, DoorsName, SecretsReport.EntryName], cancellation: cancellation);
             var entries = described.SelectMany(static one => one.Entries).ToList();
             doors.Add((node, entries.Find(static one => one.Name == DoorsName)?.Value));
+            if (SecretsReport.Parse(entries.Find(static one => one.Name == SecretsReport.EntryName)?.Value) is { } report)
+            {
+                secrets.Add((node, report));
+            }
+
             var entry = entries.Find(static one => one.Name == EntryName);
             reports.AddRange(Model.Configs.ServiceProblemsEntry.Parse(entry?.Value).Select(problem => (node, problem)));
         }
 
-        return [.. Of(reports), .. OpenDoorChecks.Of(doors)];
+        return [.. Of(reports), .. OpenDoorChecks.Of(doors), .. EncryptionChecks.Of(secrets)];
     }
 
     private static Finding Of(string problem, int[] nodes)

@@ -2,6 +2,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
@@ -37,6 +38,8 @@ internal sealed class MirroringContext
 
     public MirroringOptions Options => BrokerOptions.Mirroring;
 
+    public KeyRing Keys => BrokerOptions.Encryption.Keys.In(Cluster.Image);
+
     /// <summary>Gets the Unix time, for times that other nodes read.</summary>
     public long WallClockMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -44,7 +47,7 @@ internal sealed class MirroringContext
     /// <exception cref="KafkaException">No controller responded. The command may still take effect.</exception>
     public async Task<ControllerReply> AskControllerAsync(ControllerCommand command, CancellationToken cancellation)
     {
-        var (reply, error, message) = await Controller(command).WaitAsync(cancellation).ConfigureAwait(false);
+        var (reply, error, message) = await Controller(Encrypt(command)).WaitAsync(cancellation).ConfigureAwait(false);
         return reply ?? throw new KafkaException(error, message);
     }
 
@@ -65,4 +68,21 @@ internal sealed class MirroringContext
     /// <summary>Waits until the image is no longer <paramref name="seen"/>, or until the timeout expires.</summary>
     public Task WhenImageChangesAsync(ClusterImage seen, TimeSpan timeout, CancellationToken cancellation) =>
         Cluster.WhenAsync(image => !ReferenceEquals(image, seen), timeout, Time).WaitAsync(cancellation);
+
+    private ControllerCommand Encrypt(ControllerCommand command)
+    {
+        try
+        {
+            return command switch
+            {
+                CreateClusterLink create => create with { Link = create.Link.MapSecrets(Keys.Renew) },
+                AlterClusterLink alter => alter with { Link = alter.Link.MapSecrets(Keys.Renew) },
+                _ => command,
+            };
+        }
+        catch (EncryptionException error)
+        {
+            throw new KafkaException(ErrorCode.InvalidConfig, error.Message);
+        }
+    }
 }

@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 
 namespace ActorBroker.Services.Runtime;
@@ -39,6 +40,9 @@ internal interface IServiceNode
 
     /// <summary>Gets the level of <c>services.version</c>. At 0, release 0.5.0 must understand all that is stored or sent.</summary>
     int ServicesVersion => 1;
+
+    /// <summary>Gets the node's keys for stored secrets. The active one is the key that all brokers have agreed on.</summary>
+    KeyRing Keys => KeyRing.Empty;
 
     /// <summary>Gets the topics that are or were mirrors.</summary>
     IEnumerable<MirroredTopic> Mirrors => [];

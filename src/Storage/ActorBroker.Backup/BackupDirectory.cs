@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Model.Security;
 using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Backup;
@@ -16,9 +17,10 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
 
     private readonly FileStream? lockFile;
 
-    private BackupDirectory(string root, Func<string, FileStream?> openLock)
+    private BackupDirectory(string root, KeyRing? keys, Func<string, FileStream?> openLock)
     {
         Location = root;
+        Keys = keys ?? KeyRing.Empty;
         try
         {
             lockFile = openLock(Path.Combine(root, LockName));
@@ -31,6 +33,8 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
 
     public string Location { get; }
 
+    public KeyRing Keys { get; }
+
     public bool IsRemote => false;
 
     public BackupManifest Manifest => field ??= Read(ManifestName) ?? throw new BackupException(
@@ -42,7 +46,7 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
 
     private string Data => Path.Combine(Location, "data");
 
-    public static BackupDirectory OpenForWriting(string root)
+    public static BackupDirectory OpenForWriting(string root, KeyRing? keys = null)
     {
         if (File.Exists(root))
         {
@@ -57,11 +61,12 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
             throw new BackupException($"{root} is not empty and does not contain a backup. Choose a new or empty directory.");
         }
 
-        return new BackupDirectory(root, static path => OpenPrivate(path, FileMode.OpenOrCreate));
+        return new BackupDirectory(root, keys, static path => OpenPrivate(path, FileMode.OpenOrCreate));
     }
 
     /// <summary>Opens a backup without writing to it, so that it can be on read-only storage.</summary>
-    public static BackupDirectory OpenForReading(string root) => new(root, static path => File.Exists(path) ? File.OpenRead(path) : null);
+    public static BackupDirectory OpenForReading(string root, KeyRing? keys = null) =>
+        new(root, keys, static path => File.Exists(path) ? File.OpenRead(path) : null);
 
     public static BackupException Damaged(string path, string reason) =>
         new($"The backup is damaged: {path} {reason}. Replace the file from another copy, or back up to a new directory.");
@@ -72,7 +77,11 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
     {
         CheckSize(file);
         await using var stream = new FileStream(NameOf(file), FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
-        var blocks = new BatchBlocks(file, NameOf(file), BlockBytes, (_, buffer, token) => stream.ReadExactlyAsync(buffer, token).AsTask());
+        var blocks = new BatchBlocks(file, NameOf(file), BlockBytes, (position, buffer, token) =>
+        {
+            stream.Position = position;
+            return stream.ReadExactlyAsync(buffer, token).AsTask();
+        });
         await foreach (var block in blocks.ReadAsync(cancellation))
         {
             yield return block;
@@ -148,9 +157,10 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
     private void CheckSize(SavedFile file)
     {
         var found = new FileInfo(PathOf(file.Id));
-        if (!found.Exists || found.Length != file.Bytes)
+        var expected = EncryptedFile.StoredBytesOf(file);
+        if (!found.Exists || found.Length != expected)
         {
-            throw Damaged(PathOf(file.Id), found.Exists ? $"has {found.Length} bytes instead of {file.Bytes}" : "is missing");
+            throw Damaged(PathOf(file.Id), found.Exists ? $"has {found.Length} bytes instead of {expected}" : "is missing");
         }
     }
 
@@ -176,7 +186,7 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
 
         // An editor or a file transfer may have changed the encoding or the line endings.
         var text = File.ReadAllText(path).Replace("\r\n", "\n", StringComparison.Ordinal);
-        return BackupDocument.Decode(path, Encoding.UTF8.GetBytes(text), BackupJson.Default.BackupManifest);
+        return BackupDocument.DecodeManifest(path, Encoding.UTF8.GetBytes(text), Keys);
     }
 
     private void Write(string name, BackupManifest manifest)
@@ -187,7 +197,7 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
         File.Delete(temporary);
         using (var file = OpenPrivate(temporary, FileMode.CreateNew))
         {
-            file.Write(BackupDocument.Encode(manifest, BackupJson.Default.BackupManifest));
+            file.Write(BackupDocument.EncodeManifest(manifest, Keys));
             file.Flush(flushToDisk: true);
         }
 

@@ -30,6 +30,10 @@ internal sealed record BackupManifest(string ClusterId, int Run, DateTimeOffset 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TieredStore { get; init; }
 
+    /// <summary>Gets the id of the key that the manifest is encrypted with; null for none.</summary>
+    [JsonIgnore]
+    public string? KeyId { get; init; }
+
     public SavedTopic? Newest(string name) => Topics.Where(topic => topic.Name == name).MaxBy(static topic => topic.Generation);
 
     public IEnumerable<SavedFile> AllFiles() => Topics.SelectMany(static topic => topic.AllFiles());
@@ -66,6 +70,10 @@ internal sealed record SavedFile(Guid Id, long From, long To, int LastLeaderEpoc
     /// <summary>Gets the key of the tiered segment that has the batches; null if they were copied. The size is then an estimate.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Segment { get; init; }
+
+    /// <summary>Gets the file's own key in Base64; null if it is not encrypted. The size and checksum are those of its batches.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Key { get; init; }
 }
 
 /// <summary>A committed offset, or the start offset of a share group.</summary>

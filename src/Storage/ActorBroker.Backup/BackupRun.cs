@@ -93,9 +93,15 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
         manifest = manifest with
         {
             Topics = [.. manifest.Topics, .. earlier], Users = users ?? previous?.Users, Acls = acls ?? previous?.Acls,
+            KeyId = writer.Keys.ActiveId,
         };
         manifest = await new ClusterCapture(client, progress)
             .AddToAsync(manifest, previous?.Cluster, selected, request.IsExplicit, cancellation);
+        if (manifest.KeyId is not null)
+        {
+            await BackupEncryption.EncryptEarlierFilesAsync(writer, manifest, progress, cancellation);
+        }
+
         await writer.CommitAsync(manifest, cancellation);
         var stale = manifest.Topics.Select(static topic => topic.Name).Except(selected).Select(static name => $"topic {name}")
             .Concat(manifest.Users != users ? ["users"] : []).Concat(manifest.Acls != acls ? ["ACLs"] : []).ToList();

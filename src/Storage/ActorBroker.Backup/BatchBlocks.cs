@@ -54,8 +54,12 @@ internal sealed class BatchBlocks(SavedFile file, string name, int blockBytes, F
         var length = (int)Math.Min(Math.Max(blockBytes, minBytes), file.Bytes - position);
         var buffer = ArrayPool<byte>.Shared.Rent(length);
         known.CopyTo(buffer);
-        return new(position, buffer, length, read(position + known.Length, buffer.AsMemory(known.Length..length), cancellation));
+        return new(position, buffer, length, FillAsync(position + known.Length, buffer.AsMemory(known.Length..length), cancellation));
     }
+
+    private Task FillAsync(long position, Memory<byte> buffer, CancellationToken cancellation) => file.Key is null
+        ? read(position, buffer, cancellation)
+        : EncryptedFile.ReadAsync(file, name, position, buffer, (start, stored) => read(start, stored, cancellation));
 
     /// <summary>Returns the length of the whole batches, and the size of the batch after them if its header is in the block.</summary>
     private (int Whole, int IncompleteBytes) Split(Block block)

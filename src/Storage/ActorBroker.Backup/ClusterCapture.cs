@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model.Inventories;
+using ActorBroker.Model.Security;
 using ActorBroker.Protocol;
 using HiddenTopicsEntry = ActorBroker.Model.Configs.HiddenTopicsEntry;
 
@@ -46,14 +47,13 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
             Omit($"Topic {topic.Name} is being restored, so the backup has only a part of it.");
         }
 
-        foreach (var (owner, topic) in (inventory ?? BatchClient.DefaultInventory).OwnedTopics())
+        var secrets = (await BackupEncryption.ReadSecretsAsync(client, cancellation))?.Where(one => copied.Contains(one.Topic)).ToList();
+        if (manifest.KeyId is null)
         {
-            if (topic.Secrets is not null && copied.Contains(topic.Name) && manifest.Newest(topic.Name)!.AllFiles().Any())
-            {
-                progress.Warn($"The backup contains the secrets of the {owner.Name} service unencrypted, in topic {topic.Name}. "
-                    + "Restrict access to it.");
-            }
+            WarnAboutSecrets(manifest, inventory ?? BatchClient.DefaultInventory, copied, secrets ?? []);
         }
+
+        secrets?.AddRange(previous?.Secrets?.Where(one => !copied.Contains(one.Topic) && manifest.Newest(one.Topic!) is not null) ?? []);
 
         foreach (var (state, input) in MqttInputs.Of(inventory))
         {
@@ -68,7 +68,7 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
         var skipped = visible.Except(copied).Order(StringComparer.Ordinal);
         return manifest with
         {
-            Cluster = new(links, quotas ?? [], [.. settings], [.. skipped]) { Inventory = inventory ?? previous?.Inventory },
+            Cluster = new(links, quotas ?? [], [.. settings], [.. skipped]) { Inventory = inventory ?? previous?.Inventory, Secrets = secrets },
             Omissions = [.. manifest.Omissions ?? [], .. omissions],
         };
     }
@@ -82,6 +82,22 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
             + $"partition(s) {string.Join(", ", missed)}. After a restore, the link no longer reports this.";
 
     private static bool IsDenied(ErrorCode error) => error is ErrorCode.ClusterAuthorizationFailed or ErrorCode.GroupAuthorizationFailed;
+
+    private void WarnAboutSecrets(
+        BackupManifest manifest, Inventory inventory, IReadOnlyCollection<string> copied, List<StoredSecrets> secrets)
+    {
+        foreach (var (owner, topic) in inventory.OwnedTopics().Where(owned => copied.Contains(owned.Topic.Name)))
+        {
+            // Without a report, the topic may still have the secrets of deleted objects.
+            var known = secrets.FindAll(one => one.Topic == topic.Name);
+            var isExposed = known is [] ? topic.Secrets is not null : known.Exists(static one => one.KeyId is null);
+            if (isExposed && manifest.Newest(topic.Name)!.AllFiles().Any())
+            {
+                progress.Warn($"The backup contains the secrets of the {owner.Name} service unencrypted, in topic {topic.Name}. "
+                    + "Restrict access to it, or set an encryption key.");
+            }
+        }
+    }
 
     private void Omit(string omission)
     {

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Model.Security;
 
 namespace ActorBroker.Backup;
 
@@ -7,6 +8,8 @@ internal interface IBackupWriter : IAsyncDisposable
 {
     /// <summary>Gets the size after which a data file is closed.</summary>
     long MaxFileBytes { get; }
+
+    KeyRing Keys { get; }
 
     /// <summary>Returns the last completed run and the run that was interrupted after it. Either can be null.</summary>
     /// <param name="topics">All topics of the cluster, including internal ones.</param>
@@ -18,6 +21,9 @@ internal interface IBackupWriter : IAsyncDisposable
     Task<IReadOnlyList<SavedFile>> ChooseFilesAsync(SavedTopic topic, int index, long end, CancellationToken cancellation);
 
     IBackupFile CreateFile(Guid id);
+
+    /// <inheritdoc cref="IBackupReader.ReadAsync"/>
+    IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(SavedFile file, CancellationToken cancellation);
 
     /// <summary>Returns whether the new manifest still lists a topic of the previous one that this run has not copied.</summary>
     bool Retains(SavedTopic earlier);

@@ -57,7 +57,7 @@ internal sealed class PartitionBackup(
     private async Task<SavedFile?> CopyFileAsync(Guid id, CancellationToken cancellation)
     {
         var from = position;
-        using var file = writer.CreateFile(id);
+        using var file = writer.Keys.ActiveId is null ? writer.CreateFile(id) : new EncryptedFile(writer.CreateFile(id));
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         try
         {
@@ -84,7 +84,10 @@ internal sealed class PartitionBackup(
         }
 
         await file.CompleteAsync(cancellation);
-        return new SavedFile(id, from, position, leaderEpoch, file.Length, Convert.ToHexStringLower(hash.GetCurrentHash()));
+        return new SavedFile(id, from, position, leaderEpoch, file.Length, Convert.ToHexStringLower(hash.GetCurrentHash()))
+        {
+            Key = (file as EncryptedFile)?.Key,
+        };
     }
 
     /// <summary>Checks the whole batches below the end, advances past them and returns them.</summary>

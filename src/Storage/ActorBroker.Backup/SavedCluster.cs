@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Client;
 using ActorBroker.Model.Inventories;
+using ActorBroker.Model.Security;
 
 namespace ActorBroker.Backup;
 
@@ -12,6 +13,10 @@ internal sealed record SavedCluster(
 {
     /// <summary>Gets the services and their topics; null if the principal could not read them.</summary>
     public Inventory? Inventory { get; init; }
+
+    /// <summary>Gets how the secrets in the saved topics are stored; null if that is unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<StoredSecrets>? Secrets { get; init; }
 }
 
 /// <param name="Settings">The value of a secret is null, because no broker returns it.</param>

@@ -122,11 +122,12 @@ internal sealed class BackupCommand(CommandContext context)
 
     private async Task BackUpToDirectoryAsync(ParseResult arguments, string root, TransferProgress progress, CancellationToken cancellation)
     {
+        var keys = location.ReadKeys(arguments);
         BackupDirectory? directory = null;
         try
         {
             using var client = new BatchClient(access.Settings(arguments).Admin());
-            var run = new BackupRun(client, () => directory = BackupDirectory.OpenForWriting(root), progress);
+            var run = new BackupRun(client, () => directory = BackupDirectory.OpenForWriting(root, keys), progress);
             var (manifest, previous) = await run.RunAsync(RequestOf(arguments), cancellation);
             Print(arguments, Outcome.Of(manifest, previous), progress);
         }
@@ -227,6 +228,7 @@ internal sealed class BackupCommand(CommandContext context)
                 manifest.ClusterId, manifest.Run, manifest.StartedAt, Topics = rows, Users = userCount, Acls = aclCount, progress.Warnings,
                 Point = outcome.Point?.Id, Expired = outcome.Expired.Select(static point => point.Id), outcome.Missing,
                 Omissions = manifest.Omissions ?? [], manifest.CutAt, manifest.IsConsistent,
+                EncryptionKey = manifest.KeyId, InTheClear = BackupEncryption.ListClearContents(manifest),
             });
             return;
         }
@@ -236,6 +238,9 @@ internal sealed class BackupCommand(CommandContext context)
             rows.Select(static row =>
                 new[] { row.Topic, $"{row.Generation}", $"{row.Partitions}", $"{row.Groups}", $"{row.Bytes}", $"{row.NewBytes}" }));
         context.Line($"The backup of {manifest.StartedAt:u} is {state}. Users: {userCount}. ACLs: {aclCount}.");
+        context.Line(manifest.KeyId is { } keyId
+            ? $"It is encrypted with the key {keyId}."
+            : $"It is not encrypted (see --keys-file). In the clear: {string.Join("; ", BackupEncryption.ListClearContents(manifest))}.");
         if (outcome.Point is { } current)
         {
             var expired = outcome.Expired.Count > 0 ? $" Older points deleted: {outcome.Expired.Count}." : "";

@@ -5,6 +5,7 @@ using ActorBroker.Backup.Remote.Storage;
 using ActorBroker.Cli.Options;
 using ActorBroker.Configuration;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 
 namespace ActorBroker.Cli.Backups;
 
@@ -17,6 +18,11 @@ internal sealed class BackupLocationOptions
         "--s3", "name=value", "A setting under backup.s3, such as endpoint=URL or region=NAME.");
     private readonly Option<string?> nodeConfig = CommonOptions.Text(
         "--node-config", "file", "A node's HOCON file, which supplies the stores and credentials under backup and tiering.");
+
+    private readonly Option<string?> keysFile = CommonOptions.Text(
+        "--keys-file", "file", "The encryption keys; the first encrypts. Default: those of --node-config or the node's variables.");
+
+    private KeyRing? keys;
 
     public Option<string?> Directory { get; } = CommonOptions.Text("--dir", "directory", "The backup directory.");
 
@@ -37,7 +43,7 @@ internal sealed class BackupLocationOptions
 
     public void AddTo(Command command)
     {
-        foreach (var option in new Option[] { Directory, store, s3, nodeConfig, Point, TieredStore })
+        foreach (var option in new Option[] { Directory, store, s3, nodeConfig, keysFile, Point, TieredStore })
         {
             command.Add(option);
         }
@@ -58,12 +64,31 @@ internal sealed class BackupLocationOptions
         return root.StartsWith("s3://", StringComparison.Ordinal) ? throw CommandException.Usage("Use --store for a bucket.") : root;
     }
 
+    /// <summary>Returns the keys of the backup. An empty variable is an error, because the backup would silently be in the clear.</summary>
+    public KeyRing ReadKeys(ParseResult arguments)
+    {
+        const string Variable = "ACTORBROKER__ENCRYPTION__KEYS";
+        var process = ((CommandInvocation)arguments.InvocationConfiguration).Context;
+        try
+        {
+            return keys ??= arguments.GetValue(keysFile) is { } path ? EncryptionBinder.ReadFile(path)
+                : process.FindVariable(Variable) is { } text ? EncryptionBinder.Parse(text, Variable)
+                : process.FindVariable($"{Variable}_FILE") is { } file ? EncryptionBinder.ReadFile(file)
+                : arguments.GetValue(nodeConfig) is null ? KeyRing.Empty
+                : Load(arguments, null).Encryption.Keys;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw CommandException.Usage($"Failed to read the encryption keys: {error.Message}");
+        }
+    }
+
     public BackupStore OpenStore(ParseResult arguments)
     {
         var options = Load(arguments, arguments.GetValue(store)).Backup;
         return options.Store is null
             ? throw CommandException.Usage($"{arguments.GetValue(nodeConfig)} does not set backup.store. Add --store.")
-            : BackupStore.Open(options.Store, options.S3, TimeProvider.System);
+            : BackupStore.Open(options.Store, options.S3, TimeProvider.System, ReadKeys(arguments));
     }
 
     /// <summary>Opens the tiered store with the node's S3 settings for tiering, or else with those of the backup.</summary>
@@ -77,11 +102,27 @@ internal sealed class BackupLocationOptions
         return BackupStore.Open(parsed.Store!, BucketLocation.Parse(tiering.Store) is null ? parsed.S3 : tiering.S3, TimeProvider.System);
     }
 
-    public async Task<IBackupReader> OpenReaderAsync(ParseResult arguments, ITransferProgress progress, CancellationToken cancellation) =>
-        FindDirectory(arguments) is { } root
-            ? BackupDirectory.OpenForReading(root)
+    public async Task<IBackupReader> OpenReaderAsync(ParseResult arguments, ITransferProgress progress, CancellationToken cancellation)
+    {
+        IBackupReader reader = FindDirectory(arguments) is { } root
+            ? BackupDirectory.OpenForReading(root, ReadKeys(arguments))
             : await PointReader.OpenAsync(
                 OpenStore(arguments), arguments.GetValue(Point), recorded => OpenTieredStore(arguments, recorded), progress, cancellation);
+        try
+        {
+            if (ReadKeys(arguments).ActiveId is not null && reader.Manifest.KeyId is null)
+            {
+                progress.Warn($"{reader.Location} is not encrypted, so the key does not prove that it is unchanged.");
+            }
+
+            return reader;
+        }
+        catch
+        {
+            await reader.DisposeAsync();
+            throw;
+        }
+    }
 
     /// <summary>Reads the settings as a node does, so that environment variables can supply the secrets.</summary>
     private BrokerOptions Load(ParseResult arguments, string? location)

@@ -71,6 +71,10 @@ public static partial class BrokerConfigs
     /// <summary>Whether the setting is a list, to which values can be appended.</summary>
     public static bool IsList(string name) => (FindDynamic(name)?.Definition ?? InertConfigs.Find(name))?.Type == ConfigType.List;
 
+    /// <summary>Returns whether a setting is a password or a private key. Certificates are hidden too, but are not secret.</summary>
+    internal static bool IsSecret(string name) => (FindDynamic(name)?.Definition ?? InertConfigs.Find(name))?.Type == ConfigType.Password
+        && !name.EndsWith(".certificates", StringComparison.Ordinal) && !name.EndsWith(".certificate.chain", StringComparison.Ordinal);
+
     /// <summary>Whether each broker has a value of its own, and there is none for all.</summary>
     public static bool IsOfSingleBrokers(string name) => ListenerConfigs.Find(name) is not null || InertConfigs.IsPerBroker(name);
 
@@ -96,9 +100,10 @@ public static partial class BrokerConfigs
     {
         foreach (var (name, value) in settings)
         {
-            if (FindDynamic(name) is { } dynamic && dynamic.Definition.Problem(value) is null)
+            if (FindDynamic(name) is { } dynamic && options.Encryption.Keys.TryDecrypt(value, name) is { } plain
+                && dynamic.Definition.Problem(plain) is null)
             {
-                options = dynamic.Apply(options, value);
+                options = dynamic.Apply(options, plain);
             }
         }
 

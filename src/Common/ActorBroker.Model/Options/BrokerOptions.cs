@@ -82,6 +82,9 @@ public sealed record BrokerOptions
     [NodeSection("audit")]
     public AuditOptions Audit { get; init; } = new();
 
+    [NodeSection("encryption")]
+    internal EncryptionOptions Encryption { get; init; } = new();
+
     [NodeSection("metrics")]
     public MetricsOptions Metrics { get; init; } = new();
 

@@ -82,7 +82,8 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
     private Verdict TryAlter(ClusterImage image, AlterConfigs command, ResourceEdits edits, List<ConfigChanged> events)
     {
         var resource = edits.Resource;
-        if (ResourceProblem(image, resource) is { } missing)
+        var isForEncryption = EncryptionLedger.IsPlanned(command, edits);
+        if (!isForEncryption && ResourceProblem(image, resource) is { } missing)
         {
             return missing;
         }
@@ -97,6 +98,12 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
         {
             return new Verdict(MetadataError.InvalidUpdateVersion,
                 $"{changed} does not have the expected value: another client has changed it.");
+        }
+
+        if (isForEncryption)
+        {
+            events.AddRange(edits.Edits.Select(edit => new ConfigChanged(resource, edit.Name, edit.Value)));
+            return Verdict.Ok;
         }
 
         // A tool that replaces all settings does not mean to end a broker's mode.

@@ -10,7 +10,7 @@ using static ActorBroker.Azure.Administration.Atom.AtomXml;
 namespace ActorBroker.Azure.Administration.Atom;
 
 /// <summary>Converts between an entity's keys and its AuthorizationRules, for one user.</summary>
-internal sealed class KeyXml(Caller caller, int servicesVersion)
+internal sealed class KeyXml(Caller caller, int servicesVersion, KeyRing encryption)
 {
     public const string ElementName = "AuthorizationRules";
 
@@ -34,8 +34,8 @@ internal sealed class KeyXml(Caller caller, int servicesVersion)
             : keys;
     }
 
-    public XElement Write(BusEntity entity) =>
-        new(Bus + ElementName, entity.Keys is { } keys && MaySee(entity) ? keys.Select(WriteKey) : "");
+    public XElement Write(BusEntity entity) => new(
+        Bus + ElementName, entity.Keys is { } keys && MaySee(entity) ? keys.Select(Decrypt).OfType<BusKey>().Select(WriteKey) : "");
 
     private static QueueException Invalid(string reason) => QueueException.Invalid($"Invalid {ElementName}: {reason}.");
 
@@ -62,6 +62,10 @@ internal sealed class KeyXml(Caller caller, int servicesVersion)
         _ => throw Invalid($"a {name} must be 256 bits in Base64, which is {BusKey.ValueLength} characters"),
     };
 
+    /// <summary>Returns null if the encryption key is declared lost. Otherwise an update would drop a rule that can be recovered.</summary>
+    private BusKey? Decrypt(BusKey stored) =>
+        KeyRing.KeyIdOf(stored.Key.Primary.Value) is { } id && encryption.IsLost(id) ? null : stored.MapSecrets(encryption.Decrypt);
+
     private BusKey ReadKey(XElement rule, BusEntity? entity, long nowMs)
     {
         var name = rule.Child("KeyName")?.Value is { Length: <= MaxNameLength } text && SharedAccessKey.IsName(text)
@@ -69,12 +73,14 @@ internal sealed class KeyXml(Caller caller, int servicesVersion)
             : throw Invalid($"a KeyName must have 1 to {MaxNameLength} letters, digits, periods, hyphens and underscores");
         var rights = SharedAccessKey.ParseRights(rule.Child("Rights")?.Children().Select(static right => right.Value) ?? [])
             ?? throw Invalid($"the Rights of '{name}' must be one or more of Send, Listen and Manage");
-        var before = entity?.Keys?.FirstOrDefault(one => one.Key.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+        var stored = entity?.Keys?.FirstOrDefault(one => one.Key.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+        var before = stored is null ? null : Decrypt(stored);
         var key = new SharedAccessKey(
             name, ReadValue(rule, "PrimaryKey", before?.Key.Primary), ReadValue(rule, "SecondaryKey", before?.Key.Secondary), rights);
         return key == before?.Key
-            ? before
-            : new(key, new(caller.Principal, caller.Groups.Text, caller.Address.ToString()), before?.CreatedMs ?? nowMs, nowMs);
+            ? stored!
+            : new BusKey(key, new(caller.Principal, caller.Groups.Text, caller.Address.ToString()), before?.CreatedMs ?? nowMs, nowMs)
+                .MapSecrets(encryption.Encrypt);
     }
 
     /// <summary>A key acts as its owner, so seeing it must give a user no further permission on the entity.</summary>

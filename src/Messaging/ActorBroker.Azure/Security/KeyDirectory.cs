@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Security;
 using ActorBroker.Queues;
@@ -12,6 +13,8 @@ internal sealed class KeyDirectory(ServiceContext context)
 {
     /// <summary>Everyone knows the emulator's key, so it permits only what a client without credentials may do.</summary>
     private static readonly SharedAccessKey Emulator = new(SharedAccessKeys.EmulatorKeyName, new(SharedAccessKeys.EmulatorKey));
+
+    private readonly Lazy<ConditionalWeakTable<BusKey, StrongBox<BusKey?>>> decrypted = new(static () => []);
 
     /// <summary>Gets whether the node has no keys and requires no authentication, so that a client needs no credentials.</summary>
     public bool IsOpen => !context.Options.Azure.HasKeys && !ServiceAuthenticator.IsRequiredBy(context.Node.ClientListener);
@@ -54,8 +57,15 @@ internal sealed class KeyDirectory(ServiceContext context)
 
         return grants;
 
-        BusKey? KeyOf(QueueDefinition? queue) => queue?.Bus?.Keys?.FirstOrDefault(one => HasName(one.Key, name));
+        BusKey? KeyOf(QueueDefinition? queue) => queue?.Bus?.Keys?.FirstOrDefault(one => HasName(one.Key, name)) is { } stored
+            ? Decrypt(stored)
+            : null;
     }
 
     private static bool HasName(SharedAccessKey key, string name) => key.Name.Equals(name, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Caches the result, because a link checks its key for every message.</summary>
+    private BusKey? Decrypt(BusKey stored) => KeyRing.KeyIdOf(stored.Key.Primary.Value) is null
+        ? stored
+        : decrypted.Value.GetOrAdd(stored, static (key, keys) => new(key.TryDecrypt(keys)), context.Options.Encryption.Keys).Value;
 }

@@ -12,9 +12,10 @@ namespace ActorBroker.Mirroring.Admin;
 internal sealed class ClusterLinkEditor(MirroringContext context, LinkFollowing following)
 {
     /// <summary>Returns a link with the request's settings. It acts with the permissions of the operator who last configured it.</summary>
-    public static ClusterLink Edit(ClusterLink link, ClusterLinkCall call) => link with
+    public ClusterLink Edit(ClusterLink link, ClusterLinkCall call) => link with
     {
-        Settings = ClusterLinkSettingsText.Apply(link.Settings, call.Request.Settings),
+        Settings = ClusterLinkSettingsText.Apply(
+            link.MapSecrets((value, purpose) => context.Keys.TryDecrypt(value, purpose) ?? value).Settings, call.Request.Settings),
         Owner = call.Caller.Principal,
         OwnerHost = call.Caller.Address.ToString(),
         OwnerGroups = call.Caller.Groups.Text,

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Security;
 using ActorBroker.Protocol;
 using ClusterLinkKeys = ActorBroker.Client.ClusterLinkKeys;
 using KafkaException = ActorBroker.Client.KafkaException;
@@ -65,6 +66,9 @@ internal static class ClusterLinkSettingsText
         ClusterLinkKeys.MaxBytesPerSecond => long.TryParse(value ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out var limit)
             ? settings with { MaxBytesPerSecond = limit }
             : throw Invalid($"{name} must be a number of bytes, or 0 for no limit, not '{value}'."),
+
+        // Otherwise a user could have the node decrypt a stolen value and send it to any server.
+        _ when KeyRing.KeyIdOf(value) is not null => throw Invalid($"The value of {name} is already encrypted. Enter the secret itself."),
         _ => settings with
         {
             Properties = ClusterLinkProperties.Of(

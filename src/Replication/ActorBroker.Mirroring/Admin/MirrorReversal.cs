@@ -29,11 +29,11 @@ internal sealed class MirrorReversal(MirroringContext context, MirrorSurvey surv
         var known = context.Cluster.Image.FindClusterLink(call.Name);
 
         // A new link creates no topics until the existing ones are reversed.
-        var link = ClusterLinkEditor.Edit(known ?? new(Guid.NewGuid(), call.Name, new("", ".*"), "") { IsSwitched = true }, call);
+        var link = editor.Edit(known ?? new(Guid.NewGuid(), call.Name, new("", ".*"), "") { IsSwitched = true }, call);
         using var source = new SourceProbe(context, link);
         link = await editor.PinSourceAsync(link, source, call.Cancellation).ConfigureAwait(false);
         var remote = await FindRemoteAsync(link, source).ConfigureAwait(false);
-        link = known is null ? ClusterLinkEditor.Edit(link with { Settings = SettingsLike(remote) }, call) : link;
+        link = known is null ? editor.Edit(link with { Settings = SettingsLike(remote) }, call) : link;
         var topics = Plan(link, remote);
         var outcomes = await PreviewAsync(topics).ConfigureAwait(false);
         await PromoteRemoteAsync(source, topics, dryRun: true).ConfigureAwait(false);

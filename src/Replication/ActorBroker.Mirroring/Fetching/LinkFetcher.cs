@@ -121,7 +121,8 @@ internal sealed class LinkFetcher(MirroringContext context, ClusterLink link, Fu
                 var (wanted, earlierErrors) = (members, Errors);
                 try
                 {
-                    source ??= new(SourceClientOptions.For(link.Name, link.Settings, context.Options), autoCreateTopics: false);
+                    source ??= new(
+                        SourceClientOptions.For(link.Name, link.Settings, context.Options, context.Keys), autoCreateTopics: false);
                     await RouteAsync(source, wanted, stop).ConfigureAwait(false);
                 }
                 catch (Exception error) when (!stop.IsCancellationRequested)

@@ -22,7 +22,8 @@ internal sealed record CleanupSettings(bool IsCompacted, long DeleteRetentionMs,
 internal sealed class SourceCleanup(MirroringContext context, ClusterLink link) : IDisposable
 {
     private readonly Lazy<ClusterClient> source = new(() => new(
-        SourceClientOptions.For(link.Name, link.Settings, context.Options with { RequestTimeoutMs = context.Options.StatusTimeoutMs }),
+        SourceClientOptions.For(
+            link.Name, link.Settings, context.Options with { RequestTimeoutMs = context.Options.StatusTimeoutMs }, context.Keys),
         autoCreateTopics: false));
 
     private readonly ConcurrentDictionary<string, (long ReadAt, CleanupSettings? Settings)> recent = new();

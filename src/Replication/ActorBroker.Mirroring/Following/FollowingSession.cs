@@ -19,7 +19,7 @@ internal sealed class FollowingSession : IDisposable
     public FollowingSession(MirroringContext context, ClusterLink link)
     {
         (Context, Link, Scope) = (context, link, new LinkScope(link.Settings, context.BrokerOptions));
-        Source = new ClusterClient(SourceClientOptions.For(link.Name, link.Settings, context.Options), autoCreateTopics: false);
+        Source = new(SourceClientOptions.For(link.Name, link.Settings, context.Options, context.Keys), autoCreateTopics: false);
         Catalog = new SourceCatalog(Source, link.SourceClusterId) { Adapt = Scope.Adapt };
         Local = new ClusterClient(context.LocalClientOptions(LinkOwner.Of(link)), autoCreateTopics: false);
         LocalAdmin = new KafkaAdmin(Local.Options);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ClusterLinkSettings = ActorBroker.Metadata.ClusterLinkSettings;
 
 namespace ActorBroker.Mirroring.Source;
@@ -11,8 +12,10 @@ internal static class SourceClientOptions
     private const string TokenEndpoint = "sasl.oauthbearer.token.endpoint.url";
 
     /// <exception cref="ArgumentException">A client property is unknown or invalid. The message contains no secrets.</exception>
-    public static ClientOptions For(string linkName, ClusterLinkSettings settings, MirroringOptions limits)
+    public static ClientOptions For(string linkName, ClusterLinkSettings settings, MirroringOptions limits, KeyRing? keys = null)
     {
+        settings = settings with { Properties = Decrypt(linkName, settings.Properties, keys ?? KeyRing.Empty) };
+
         // The client would send the file's content to the source, and the link's creator chooses both.
         if (Uri.TryCreate(settings.Properties.Values.GetValueOrDefault(TokenEndpoint), UriKind.Absolute, out var url) && url.IsFile)
         {
@@ -49,6 +52,18 @@ internal static class SourceClientOptions
         }
 
         return options;
+    }
+
+    private static Metadata.ClusterLinkProperties Decrypt(string linkName, Metadata.ClusterLinkProperties properties, KeyRing keys)
+    {
+        try
+        {
+            return properties.MapSecrets(linkName, keys.Decrypt);
+        }
+        catch (EncryptionException error)
+        {
+            throw new ArgumentException(error.Message, error);
+        }
     }
 
     /// <summary>Otherwise a link could authenticate with the node's own keys, or make the node post to any URL.</summary>

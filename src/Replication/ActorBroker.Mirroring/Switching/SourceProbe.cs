@@ -63,7 +63,7 @@ internal sealed class SourceProbe(MirroringContext context, ClusterLink link) : 
         try
         {
             var limits = context.Options with { RequestTimeoutMs = context.Options.StatusTimeoutMs };
-            return new(SourceClientOptions.For(link.Name, link.Settings, limits));
+            return new(SourceClientOptions.For(link.Name, link.Settings, limits, context.Keys));
         }
         catch (Exception error) when (error is ArgumentException or FormatException)
         {

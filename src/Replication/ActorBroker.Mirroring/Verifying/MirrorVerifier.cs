@@ -84,7 +84,8 @@ internal sealed class MirrorVerifier(MirroringContext context)
         ClusterLink link, MirrorTopic mirror, Partition partition, (long From, long End) range, CancellationToken cancellation)
     {
         var limits = context.Options with { RequestTimeoutMs = context.Options.StatusTimeoutMs };
-        using var client = new ClusterClient(SourceClientOptions.For(link.Name, link.Settings, limits), autoCreateTopics: false);
+        using var client = new ClusterClient(
+            SourceClientOptions.For(link.Name, link.Settings, limits, context.Keys), autoCreateTopics: false);
         var rate = link.Settings.MaxBytesPerSecond;
         var chunkBytes = (int)Math.Min(Math.Min(MaxChunkBytes, context.Options.FetchMaxBytes), rate > 0 ? rate : long.MaxValue);
         var source = new VerifiedSource(client, new(mirror.SourceName, partition.Id.Partition), chunkBytes, cancellation);

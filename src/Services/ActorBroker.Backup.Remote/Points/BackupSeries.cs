@@ -10,6 +10,7 @@ internal sealed class BackupSeries(BackupStore store, string name)
 {
     private const string Prefix = "series-";
     private const int HashLength = 12;
+    private const int BlockBytes = 4 * 1024 * 1024;
     private const string DataSuffix = ".batches";
 
     public BackupStore Store => store;
@@ -74,8 +75,16 @@ internal sealed class BackupSeries(BackupStore store, string name)
     public Task SetOwnerAsync(SeriesOwner owner, CancellationToken cancellation) =>
         store.PutAsync(OwnerKey, owner, SeriesJson.Default.SeriesOwner, cancellation);
 
-    public Task<BackupManifest?> FindManifestAsync(string key, CancellationToken cancellation) =>
-        store.FindAsync(key, BackupJson.Default.BackupManifest, cancellation);
+    public async Task<BackupManifest?> FindManifestAsync(string key, CancellationToken cancellation) =>
+        await store.FindAsync(key, cancellation) is { } bytes ? BackupDocument.DecodeManifest(store.NameOf(key), bytes, store.Keys) : null;
+
+    /// <inheritdoc cref="IBackupReader.ReadAsync"/>
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(SavedFile file, CancellationToken cancellation)
+    {
+        var key = KeyOf(file.Id);
+        return new BatchBlocks(file, store.NameOf(key), BlockBytes, (start, buffer, token) => store.ReadAsync(key, start, buffer, token))
+            .ReadAsync(cancellation);
+    }
 
     /// <summary>Returns the points in the order of their runs, which does not depend on the nodes' clocks.</summary>
     public async Task<List<RestorePoint>> ListPointsAsync(CancellationToken cancellation) =>

@@ -6,8 +6,6 @@ namespace ActorBroker.Backup.Remote.Points;
 /// <summary>Reads one restore point, and protects it from retention meanwhile. It owns its stores.</summary>
 internal sealed class PointReader : IBackupReader
 {
-    private const int BlockBytes = 4 * 1024 * 1024;
-
     private readonly BackupStore store;
     private readonly ITransferProgress progress;
     private SeriesLease? lease;
@@ -52,14 +50,8 @@ internal sealed class PointReader : IBackupReader
 
     public string NameOf(SavedFile file) => file.Segment is { } key ? tiered!.Store.NameOf(key) : store.NameOf(Series.KeyOf(file.Id));
 
-    public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(SavedFile file, CancellationToken cancellation)
-    {
-        var key = Series.KeyOf(file.Id);
-        return file.Segment is not null
-            ? tiered!.ReadAsync(file, cancellation)
-            : new BatchBlocks(file, NameOf(file), BlockBytes, (position, buffer, token) => store.ReadAsync(key, position, buffer, token))
-                .ReadAsync(cancellation);
-    }
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(SavedFile file, CancellationToken cancellation) =>
+        file.Segment is null ? Series.ReadAsync(file, cancellation) : tiered!.ReadAsync(file, cancellation);
 
     public async Task RecordRebuildAsync(BatchClient client, CancellationToken cancellation)
     {

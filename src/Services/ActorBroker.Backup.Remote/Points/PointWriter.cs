@@ -1,9 +1,10 @@
 using ActorBroker.Backup.Remote.Storage;
 using ActorBroker.Client;
+using ActorBroker.Model.Security;
 
 namespace ActorBroker.Backup.Remote.Points;
 
-/// <summary>Adds one restore point to a cluster's series. It overwrites no point and no data file, so runs may overlap.</summary>
+/// <summary>Adds one restore point to a series. It changes no point's content and no data file, so runs may overlap.</summary>
 internal sealed class PointWriter(BackupStore store, BatchClient client, ITransferProgress progress) : IBackupWriter
 {
     private readonly HashSet<string> copiedTopics = [];
@@ -31,10 +32,12 @@ internal sealed class PointWriter(BackupStore store, BatchClient client, ITransf
 
     public IReadOnlyList<RestorePoint> Expired { get; private set; } = [];
 
-    /// <summary>Gets why retention failed. The point is complete in any case.</summary>
+    /// <summary>Gets why retention, or the change of earlier points' key, failed. The point is complete in any case.</summary>
     public string? RetentionError { get; private set; }
 
     public long MaxFileBytes => FileReuse.MaxFileBytes;
+
+    public KeyRing Keys => store.Keys;
 
     private BackupSeries Series => series ?? throw new InvalidOperationException("The run has not begun.");
 
@@ -85,6 +88,9 @@ internal sealed class PointWriter(BackupStore store, BatchClient client, ITransf
 
     public IBackupFile CreateFile(Guid id) => new BufferedUpload(store, Series.KeyOf(id));
 
+    public IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(SavedFile file, CancellationToken cancellation) =>
+        Series.ReadAsync(file, cancellation);
+
     public bool Retains(SavedTopic earlier)
     {
         if (RetainsUnselected && topicIds.Contains(earlier.TopicId) && !copiedTopics.Contains(earlier.Name)
@@ -99,7 +105,7 @@ internal sealed class PointWriter(BackupStore store, BatchClient client, ITransf
     }
 
     public Task CheckpointAsync(BackupManifest manifest, CancellationToken cancellation) =>
-        store.PutAsync(Series.CheckpointKey, manifest, BackupJson.Default.BackupManifest, cancellation);
+        store.PutManifestAsync(Series.CheckpointKey, manifest, cancellation);
 
     public async Task CommitAsync(BackupManifest manifest, CancellationToken cancellation)
     {
@@ -114,7 +120,7 @@ internal sealed class PointWriter(BackupStore store, BatchClient client, ITransf
         manifest = manifest with { TieredStore = hasReferences ? Tiered?.Store.Location ?? previous?.TieredStore : null };
         var point = RestorePoint.Of(Series.Name, manifest);
         await Series.SetOwnerAsync(owner!, cancellation);
-        await store.PutAsync(point.Key, manifest, BackupJson.Default.BackupManifest, cancellation);
+        await store.PutManifestAsync(point.Key, manifest, cancellation);
         Point = point;
         try
         {
@@ -126,11 +132,45 @@ internal sealed class PointWriter(BackupStore store, BatchClient client, ITransf
             RetentionError = $"Failed to delete old backups: {error.Message}";
             progress.Warn(RetentionError);
         }
+
+        if (Keys.ActiveId is not null && previous is { KeyId: null })
+        {
+            progress.Warn($"Earlier points in {store.Location} are not encrypted. Their files stay readable until the points are deleted.");
+        }
+
+        if (Keys.ActiveId is not null && Keys.Ids.Count() > 1)
+        {
+            await RenewEarlierPointsAsync(cancellation);
+        }
     }
 
     public ValueTask DisposeAsync() => lease?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private bool IsMissing(SavedFile file) => file.Segment is null && !storedFiles.Contains(file.Id);
+
+    /// <summary>Puts the encrypted points under the active key. The lease keeps the files of a point that expires meanwhile.</summary>
+    private async Task RenewEarlierPointsAsync(CancellationToken cancellation)
+    {
+        foreach (var point in await Series.ListPointsAsync(cancellation))
+        {
+            try
+            {
+                if (await Series.FindManifestAsync(point.Key, cancellation) is { KeyId: { } id } manifest && id != Keys.ActiveId)
+                {
+                    await store.PutManifestAsync(point.Key, manifest, cancellation);
+                }
+            }
+            catch (BackupException error) when (error.MissingKey is { } id && Keys.IsLost(id))
+            {
+                // The operator has given up this point.
+            }
+            catch (BackupException error)
+            {
+                RetentionError = $"Point {point.Id} may still need an earlier encryption key. {error.Message}";
+                progress.Warn(RetentionError);
+            }
+        }
+    }
 
     private async Task<BackupSeries> CreateSeriesAsync(SeriesOwner cluster, CancellationToken cancellation)
     {
@@ -151,9 +191,9 @@ internal sealed class PointWriter(BackupStore store, BatchClient client, ITransf
         var bytes = await store.FindAsync(key, cancellation);
         try
         {
-            return bytes is null ? null : BackupDocument.Decode(store.NameOf(key), bytes, BackupJson.Default.BackupManifest);
+            return bytes is null ? null : BackupDocument.DecodeManifest(store.NameOf(key), bytes, Keys);
         }
-        catch (BackupException error)
+        catch (BackupException error) when (error.MissingKey is not { } id || Keys.IsLost(id))
         {
             progress.Warn($"This run does not build on {store.NameOf(key)}. {error.Message}");
             return null;

@@ -28,7 +28,7 @@ internal sealed class ScheduledRun(ServiceContext context, Func<IReadOnlyList<Ex
         var (options, tiering) = (context.Options.Backup, context.Options.Tiering);
         var exclude = options.Exclude is null ? null : new Regex($"^(?:{options.Exclude})$", RegexOptions.NonBacktracking);
         var maxAge = options.RetentionMs < 0 ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds(options.RetentionMs);
-        using var store = BackupStore.Open(location, options.S3, context.Time);
+        using var store = BackupStore.Open(location, options.S3, context.Time, context.Node.Keys);
         using var tiered = options.RefersToTieredSegments ? BackupStore.Open(tiering.Store!, tiering.S3, context.Time) : null;
         using var client = new BatchClient(new ClientOptions
         {

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization.Metadata;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Backup.Remote.Storage;
@@ -16,8 +17,11 @@ internal sealed class BackupStore(IObjectStore store, string location, TimeProvi
 
     public TimeProvider Time => time;
 
-    public static BackupStore Open(string location, S3Options s3, TimeProvider time) =>
-        new(ObjectStores.OpenWithTimeout(location, s3, RequestTimeout, time), location, time);
+    /// <summary>Gets the keys of the manifests.</summary>
+    public KeyRing Keys { get; private init; } = KeyRing.Empty;
+
+    public static BackupStore Open(string location, S3Options s3, TimeProvider time, KeyRing? keys = null) =>
+        new(ObjectStores.OpenWithTimeout(location, s3, RequestTimeout, time), location, time) { Keys = keys ?? KeyRing.Empty };
 
     public string NameOf(string key) => $"{location.TrimEnd('/')}/{key}";
 
@@ -65,7 +69,13 @@ internal sealed class BackupStore(IObjectStore store, string location, TimeProvi
         TranslateAsync(key, store.PutAsync(key, content, cancellation));
 
     public Task PutAsync<T>(string key, T document, JsonTypeInfo<T> type, CancellationToken cancellation) =>
-        BackupDocument.Encode(document, type) is { Length: <= IObjectStore.MaxDocumentBytes } bytes
+        PutDocumentAsync(key, BackupDocument.Encode(document, type), cancellation);
+
+    public Task PutManifestAsync(string key, BackupManifest manifest, CancellationToken cancellation) =>
+        PutDocumentAsync(key, BackupDocument.EncodeManifest(manifest, Keys), cancellation);
+
+    private Task PutDocumentAsync(string key, byte[] document, CancellationToken cancellation) =>
+        document is { Length: <= IObjectStore.MaxDocumentBytes } bytes
             ? PutAsync(key, ObjectContent.Of(bytes), cancellation)
             : throw new BackupException($"{NameOf(key)} would list too many files to be read again. Back up fewer topics to this store.");
 

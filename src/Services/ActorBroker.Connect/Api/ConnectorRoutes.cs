@@ -18,7 +18,7 @@ internal static class ConnectorRoutes
             static async call => ConnectorViews.Info(call.Worker, await call.FindAsync().ConfigureAwait(false))),
         new("DELETE", Connector, "Deletes a connector, and keeps its offsets.", DeleteAsync),
         new("GET", $"{Connector}/config", "Returns a connector's settings, with secrets masked.",
-            static async call => ConnectorViews.Settings(call.Worker, (await call.FindAsync().ConfigureAwait(false)).Settings)),
+            static async call => ConnectorViews.Settings(call.Worker, (await call.FindAsync().ConfigureAwait(false)).RequireSettings())),
         new("PUT", $"{Connector}/config", "Creates a connector, or replaces its settings.", PutAsync) { HasBody = true },
         new("PATCH", $"{Connector}/config", "Changes some settings. A null removes a setting.", PatchAsync) { HasBody = true },
         new("GET", $"{Connector}/tasks", "Returns the settings of a connector's tasks.", ListTasksAsync),
@@ -68,7 +68,7 @@ internal static class ConnectorRoutes
         return Saved(call, await call.Editor.SaveAsync(call.Name, Patch).ConfigureAwait(false));
 
         Dictionary<string, string> Patch(StoredConnector? existing) =>
-            ConnectorInput.ReadSettings(patch, new SecretSettings(call.Worker.Catalog, call.Require(existing).Settings).Masked);
+            ConnectorInput.ReadSettings(patch, new SecretSettings(call.Worker.Catalog, call.Require(existing).RequireSettings()).Masked);
     }
 
     private static JsonNode? Saved(ConnectCall call, (StoredConnector Connector, bool IsNew) saved)

@@ -98,7 +98,7 @@ internal sealed class ConnectorEditor(ConnectWorker worker, ConnectorOwner owner
         {
             // Deployment tools send the same settings repeatedly, and that must not restart the tasks.
             var isSameOwner = existing.Owner?.Principal == owner.Principal && existing.Owner.Groups.Equals(owner.Groups);
-            return isSameOwner && StoredConnector.AreEqual(existing.Settings, settings) ? [] : [record];
+            return isSameOwner && existing.DecryptionError is null && StoredConnector.AreEqual(existing.Settings, settings) ? [] : [record];
         }
 
         if (state.Connectors.Count() >= worker.Host.Options.MaxTasks)

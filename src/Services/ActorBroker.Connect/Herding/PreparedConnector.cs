@@ -15,7 +15,7 @@ internal sealed class PreparedConnector
 
     public PreparedConnector(ConnectWorker worker, StoredConnector stored)
     {
-        this.stored = stored;
+        this.stored = stored.DecryptionError is { } error ? throw new PluginSettingsException("name", error) : stored;
         var host = worker.Host;
         var isTrusted = host.IsStandalone && stored.Owner == WorkerHost.Operator;
         Resolved = host.Providers.Resolve(stored.Settings, isTrusted);

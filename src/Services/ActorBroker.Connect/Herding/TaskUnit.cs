@@ -179,6 +179,12 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
     private TaskHandle Open(StoredConnector connector)
     {
         var (prepared, task) = (Prepare(connector), Id.Task!.Value);
+        var stored = Worker.Store.State.Protections.GetValueOrDefault(connector.Name, []);
+        if (stored.GetValueOrDefault($"{ConfigRecord.TaskPrefix}{connector.Name}-{task}").Error is { } error)
+        {
+            throw new PluginSettingsException("name", error);
+        }
+
         if (handle is { } known && createdFrom.Version == connector.TasksVersion
             && StoredConnector.AreEqual(createdFrom.Placeholders, prepared.Resolved.Placeholders))
         {

@@ -11,14 +11,16 @@ using ActorBroker.Model;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using ActorBroker.Services.Runtime.Access;
 using ActorBroker.Services.Runtime.Standby;
+using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Connect.Hosting;
 
 /// <summary>The distributed worker inside a node.</summary>
-internal sealed class ConnectService : ConnectApiService, IInventorySource, IStandbyService
+internal sealed class ConnectService : ConnectApiService, IInventorySource, IStandbyService, ISecretHolder
 {
     private const string WorkerPrefix = "node-";
     private const string UnitsPath = "/internal/units";
@@ -39,7 +41,20 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
     public override Task RunAsync(CancellationToken stopping)
     {
         placing = Worker.RunAsync(stopping);
-        return Task.WhenAny(placing, store!.RunAsync(stopping)).Unwrap();
+        var renewing = SecretRenewal.RunAsync(Context, store!.Configs, _ => RenewSecretsAsync(stopping), stopping);
+        return Task.WhenAny(placing, store.RunAsync(stopping), renewing).Unwrap();
+    }
+
+    public IEnumerable<StoredSecrets>? ListSecrets()
+    {
+        var state = store!.State;
+        var secrets =
+            from connector in state.Protections
+            from keyId in connector.Value.Values.Select(static record => record.KeyId).Distinct()
+            where keyId is not null
+                || (state.Find(connector.Key) is { } found && new SecretSettings(Worker.Catalog, found.Settings).Secrets.Any())
+            select (connector.Key, keyId);
+        return state.Term == default ? null : StoredSecrets.Of("the passwords of connectors", store.Configs.Name, secrets);
     }
 
     public async Task<IEnumerable<InventoryObject>> ListInventoryAsync(CancellationToken cancellation)
@@ -107,6 +122,16 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
         return new(options.ProviderAliases.UnionBy(builtIn, static alias => alias.Key).ToDictionary(
             static alias => alias.Key,
             alias => new SettingProvider(alias.Value, paths, ("connect.providers.allowed-variables", options.ProviderVariables))));
+    }
+
+    private async Task RenewSecretsAsync(CancellationToken stopping)
+    {
+        foreach (var name in store!.State.Protections.Keys.Where(name => Renew(store.State, name) is not []))
+        {
+            await store.WriteAsync(state => Renew(state, name), stopping).ConfigureAwait(false);
+        }
+
+        ConfigRecord[] Renew(ConfigState state, string name) => ConfigEncryption.Renew(state, name, Context.Node.Keys.ActiveId);
     }
 
     /// <summary>The caller opens no shared client, so it needs no disposal.</summary>

@@ -47,12 +47,17 @@ internal sealed record ConfigRecord(string Key, string? Value)
     /// <summary>Gets whether another implementation of Connect wrote the record.</summary>
     public bool IsForeign { get; init; }
 
+    public RecordProtection Protection { get; init; }
+
+    public bool HasSettings =>
+        Key.StartsWith(ConnectorPrefix, StringComparison.Ordinal) || Key.StartsWith(TaskPrefix, StringComparison.Ordinal);
+
     public static string Format(JsonNode json) => json.ToJsonString(Unescaped);
 
     public static JsonObject ToJson(IEnumerable<KeyValuePair<string, string>> settings) =>
         new(settings.Select(static setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value)));
 
-    public static ConfigRecord Connector(string name, IReadOnlyDictionary<string, string> settings, ConnectorOwner owner) =>
+    public static ConfigRecord Connector(string name, IReadOnlyDictionary<string, string> settings, ConnectorOwner? owner) =>
         Create(ConnectorPrefix + name, new() { ["properties"] = ToJson(settings) }) with { Owner = owner };
 
     public static ConfigRecord[] Deletion(string name) => [new(ConnectorPrefix + name, null), new(TargetPrefix + name, null)];

@@ -30,6 +30,9 @@ internal sealed record ConfigState : ITopicState<ConfigState>
     /// <summary>Gets the holder of each task's lease, even if the task has been removed since.</summary>
     public ImmutableDictionary<UnitId, LeaseClaim> Leases { get; private init; } = [];
 
+    /// <summary>Gets the records with settings that compaction keeps, by connector and key. A deleted connector can have some.</summary>
+    public ImmutableDictionary<string, ImmutableDictionary<string, RecordProtection>> Protections { get; private init; } = [];
+
     public IEnumerable<StoredConnector> Connectors => Entries.Values.Where(static entry => entry.Version >= 0);
 
     /// <summary>Includes names without settings, because a connector's other records can precede them.</summary>
@@ -49,7 +52,7 @@ internal sealed record ConfigState : ITopicState<ConfigState>
         try
         {
             return Array.Find(Prefixes, known => record.Key.StartsWith(known, StringComparison.Ordinal)) is { } prefix
-                ? next.Apply(prefix, record.Key[prefix.Length..], record, offset)
+                ? next.Apply(prefix, record.Key[prefix.Length..], record, offset).Track(record)
                 : next;
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException or KeyNotFoundException or FormatException
@@ -113,7 +116,13 @@ internal sealed record ConfigState : ITopicState<ConfigState>
         switch (prefix)
         {
             case ConfigRecord.ConnectorPrefix:
-                return With(entry with { Settings = SettingsOf(value), Version = offset, Owner = record.Owner });
+                return With(entry with
+                {
+                    Settings = SettingsOf(value),
+                    Version = offset,
+                    Owner = record.Owner,
+                    DecryptionError = record.Protection.Error,
+                });
             case ConfigRecord.CommitPrefix:
                 return With(Commit(entry, value.GetProperty("tasks").GetInt32(), record.IsForeign ? -1 : offset));
             case ConfigRecord.TargetPrefix:
@@ -149,6 +158,21 @@ internal sealed record ConfigState : ITopicState<ConfigState>
             UncommittedTasks = entry.UncommittedTasks.SetItem(id, settings),
             TaskRecords = entry.TaskRecords.SetItem(id, settings),
         });
+    }
+
+    private ConfigState Track(ConfigRecord record)
+    {
+        if (!record.HasSettings)
+        {
+            return this;
+        }
+
+        var name = record.Key.StartsWith(ConfigRecord.TaskPrefix, StringComparison.Ordinal)
+            ? record.Key[ConfigRecord.TaskPrefix.Length..record.Key.LastIndexOf('-')]
+            : record.Key[ConfigRecord.ConnectorPrefix.Length..];
+        var records = Protections.GetValueOrDefault(name, []);
+        records = record.Value is null ? records.Remove(record.Key) : records.SetItem(record.Key, record.Protection);
+        return this with { Protections = records.IsEmpty ? Protections.Remove(name) : Protections.SetItem(name, records) };
     }
 
     private StoredConnector Entry(string name) => Entries.GetValueOrDefault(name) ?? new(name);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Model.Security;
 
 namespace ActorBroker.Connect.State;
 
@@ -13,6 +14,9 @@ internal sealed record StoredConnector(string Name)
 {
     /// <summary>Gets the settings as they were submitted, with their placeholders.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>Gets why <see cref="Settings"/> has only the connector's class and topics; null if it is complete.</summary>
+    public string? DecryptionError { get; init; }
 
     public long Version { get; init; } = -1;
 
@@ -52,6 +56,10 @@ internal sealed record StoredConnector(string Name)
 
     /// <summary>Gets whether the producers of all earlier tasks have been fenced.</summary>
     public bool IsFenced => FencingVersion > TasksVersion;
+
+    /// <exception cref="EncryptionException">The settings cannot be decrypted.</exception>
+    public IReadOnlyDictionary<string, string> RequireSettings() =>
+        DecryptionError is null ? Settings : throw new EncryptionException(DecryptionError);
 
     public static bool AreEqual(IReadOnlyDictionary<string, string> left, IReadOnlyDictionary<string, string> right) =>
         left.Count == right.Count && left.All(setting => right.GetValueOrDefault(setting.Key) == setting.Value);

@@ -90,7 +90,7 @@ internal sealed class TopicWorkerStore : WorkerStore, IAsyncDisposable
     private StateEditor<ConfigState> Edit(ConfigState state) => new(
         record =>
         {
-            state = state.Apply(ConfigRecord.Decode(record), record.Offset);
+            state = state.Apply(ConfigRecord.Decode(record).Decrypt(context.Node.Keys), record.Offset);
             if (state.SkippedOffset > reportedOffset)
             {
                 HerderTrace.Skipped(logger, reportedOffset = state.SkippedOffset, Configs.Name);
@@ -120,9 +120,10 @@ internal sealed class TopicWorkerStore : WorkerStore, IAsyncDisposable
         }
 
         var (writeId, nowMs) = (Guid.NewGuid(), context.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var keys = context.Node.Keys;
         return blocker is { } reason
             ? throw new ServiceException(409, "WORKER_BLOCKED", $"Connectors cannot be changed: {reason}.")
-            : await Configs.TryAppendAsync(basis, [.. records.Select(record => record.Encode(writeId, nowMs))], cancellation)
+            : await Configs.TryAppendAsync(basis, [.. records.Select(record => record.Encrypt(keys).Encode(writeId, nowMs))], cancellation)
                 .ConfigureAwait(false);
     }
 

@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Http.Access;
 using ActorBroker.Http.Connections;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Services.Runtime.Hosting;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -328,6 +329,7 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
     {
         ServiceException problem => problem,
         KafkaException failure => ServiceException.From(failure),
+        EncryptionException key => new ServiceException(409, "ENCRYPTION_KEY_MISSING", key.Message),
         JsonException => new ServiceException(400, "BAD_INPUT", $"Invalid JSON request body: {error.Message}", cause: error),
         BadHttpRequestException { StatusCode: 413 } => Limits.BodyTooLarge(),
         BadHttpRequestException { StatusCode: 408 } => Limits.BodyTooSlow(),

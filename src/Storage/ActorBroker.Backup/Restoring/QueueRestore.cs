@@ -24,6 +24,9 @@ internal sealed class QueueRestore(BatchClient client, IBackupReader backup, Res
     private QueueDefinitionLog saved = new(new HashSet<string>());
     private Dictionary<string, SavedQueue> queues = [];
 
+    /// <summary>Gets the saved topic of definitions if a planned entity has keys.</summary>
+    public string[] TopicsWithKeys => queues.Values.Any(static queue => queue.Definition["bus"]?["keys"] is not null) ? [source!.Name] : [];
+
     /// <summary>Finds the definitions and their conflicts with the target, without changing it.</summary>
     public async Task PlanAsync(IReadOnlyList<TopicRestore> topics, CancellationToken cancellation)
     {

@@ -28,6 +28,8 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
         await queues.PlanAsync(request.IsExplicit ? Topics : [], cancellation);
         var records = await InspectAsync(planner, cancellation);
         services.Select(Topics);
+        var states = Topics.Where(static topic => topic.IsServiceState).Select(static topic => topic.Saved.Name);
+        await BackupEncryption.CheckTargetAsync(client, Manifest, states.Concat(queues.TopicsWithKeys), progress, cancellation);
         await links.PlanAsync(Topics, FindObstacleToLinks(), request.IsExplicit, cancellation);
         await services.StopDependentsAsync(Topics, cancellation);
         CheckExisting(services);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Metadata;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Protocol;
 using ActorBroker.Server.Configs;
 
@@ -24,6 +25,7 @@ internal sealed class ConfigEditor(Broker broker)
         var answers = new List<ConfigAnswer>();
         var forController = ImmutableArray.CreateBuilder<ResourceEdits>();
         var hasStores = false;
+        var keys = broker.Options.Encryption.Keys.In(broker.Cluster.Image);
         foreach (var edits in resources)
         {
             if (edits.Resource.Type == ConfigResourceType.BrokerLogger)
@@ -35,9 +37,13 @@ internal sealed class ConfigEditor(Broker broker)
             {
                 answers.Add(new ConfigAnswer(edits.Resource, ErrorCode.InvalidRequest, ofDirectories));
             }
+            else if (FindEncryptionProblem(edits, keys) is { } ofKeys)
+            {
+                answers.Add(new ConfigAnswer(edits.Resource, ErrorCode.InvalidRequest, ofKeys));
+            }
             else if (!ConcernsListeners(edits))
             {
-                forController.Add(edits);
+                forController.Add(Encrypt(edits, keys));
             }
             else if (Check(edits, out var checkedEdits) is { } problem)
             {
@@ -45,7 +51,7 @@ internal sealed class ConfigEditor(Broker broker)
             }
             else
             {
-                forController.Add(checkedEdits);
+                forController.Add(Encrypt(checkedEdits, keys));
                 hasStores = true;
             }
         }
@@ -78,6 +84,21 @@ internal sealed class ConfigEditor(Broker broker)
 
         return answers;
     }
+
+    private static bool IsSecret(ResourceEdits edits, ConfigEdit edit) =>
+        edits.Resource.Type == ConfigResourceType.Broker && edit.Value is not null && BrokerConfigs.IsSecret(edit.Name);
+
+    private static string? FindEncryptionProblem(ResourceEdits edits, KeyRing keys) => (
+        from edit in edits.Edits
+        where IsSecret(edits, edit)
+        select KeyRing.KeyIdOf(edit.Value) is not null ? $"The value of {edit.Name} is already encrypted. Enter the secret itself."
+            : keys.ActiveId is { } id && !keys.Has(id) ? $"Failed to encrypt {edit.Name}: {keys.DescribeMissing(id)}."
+            : null).FirstOrDefault(static problem => problem is not null);
+
+    private static ResourceEdits Encrypt(ResourceEdits edits, KeyRing keys) => edits with
+    {
+        Edits = [.. edits.Edits.Select(edit => IsSecret(edits, edit) ? edit with { Value = keys.Encrypt(edit.Value!, edit.Name) } : edit)],
+    };
 
     private async Task<IEnumerable<ConfigAnswer>> AskController(AlterConfigs command)
     {

@@ -3,6 +3,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Inventories;
+using ActorBroker.Model.Security;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
@@ -53,6 +54,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
                 ServiceProblemsEntry.Name, ConfigType.String, () => ServiceProblemsEntry.Format(broker.ServiceProblems?.Invoke() ?? []));
             AddIfRequested(OpenDoorsEntry.Name, ConfigType.List, () => string.Join(',', OpenDoorsEntry.Find(broker.Options)));
             AddIfRequested(LimitEntries.Usage, ConfigType.String, () => LimitEntries.FormatUsage(broker.QuotaUsage?.Invoke() ?? []));
+            AddIfRequested(SecretsReport.EntryName, ConfigType.String, () => broker.DescribeSecrets?.Invoke().Format() ?? "null");
             AddIfRequested(InventoryEntry.Name, ConfigType.String, () => InventoryEntry.Format(Inventory.Of(broker.Options)));
             AddIfRequested(RemoteStoreEntries.Store, ConfigType.String, () => broker.Live.Current.Tiering.Store ?? "");
             AddIfRequested(RemoteStoreEntries.Problems, ConfigType.String, () => ServiceProblemsEntry.Format(broker.RemoteStoreProblems));
