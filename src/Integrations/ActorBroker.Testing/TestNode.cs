@@ -92,6 +92,9 @@ public sealed class TestNode
 
     internal bool HasMqtt { get; init; }
 
+    /// <summary>Gets or sets the changes to this node's settings at its next start.</summary>
+    internal Func<BrokerOptions, BrokerOptions> Reconfigure { get; set; } = static options => options;
+
     /// <summary>Gets the function that lists the node's services.</summary>
     internal Func<BrokerOptions, ServiceEntry[]> Catalog { get; init; } = ServiceCatalog.Of;
 
@@ -150,7 +153,7 @@ public sealed class TestNode
             throw new InvalidOperationException($"Node {Id} is already running; call {nameof(KillAsync)} to stop it");
         }
 
-        var (options, environment) = (optionsAt(Port), environmentOn(disk));
+        var (options, environment) = (Reconfigure(optionsAt(Port)), environmentOn(disk));
         if (options.Console.Enabled)
         {
             var listener = new HostPort("127.0.0.1", httpAddress?.Port ?? LoopbackPorts.Take());
