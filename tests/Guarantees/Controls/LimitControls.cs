@@ -1,0 +1,102 @@
+using ActorBroker.Guarantees.Ports;
+using static ActorBroker.Guarantees.Controls.Attempt;
+
+namespace ActorBroker.Guarantees.Controls;
+
+/// <summary>Each control exceeds a quota or a limit, and shows that the port still serves a client within it.</summary>
+internal static class LimitControls
+{
+    private const int MessageBytes = 20_000;
+
+    public static async Task LimitWritesAsync(Tenant tenant)
+    {
+        var client = await tenant.EnterAsync();
+        await client.UseAsync(MessageBytes);
+        await tenant.SetQuotaAsync("producer_byte_rate", 1000);
+        await UntilHeldBackAsync(() => client.UseAsync(MessageBytes));
+        await tenant.EnterAsync(tenant.Neighbor);
+    }
+
+    public static Task LimitReadsAsync(Tenant tenant) =>
+        AccessControls.StopReaderAsync(tenant, MessageBytes, () => tenant.SetQuotaAsync("consumer_byte_rate", 1000));
+
+    public static async Task LimitRequestTimeAsync(Tenant tenant)
+    {
+        var client = await tenant.EnterAsync();
+        await tenant.SetQuotaAsync("request_percentage", 0.00001);
+        await UntilHeldBackAsync(async () =>
+        {
+            // Each request waits for at most one window.
+            for (var request = 0; request < 5; request++)
+            {
+                await client.UseAsync();
+            }
+        });
+        await tenant.EnterAsync(tenant.Neighbor);
+    }
+
+    public static async Task LimitMutationsAsync(Tenant tenant)
+    {
+        var client = await tenant.OpenAsync();
+        await client.CreateAsync();
+        await tenant.SetQuotaAsync("controller_mutation_rate", 0.01);
+        await UntilHeldBackAsync(client.CreateAsync);
+        await (await tenant.OpenAsync(tenant.Neighbor)).CreateAsync();
+    }
+
+    public static async Task LimitConnectionRateAsync(Tenant tenant)
+    {
+        await tenant.EnterAsync();
+        await SetAsync(1);
+        await UntilFailsAsync(() => Task.WhenAll(Enumerable.Range(0, 4).Select(_ => tenant.EnterAsync())));
+        await SetAsync(null);
+        await tenant.EnterAsync();
+
+        Task SetAsync(double? rate) =>
+            tenant.Node.Admin.Quotas.AlterAsync([QuotaSubject.Ip($"{tenant.Address}")], [new("connection_creation_rate", rate)]);
+    }
+
+    public static async Task LimitAddressesAsync(SecuredNode node)
+    {
+        var limits = string.Join(',', node.Tenants.Select(tenant => $"{tenant.Address}:1"));
+        await node.SetAsync(ConfigResource.Broker(1), ("max.connections.per.ip.overrides", limits));
+        await node.EachAsync(AllowOneConnectionAsync);
+    }
+
+    public static async Task LimitConnectionsAsync(Tenant tenant)
+    {
+        await tenant.SetQuotaAsync("max_connections", 1);
+        await AllowOneConnectionAsync(tenant);
+        await tenant.EnterAsync(tenant.Neighbor);
+    }
+
+    public static async Task LimitCreationsAsync(Tenant tenant, string key)
+    {
+        await tenant.SetQuotaAsync(key, 1);
+        var client = await tenant.OpenAsync();
+        await client.CreateAsync();
+        await FailsAsync(client.CreateAsync(), key);
+        await (await tenant.OpenAsync(tenant.Neighbor)).CreateAsync();
+    }
+
+    public static async Task LimitStoredBytesAsync(Tenant tenant)
+    {
+        var topic = tenant.Port.Kind.Has(Abilities.UsesQueue) ? $"queue.{tenant.Name}" : tenant.Name;
+        await tenant.Node.SetAsync(ConfigResource.Topic(topic), ("actorbroker.creator", tenant.Name));
+        await tenant.SetQuotaAsync("max_stored_bytes", 2 * MessageBytes);
+        var client = await tenant.EnterAsync();
+        await client.UseAsync(MessageBytes);
+        await UntilHeldBackAsync(() => client.UseAsync(MessageBytes));
+        await tenant.SetQuotaAsync("max_stored_bytes", null);
+        await UntilWorksAsync(() => tenant.EnterAsync());
+    }
+
+    private static async Task AllowOneConnectionAsync(Tenant tenant)
+    {
+        var client = await tenant.EnterAsync();
+        await FailsAsync(tenant.EnterAsync());
+        await client.UseAsync();
+        tenant.Disconnect();
+        await UntilWorksAsync(() => tenant.EnterAsync());
+    }
+}

@@ -1,0 +1,141 @@
+using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace ActorBroker.Guarantees.Ports;
+
+internal abstract class HttpPortClient(string title, Abilities abilities) : PortClient(title, "HTTP", abilities)
+{
+    protected const Abilities Messages = Abilities.Passwords | Abilities.Messages;
+
+    protected HttpClient Http { get; private set; } = null!;
+
+    public override Task OpenAsync(int port, Login login, CancellationToken cancellation)
+    {
+        Http = Own(new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxConnectionsPerServer = 1 }));
+        Http.BaseAddress = new($"http://{Host}:{port}");
+        Http.DefaultRequestHeaders.Add("User-Agent", ClientId);
+        Http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", login switch
+        {
+            { IsKey: true } => login.Signature,
+            { Jwt: { } token } => $"Bearer {token}",
+            _ => $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{login.User}:{login.Secret}"))}",
+        });
+        return Task.CompletedTask;
+    }
+
+    protected async Task<string> CallAsync(string method, string path, object? body, CancellationToken cancellation)
+    {
+        using var request = new HttpRequestMessage(new(method), path);
+        request.Content = body is null or HttpContent ? (HttpContent?)body : JsonContent.Create(body);
+        using var response = await Http.SendAsync(request, cancellation);
+        var text = await response.Content.ReadAsStringAsync(cancellation);
+        return response.IsSuccessStatusCode ? text : throw new HttpRequestException($"{(int)response.StatusCode} for {path}: {text}");
+    }
+
+    /// <summary>Repeats a call until its response has a message.</summary>
+    protected async Task PollAsync(string method, string path, object? body, CancellationToken cancellation)
+    {
+        while (!(await CallAsync(method, path, body, cancellation)).Contains("xxx", StringComparison.Ordinal))
+        {
+            await Task.Delay(Flow.Backoff, cancellation);
+        }
+    }
+}
+
+internal class RestClient(string title, string prefix) : HttpPortClient(title, Messages | Abilities.CreatesTopics)
+{
+    private int position;
+
+    public RestClient()
+        : this("REST", "")
+    {
+    }
+
+    public override Task UseAsync(string body, CancellationToken cancellation) =>
+        CallAsync("POST", $"{prefix}/topics/{Target}/records", body, cancellation);
+
+    public override Task ReadAsync(CancellationToken cancellation) =>
+        PollAsync("GET", $"{prefix}/topics/{Target}/partitions/0/records?offset={position++}&max_records=1", null, cancellation);
+
+    public override async Task CreateAsync(string name, CancellationToken cancellation)
+    {
+        var cluster = JsonNode.Parse(await CallAsync("GET", $"{prefix}/v3/clusters", null, cancellation))!["data"]![0]!["cluster_id"];
+        await CallAsync("POST", $"{prefix}/v3/clusters/{cluster}/topics", new { topic_name = name, partitions_count = 1 }, cancellation);
+    }
+}
+
+/// <summary>Writes through the console's own API, and uses REST on the same port for the rest.</summary>
+internal sealed class ConsoleClient() : RestClient("Console", "/rest")
+{
+    public override async Task OpenAsync(int port, Login login, CancellationToken cancellation)
+    {
+        await base.OpenAsync(port, login, cancellation);
+        var session = JsonNode.Parse(await CallAsync("GET", "/api/v1/session", null, cancellation))!;
+        Http.DefaultRequestHeaders.Add("X-CSRF-Token", (string?)session["csrf"]);
+    }
+
+    public override Task UseAsync(string body, CancellationToken cancellation) =>
+        CallAsync("POST", $"/api/v1/topics/{Target}/messages", new { value = body }, cancellation);
+}
+
+internal sealed class RegistryClient() : HttpPortClient("Schema registry", Abilities.Passwords)
+{
+    public override Task UseAsync(string body, CancellationToken cancellation) =>
+        CallAsync("POST", $"/subjects/{Target}-value/versions", new { schema = "\"string\"" }, cancellation);
+}
+
+internal sealed class ConnectClient() : HttpPortClient("Connect", Abilities.Passwords)
+{
+    public override Task UseAsync(string body, CancellationToken cancellation) => CallAsync("GET", "/connectors", null, cancellation);
+}
+
+internal sealed class SqlClient() : HttpPortClient("SQL", Messages | Abilities.CreatesTopics)
+{
+    private bool hasStream;
+
+    public override async Task UseAsync(string body, CancellationToken cancellation)
+    {
+        await (hasStream ? Task.CompletedTask : CreateAsync(Target, cancellation));
+        hasStream = true;
+        await CallAsync("POST", "/ksql", new { ksql = $"INSERT INTO {Target} (id) VALUES ('{body}');" }, cancellation);
+    }
+
+    public override Task ReadAsync(CancellationToken cancellation) =>
+        PollAsync("POST", "/query", new { ksql = $"SELECT id FROM {Target};" }, cancellation);
+
+    public override Task CreateAsync(string name, CancellationToken cancellation) => CallAsync(
+        "POST",
+        "/ksql",
+        new { ksql = $"CREATE STREAM IF NOT EXISTS {name} (id STRING) WITH (kafka_topic='{name}', partitions=1, value_format='JSON');" },
+        cancellation);
+}
+
+internal sealed class ManagementClient() : HttpPortClient("RabbitMQ's management API", Messages | Abilities.CreatesQueues | Abilities.UsesQueue)
+{
+    public override Task UseAsync(string body, CancellationToken cancellation) => CallAsync(
+        "POST",
+        "/api/exchanges/%2F/amq.default/publish",
+        new { properties = new { }, routing_key = Target, payload = body, payload_encoding = "string" },
+        cancellation);
+
+    public override Task ReadAsync(CancellationToken cancellation) =>
+        PollAsync("POST", $"/api/queues/%2F/{Target}/get", new { count = 1, ackmode = "ack_requeue_false", encoding = "auto" }, cancellation);
+
+    public override Task CreateAsync(string name, CancellationToken cancellation) =>
+        CallAsync("PUT", $"/api/queues/%2F/{name}", new { durable = true }, cancellation);
+}
+
+internal sealed class AdministrationClient() : HttpPortClient("Azure's administration API", Abilities.Keys | Abilities.CreatesQueues)
+{
+    private const string Queue = """
+        <entry xmlns="http://www.w3.org/2005/Atom"><content type="application/xml">
+          <QueueDescription xmlns="http://schemas.microsoft.com/netservices/2010/10/servicebus/connect"/>
+        </content></entry>
+        """;
+
+    public override Task UseAsync(string body, CancellationToken cancellation) => CallAsync("GET", $"/{Target}", null, cancellation);
+
+    public override Task CreateAsync(string name, CancellationToken cancellation) =>
+        CallAsync("PUT", $"/{name}", new StringContent(Queue, Encoding.UTF8, "application/atom+xml"), cancellation);
+}
