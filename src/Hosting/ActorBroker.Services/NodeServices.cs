@@ -39,7 +39,7 @@ internal sealed class NodeServices : IAsyncDisposable
         }
 
         options.Azure.LiveKeys?.Failed += problem => WebTrace.KeysNotReloaded(logger, problem);
-        if (options.Console.Enabled && Open(() => OpenHttp(options.Console.Listener, null)) is { } reason)
+        if (options.Console.Enabled && Open(() => OpenHttp(options.Console.Listener, null, "console.listener")) is { } reason)
         {
             WebTrace.NoConsole(logger, ConsoleListener.AddressOf(options), reason);
         }
@@ -48,7 +48,8 @@ internal sealed class NodeServices : IAsyncDisposable
         {
             if (service.Listener is { } listener)
             {
-                Report(service.Name, service.ListenerSetting, listener, Open(() => OpenHttp(listener, service.Name)));
+                Report(
+                    service.Name, service.ListenerSetting, listener, Open(() => OpenHttp(listener, service.Name, service.ListenerSetting)));
             }
 
             foreach (var (index, (address, tls)) in (service.Protocol?.Ports ?? []).Index())
@@ -165,11 +166,11 @@ internal sealed class NodeServices : IAsyncDisposable
         }
     }
 
-    private ServicePort OpenHttp(HostPort configured, string? service)
+    private ServicePort OpenHttp(HostPort configured, string? service, string setting)
     {
         httpEncryption ??= Encrypt(Options.Console.Tls, isHttp: true);
         var address = ConsoleListener.Restrict(configured, Options);
-        var port = new ServicePort(address) { Service = service, Encryption = httpEncryption };
+        var port = new ServicePort(address) { Service = service, Setting = setting, Encryption = httpEncryption };
         WarnAboutExposure(port, address, isRestricted: address != configured);
         return port;
     }

@@ -21,7 +21,19 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
 
     public BrokerOptions Options => options;
 
-    public ListenerOptions ClientListener { get; } = ConsoleListener.Choose(options);
+    public ListenerOptions ClientListener
+    {
+        get
+        {
+            if (field.Tls is not null && find()?.CurrentOptions is { } live)
+            {
+                var name = field.Name;
+                field = live.Listeners.First(listener => listener.Name == name);
+            }
+
+            return field;
+        }
+    } = ConsoleListener.Choose(options);
 
     public string ClusterId => find()?.ClusterId ?? "";
 

@@ -27,7 +27,7 @@ internal sealed class ServicePort : IDisposable
     /// <summary>Gets the service's own protocol; null for HTTP.</summary>
     public ServiceProtocol? Protocol { get; init; }
 
-    /// <summary>Gets the setting that configures the port of a <see cref="Protocol"/>.</summary>
+    /// <summary>Gets the setting that configures the port.</summary>
     public string? Setting { get; init; }
 
     public PortEncryption? Encryption { get; init; }

@@ -1,6 +1,7 @@
 using System.Xml.Linq;
 using ActorBroker.Azure.Administration.Atom;
 using ActorBroker.Azure.Security;
+using ActorBroker.Client;
 using ActorBroker.Http;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
@@ -112,10 +113,17 @@ internal sealed class AdministrationCall
         BusEntity Read(BusEntity? current)
         {
             var wanted = entities.Read(description, resource, current, service.Shared.NowMs);
-            return forwarding is not null && wanted.ForwardTo != current?.ForwardTo ? throw forwarding
-                : deadLettering is not null && wanted.ForwardDeadLettersTo != current?.ForwardDeadLettersTo ? throw deadLettering
+            return forwarding is not null && wanted.ForwardTo != current?.ForwardTo ? throw Deny(wanted.ForwardTo!, forwarding)
+                : deadLettering is not null && wanted.ForwardDeadLettersTo != current?.ForwardDeadLettersTo
+                    ? throw Deny(wanted.ForwardDeadLettersTo!, deadLettering)
                 : wanted;
         }
+    }
+
+    private ServiceException Deny(string target, ServiceException error)
+    {
+        request.Caller.AuditDenial(AclOperation.Write, ResourceNames.OfQueue(BusEntity.NameOf(target)), "no token allows forwarding to it");
+        return error;
     }
 
     /// <summary>Keeps a token for one entity from being used to write to another.</summary>

@@ -3,6 +3,7 @@ using System.Net;
 using System.Xml.Linq;
 using ActorBroker.Azure.Administration.Atom;
 using ActorBroker.Azure.Security;
+using ActorBroker.Client;
 using ActorBroker.Http;
 using ActorBroker.Model.Security;
 using ActorBroker.Queues;
@@ -50,8 +51,14 @@ internal sealed class AdministrationService : IHttpService
         var (keys, path) = (new SharedAccessKeys(context), Uri.UnescapeDataString(request.Http.Request.Path.Value ?? "").Trim('/'));
         var from = request.Http.Connection.RemoteIpAddress ?? IPAddress.None;
         var user = (await keys.VerifyAsync(request.Http.Request.Headers.Authorization, path, from)).User;
-        user.Demand(KeyRights.Manage);
         request.ActAs(ServiceAuthenticator.Permanent(user.Principal) with { Groups = user.Groups });
+        var operation = request.Http.Request.Method switch
+        {
+            "GET" => AclOperation.Describe,
+            "DELETE" => AclOperation.Delete,
+            _ => AclOperation.Alter,
+        };
+        request.Caller.DemandRight(user, KeyRights.Manage, operation, ResourceNames.OfQueue(BusEntity.NameOf(path)));
         var queues = (await context.Services.GetAsync<QueueService>(QueueService.Name, request.Cancellation))!;
         await new AdministrationCall(request, queues, keys, path) { User = user }.RunAsync();
     }

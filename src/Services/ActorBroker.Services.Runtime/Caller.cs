@@ -91,7 +91,11 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     /// <exception cref="ServiceException">The permission is denied (403).</exception>
     public void Demand(AclOperation operation, AclResourceType type, string name = "")
     {
-        Admission?.Demand(RightFor(operation, name));
+        if (Admission is { } key)
+        {
+            DemandRight(key, RightFor(operation, name), operation, name);
+        }
+
         if (!Authorize(operation, type, name, audit: true))
         {
             var kind = JsonNamingPolicy.SnakeCaseUpper.ConvertName(type.ToString());
@@ -101,6 +105,28 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
                 $"{Principal} is not authorized to {operation.ToString().ToLowerInvariant()} {resource}.");
         }
     }
+
+    /// <summary>Checks a right of a key that the caller has presented, and writes a denial to the audit log.</summary>
+    /// <inheritdoc cref="AdmittedUser.Demand" path="/exception"/>
+    public void DemandRight(AdmittedUser? key, KeyRights right, AclOperation operation, string topic)
+    {
+        if (key?.Rights.HasFlag(right) == false)
+        {
+            AuditDenial(operation, topic, $"the shared access key has only the rights {key.Rights}");
+            key.Demand(right);
+        }
+    }
+
+    /// <inheritdoc cref="INodeGateway.HasGrant"/>
+    public bool HasGrant(AclOperation operation, string prefix, string? name) => gateway.HasGrant(identity, (sbyte)operation, prefix, name);
+
+    /// <summary>Names a client that has told its id only after its login.</summary>
+    public void Identify(string? clientId) =>
+        identity = identity with { Origin = identity.Origin is { } origin ? origin with { ClientId = clientId } : null };
+
+    /// <inheritdoc cref="INodeGateway.AuditDenial"/>
+    public void AuditDenial(AclOperation operation, string topic, string reason) =>
+        gateway.AuditDenial(identity, (sbyte)operation, topic, reason);
 
     /// <inheritdoc cref="INodeGateway.AuditChange"/>
     public void AuditChange(string resource, string details) => gateway.AuditChange(identity, resource, details);

@@ -33,7 +33,7 @@ internal static class AuditLine
         line.Json.WriteString("operation"u8, refusal.Operation.ToString());
         line.Json.WriteString("resourceType"u8, refusal.Resource.Type.ToString());
         line.Json.WriteString("resource"u8, refusal.Resource.Name);
-        line.Json.WriteString("reason"u8, explanation.Text);
+        line.Json.WriteString("reason"u8, refusal.Reason ?? explanation.Text);
         line.Json.WriteNumber("count"u8, count);
         return line.ToArray();
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using ActorBroker.Server.Access;
 using Microsoft.Extensions.Logging;
 
@@ -25,4 +26,8 @@ internal static partial class AuditTrace
     [LoggerMessage(1604, LogLevel.Warning,
         "the audit log in {Target} is missing {Count} lines, which were dropped while it was not accepting writes")]
     public static partial void Dropped(ILogger logger, string target, long count);
+
+    [LoggerMessage(1605, LogLevel.Information, "{Principal} at {Host} was denied {Operation} on {Resource} ({Api}): {Reason}")]
+    public static partial void DeniedByRule(
+        ILogger logger, string principal, IPAddress host, AclOperation operation, string resource, string api, string reason);
 }

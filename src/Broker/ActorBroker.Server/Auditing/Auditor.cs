@@ -17,19 +17,24 @@ internal sealed class Auditor(ILogger logger, IAuthorizer? authorizer, AuditTrai
     public bool Follows(ApiKey api) => trail is not null && AuditedChanges.AreMadeBy(api);
 
     /// <summary>A client asked for what it may not do.</summary>
-    public void Refused(in AuditedClient asking, AclOperation operation, Resource asked)
+    public void Refused(in AuditedClient asking, AclOperation operation, Resource asked, string? reason = null)
     {
         // A name may be as long as a request, and is remembered for a while.
         var resource = asked with { Name = AclText.Short(asked.Name) };
         var client = asking with { ClientId = asking.ClientId is { } clientId ? AclText.Short(clientId) : null };
-        var refusal = new RefusedRight(client.Principal, client.Host, operation, resource);
+        var refusal = new RefusedRight(client.Principal, client.Host, operation, resource) { Listener = client.Listener, Reason = reason };
         if (!refusals.IsFirst(client, refusal))
         {
             return;
         }
 
         var explanation = Explain(refusal);
-        if (logger.IsEnabled(LogLevel.Information))
+        if (reason is not null && logger.IsEnabled(LogLevel.Information))
+        {
+            var (principal, name) = (AclText.Visible(client.Principal.ToString()), AclText.Of(resource));
+            AuditTrace.DeniedByRule(logger, principal, client.Host, operation, name, client.ApiName, reason);
+        }
+        else if (logger.IsEnabled(LogLevel.Information))
         {
             AuditTrace.Refused(
                 logger, AclText.Visible(client.Principal.ToString()), client.Host.ToString(), client.ClientId is { } id ? AclText.Visible(id) : null, operation, AclText.Of(resource), client.ApiName, explanation.Text,

@@ -5,7 +5,14 @@ using ActorBroker.Server.Access;
 namespace ActorBroker.Server.Auditing;
 
 /// <summary>Something that somebody may not do.</summary>
-internal readonly record struct RefusedRight(Principal Principal, IPAddress Host, AclOperation Operation, Resource Resource);
+internal readonly record struct RefusedRight(Principal Principal, IPAddress Host, AclOperation Operation, Resource Resource)
+{
+    /// <summary>Gets the port, so that a denial on one does not hide the same denial on another.</summary>
+    public string? Listener { get; init; }
+
+    /// <summary>Gets the reason if it is not the authorizer's.</summary>
+    public string? Reason { get; init; }
+}
 
 /// <summary>
 /// Tells the first refusal of a kind from those that follow, which are counted for a minute: a client that is refused asks again and again. Bounded: while more kinds come than are remembered, the new ones

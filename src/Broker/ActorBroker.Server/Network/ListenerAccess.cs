@@ -61,6 +61,9 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
     public void AuditChange(CallerIdentity caller, string resource, string details) => services.Auditor?.Changed(
         ClientOf(caller), new AuditedChange(resource, details, Protocol.ErrorCode.None));
 
+    public void AuditDenial(CallerIdentity caller, AclOperation operation, Resource resource, string reason) =>
+        services.Auditor?.Refused(ClientOf(caller), operation, resource, reason);
+
     private AuditedClient ClientOf(CallerIdentity caller) => new AuditedClient(
         Principal.Of(caller), AddressQuotas.Plain(caller.Address), listener.Name, null, AuditedClient.Http).From(caller.Origin);
 

@@ -78,7 +78,9 @@ public static class ListenerConfigs
         var listener = ListenerOf(name)!;
         return new BrokerConfigs.Dynamic(
             setting.Definition with { Name = name },
-            (options, value) => options with { Listeners = [.. options.Listeners.Select(one => Is(one, listener) && one.Tls is { } tls ? one with { Tls = setting.Apply(tls, value) } : one)] });
+            (options, value) => IsPlainClientListener(options, listener)
+                ? WithServiceTls(options, tls => tls is null ? null : setting.Apply(tls, value))
+                : options with { Listeners = [.. options.Listeners.Select(one => Is(one, listener) && one.Tls is { } tls ? one with { Tls = setting.Apply(tls, value) } : one)] });
     }
 
     /// <summary>Those of all encrypted listeners, and those that were made at run time.</summary>
@@ -90,11 +92,28 @@ public static class ListenerConfigs
         return known.Union(made.Where(static name => Match(name) is not null)).Select(ToEntry);
     }
 
+    /// <summary>Returns the settings of the HTTPS, AMQP and MQTT ports, which share one section; null if none has TLS.</summary>
+    internal static TlsOptions? ServiceTlsOf(BrokerOptions options) => options.Console.Tls ?? options.Amqp.Tls ?? options.Mqtt.Tls;
+
+    /// <summary>Returns whether a listener's TLS settings are those of the services' ports, because it has none itself.</summary>
+    internal static bool IsPlainClientListener(BrokerOptions options, string listener) =>
+        ServiceTlsOf(options) is not null && options.Listeners is not []
+        && options.Console.SelectListener(options.Listeners) is { Tls: null } selected && Is(selected, listener);
+
+    private static BrokerOptions WithServiceTls(BrokerOptions options, Func<TlsOptions?, TlsOptions?> change) => options with
+    {
+        Console = options.Console with { Tls = change(options.Console.Tls) },
+        Amqp = options.Amqp with { Tls = change(options.Amqp.Tls) },
+        Mqtt = options.Mqtt with { Tls = change(options.Mqtt.Tls) },
+    };
+
     private static BrokerConfigs.Entry ToEntry(string name)
     {
         var (setting, listener) = (Match(name)!, ListenerOf(name)!);
         return new BrokerConfigs.Entry(
-            name, setting.Definition.Type, setting.Definition.Documentation, options => options.Listeners.FirstOrDefault(one => Is(one, listener))?.Tls is { } tls ? setting.Read(tls) : null)
+            name, setting.Definition.Type, setting.Definition.Documentation, options => options.Listeners.FirstOrDefault(one => Is(one, listener))?.Tls is { } tls ? setting.Read(tls)
+                : IsPlainClientListener(options, listener) && ServiceTlsOf(options) is { } ofServices ? setting.Read(ofServices)
+                : null)
         {
             DefaultSynonym = setting.Read(Defaults) is { } standard ? (setting.Definition.Name, standard) : null,
             HasDefault = false,

@@ -34,6 +34,15 @@ internal interface INodeGateway
     /// <summary>Returns whether the ACL that decides a permission allows it; null if no ACL decides it.</summary>
     bool? FindAcl(CallerIdentity caller, sbyte operation, sbyte resourceType, string name) => null;
 
+    /// <summary>Checks a permission by only the topic ACLs whose names start with a prefix, so that no wildcard grants it.</summary>
+    /// <param name="name">The rest of the name; null for any.</param>
+    bool HasGrant(CallerIdentity caller, sbyte operation, string prefix, string? name) => false;
+
+    /// <summary>Writes a denial on a topic to the logs, which another rule than an ACL has caused.</summary>
+    void AuditDenial(CallerIdentity caller, sbyte operation, string topic, string reason)
+    {
+    }
+
     /// <summary>Writes a successful change to the audit log, if the node has one.</summary>
     void AuditChange(CallerIdentity caller, string resource, string details);
 

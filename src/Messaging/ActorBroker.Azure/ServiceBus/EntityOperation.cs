@@ -1,6 +1,7 @@
 using ActorBroker.Azure.Messages;
 using ActorBroker.Azure.Nodes;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Client;
 using ActorBroker.Model.Security;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Core;
@@ -68,7 +69,8 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
 
     private NodeResponse ListRules(BusEntity subscription)
     {
-        user.Caller.Admission?.Demand(KeyRights.Listen);
+        user.Caller.DemandRight(
+            user.Caller.Admission, KeyRights.Listen, AclOperation.Describe, ResourceNames.OfQueue(BusEntity.NameOf(subscription.Path)));
         return new RuleOperations(user, subscription).List(fields);
     }
 

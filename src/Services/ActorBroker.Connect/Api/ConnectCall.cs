@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using ActorBroker.Connect.Herding;
+using ActorBroker.Connect.Security;
 using ActorBroker.Connect.State;
 using ActorBroker.Http;
 using ActorBroker.Model.Text;
@@ -13,6 +14,8 @@ namespace ActorBroker.Connect.Api;
 internal sealed record ConnectCall(ServiceRequest Request, ConnectWorker Worker, CancellationToken Cancellation)
 {
     public string Name => Request.Route("connector");
+
+    public ConnectorAccess Access { get; } = new(Worker.Host.IsStandalone ? null : Request.Caller);
 
     public ConnectorEditor Editor =>
         new(Worker, new(Request.Caller.Principal, Request.Caller.Address.ToString()) { Groups = Request.Caller.Groups }, Cancellation);

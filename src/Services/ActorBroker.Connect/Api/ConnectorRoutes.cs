@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Client;
 using ActorBroker.Connect.Herding;
 using ActorBroker.Connect.Security;
 using ActorBroker.Connect.State;
@@ -33,7 +34,8 @@ internal static class ConnectorRoutes
 
     private static async Task<JsonNode?> ListAsync(ConnectCall call)
     {
-        var connectors = (await call.ReadAsync().ConfigureAwait(false)).Connectors.ToList();
+        var connectors = (await call.ReadAsync().ConfigureAwait(false)).Connectors
+            .Where(connector => call.Access.Allows(AclOperation.DescribeConfigs, connector.Name)).ToList();
         var expand = call.Request.Http.Request.Query["expand"];
         if (expand.Count == 0)
         {
@@ -52,6 +54,7 @@ internal static class ConnectorRoutes
     private static async Task<JsonNode?> CreateAsync(ConnectCall call)
     {
         var (name, settings, target) = ConnectorInput.Parse(await call.ReadJsonAsync().ConfigureAwait(false));
+        call.Access.Demand(AclOperation.AlterConfigs, name);
         return Saved(call, await call.Editor.CreateAsync(name, settings, target).ConfigureAwait(false));
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorBroker.Client;
 using ActorBroker.Connect.Herding;
 using ActorBroker.Connect.Plugins;
 using ActorBroker.Connect.Runtime;
@@ -86,6 +87,7 @@ internal static class PluginRoutes
         }
 
         var existing = (await call.ReadAsync().ConfigureAwait(false)).Find(settings.GetValueOrDefault("name", ""));
+        call.Access.Demand(AclOperation.AlterConfigs, existing?.Name);
         var report = await call.Editor.ValidateAsync(new(settings), existing).ConfigureAwait(false);
         var errors = report.Errors.ToLookup(static error => error.Setting, static error => error.Message);
         var warnings = report.Warnings.ToLookup(static warning => warning.Setting, static warning => warning.Message);

@@ -69,6 +69,20 @@ internal abstract class ConnectApiService : IHttpService
         _ => "Connect worker",
     };
 
+    /// <summary>A route that takes a connector's name from its body, or lists connectors, checks those names itself.</summary>
+    private static void Authorize(ConnectRoute route, ConnectCall call, AclOperation operation)
+    {
+        call.Access.Demand(operation, null);
+        if (route.Pattern.StartsWith(ConnectorRoutes.Connector, StringComparison.Ordinal))
+        {
+            call.Access.Demand(operation, call.Name);
+        }
+        else if (route.Pattern.Split('/') is not ([""] or [_, "connectors" or "health" or "workers"] or [_, "connector-plugins", ..]))
+        {
+            call.Access.DemandWorker(operation);
+        }
+    }
+
     private JsonObject DescribeServer()
     {
         var version = typeof(ConnectApiService).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>();
@@ -80,18 +94,15 @@ internal abstract class ConnectApiService : IHttpService
     private async Task HandleAsync(ConnectRoute route, ServiceRequest request)
     {
         var isRead = route.Method == "GET";
-        if (!Worker.Host.IsStandalone)
-        {
-            request.Caller.Demand(isRead ? AclOperation.DescribeConfigs : AclOperation.AlterConfigs, AclResourceType.Cluster);
-        }
-
         var timeoutMs = Worker.Host.Options.RequestTimeoutMs;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation, lifetime);
         using var deadline = Context.Time.Timeout(timeoutMs, ended.Token);
+        var call = new ConnectCall(request, Worker, deadline.Token);
+        Authorize(route, call, isRead ? AclOperation.DescribeConfigs : AclOperation.AlterConfigs);
         JsonNode? body;
         try
         {
-            body = await route.Handle(new(request, Worker, deadline.Token)).ConfigureAwait(false);
+            body = await route.Handle(call).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!lifetime.IsCancellationRequested)
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using ActorBroker.Model;
 using ActorBroker.Model.Access;
+using ActorBroker.Model.Services;
 
 namespace ActorBroker.Http.Hosting;
 
@@ -8,18 +9,27 @@ namespace ActorBroker.Http.Hosting;
 /// <param name="close">Disposes a caller without throwing.</param>
 internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, Task> close) : IAsyncDisposable
 {
+    /// <summary>Further clients of a user at an address share a caller without a name, so that they cannot fill the pool.</summary>
+    private const int MaxNamedClients = 4;
+
     private readonly Lock gate = new();
-    private readonly Dictionary<(string Principal, PrincipalGroups Groups, IPAddress Address), PooledCaller> callers = [];
+    private readonly Dictionary<CallerIdentity, PooledCaller> callers = [];
     private ITimer? sweep;
     private bool isDisposed;
 
     /// <exception cref="ServiceException">The pool is full, and every caller has a request in progress (429).</exception>
-    public PooledCaller Rent(string principal, PrincipalGroups groups, IPAddress address)
+    public PooledCaller Rent(string principal, PrincipalGroups groups, IPAddress address, CallerOrigin? origin = null)
     {
+        var key = new CallerIdentity(principal, address) { Groups = groups, Origin = origin };
         lock (gate)
         {
             ObjectDisposedException.ThrowIf(isDisposed, this);
-            if (!callers.TryGetValue((principal, groups, address), out var entry))
+            if (origin is not null && !callers.ContainsKey(key) && CountCallers(principal, address) >= MaxNamedClients)
+            {
+                key = key with { Origin = origin with { ClientId = null } };
+            }
+
+            if (!callers.TryGetValue(key, out var entry))
             {
                 if (callers.Count >= context.Options.Http.MaxCallers)
                 {
@@ -29,7 +39,7 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
 
                 var interval = TimeSpan.FromMilliseconds(context.Options.Http.IdleTimeoutMs / 2);
                 sweep ??= context.Time.CreateTimer(_ => EvictIdle(), null, interval, interval);
-                callers[(principal, groups, address)] = entry = new PooledCaller(context.CreateCaller(principal, groups, address));
+                callers[key] = entry = new PooledCaller(context.CreateCaller(key, null));
             }
 
             entry.Requests++;
@@ -60,6 +70,9 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
         return new(Task.WhenAll(remaining.Select(close)));
     }
 
+    private int CountCallers(string principal, IPAddress address) =>
+        callers.Keys.Count(key => key.Principal == principal && key.Address.Equals(address));
+
     private void EvictIdle()
     {
         lock (gate)
@@ -72,7 +85,7 @@ internal sealed class CallerPool(ServiceContext context, Func<IAsyncDisposable, 
 
     private void Evict(PooledCaller entry)
     {
-        callers.Remove((entry.Caller.Principal, entry.Caller.Groups, entry.Caller.Address));
+        callers.Remove(entry.Caller.Identity with { Listener = null });
         _ = Task.Run(() => close(entry.Caller));
     }
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using ActorBroker.Model.Access;
+using ActorBroker.Model.Services;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Http.Hosting;
@@ -14,10 +15,13 @@ internal sealed class RequestForwarder(IServiceNode node) : IDisposable
     private const string GroupsHeader = "ActorBroker-Forwarded-Groups";
     private const string AddressHeader = "ActorBroker-Forwarded-Address";
     private const string BaseUrlHeader = "ActorBroker-Forwarded-Base";
+    private const string ListenerHeader = "ActorBroker-Forwarded-Listener";
+    private const string ClientHeader = "ActorBroker-Forwarded-Client";
     private const string HostPrefix = "node-";
 
     private static readonly FrozenSet<string> NotRelayed = FrozenSet.Create(
-        StringComparer.OrdinalIgnoreCase, PrincipalHeader, GroupsHeader, AddressHeader, BaseUrlHeader, "Authorization", "Connection",
+        StringComparer.OrdinalIgnoreCase, PrincipalHeader, GroupsHeader, AddressHeader, BaseUrlHeader, ListenerHeader, ClientHeader,
+        "Authorization", "Connection",
         "Content-Length", "Cookie", "Expect", "Host", "Keep-Alive", "TE", "Trailer", "Transfer-Encoding", "Upgrade");
 
     private readonly HttpMessageInvoker client = new(new SocketsHttpHandler
@@ -37,6 +41,11 @@ internal sealed class RequestForwarder(IServiceNode node) : IDisposable
         (Uri.UnescapeDataString(forwarded.Headers[PrincipalHeader].ToString()),
             PrincipalGroups.Parse(Encoding.UTF8.GetString(Convert.FromBase64String(forwarded.Headers[GroupsHeader].ToString()))),
             IPAddress.Parse(forwarded.Headers[AddressHeader].ToString()));
+
+    /// <summary>Returns null for a node's own call, and for a request that an earlier release has forwarded.</summary>
+    public static CallerOrigin? OriginOf(HttpRequest forwarded) => (string?)forwarded.Headers[ListenerHeader] is { } listener
+        ? new("HTTP", listener, (string?)forwarded.Headers[ClientHeader] is { Length: > 0 } id ? Uri.UnescapeDataString(id) : null)
+        : null;
 
     public static string BaseUrlOf(HttpRequest forwarded) => forwarded.Headers[BaseUrlHeader].ToString();
 
@@ -104,6 +113,12 @@ internal sealed class RequestForwarder(IServiceNode node) : IDisposable
         var message = new HttpRequestMessage(HttpMethod.Parse(call.Method), url) { Content = new ByteArrayContent(call.Body) };
         message.Headers.Add(PrincipalHeader, Uri.EscapeDataString(call.Caller.Principal));
         message.Headers.Add(AddressHeader, call.Caller.Address.ToString());
+        if (call.Caller.Identity.Origin is { } origin)
+        {
+            message.Headers.Add(ListenerHeader, origin.Listener);
+            message.Headers.Add(ClientHeader, Uri.EscapeDataString(origin.ClientId ?? ""));
+        }
+
         if (call.Caller.Groups is { IsEmpty: false } groups)
         {
             message.Headers.Add(GroupsHeader, Convert.ToBase64String(Encoding.UTF8.GetBytes(groups.Text)));

@@ -11,7 +11,7 @@ internal sealed class ServiceAuthenticator(IServiceNode node)
 
     private readonly CredentialCache cache = new(node);
 
-    public ListenerOptions Listener { get; } = node.ClientListener;
+    public ListenerOptions Listener => node.ClientListener;
 
     /// <summary>Gets whether passwords and tokens are verified. Otherwise they are ignored.</summary>
     public bool UsesSasl => Listener.Sasl is not null;

@@ -9,7 +9,7 @@ namespace ActorBroker.Services.Runtime.Listeners;
 internal sealed record ServiceEndpoint(
     IPEndPoint Address, string? Service, Func<Stream, Task<(Stream Stream, string? Principal)>>? Handshake)
 {
-    /// <summary>Gets the setting that configures the port of an <see cref="IConnectionService"/>.</summary>
+    /// <summary>Gets the setting that configures the port.</summary>
     public string? Setting { get; init; }
 
     /// <summary>Gets the function that finds a client's address and applies its limits. It returns null to close the connection.</summary>
