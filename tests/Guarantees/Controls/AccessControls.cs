@@ -117,6 +117,17 @@ internal static class AccessControls
         await FindEntryAsync(tenant, client, "refusal");
     }
 
+    public static async Task NarrowKeyAsync(Tenant tenant)
+    {
+        var login = new Login(tenant.Name, Tenant.Key, IsKey: true);
+        var client = await tenant.EnterAsync(login);
+        tenant.Node.SetKey(tenant.Name, Tenant.Key, "Listen");
+        await UntilFailsAsync(() => client.UseAsync());
+        await FailsAsync(tenant.EnterAsync(login));
+        await UntilWorksAsync(() => Task.Run(() => tenant.Node.AuditEntries.First(
+            one => $"{one["principal"]}: {one["reason"]}" == $"User:{tenant.Name}: the shared access key has only the rights Listen")));
+    }
+
     public static async Task AuditChangeAsync(Tenant tenant)
     {
         var client = await tenant.OpenAsync();

@@ -21,7 +21,8 @@ internal sealed record Control(string Name, string Outcome, Func<SecuredNode, Ta
         {
             Settings = [("connections.max.reauth.ms", "2000")],
         },
-        new("rotated key", Ends, Each(RotateKeyAsync), port => Unless(port, Abilities.Keys, "It accepts no shared access keys.")),
+        new("rotated key", Ends, Each(RotateKeyAsync), IfKeys),
+        new("narrowed key", "Open and new connections lose the right, and denials are audited.", Each(NarrowKeyAsync), IfKeys),
         new("rotated CA", "New connections need the new CA.", RotateAuthorityAsync, port => port.IsTls ? null : "It has no certificates."),
         new("expired token", Ends, Each(ExpireTokenAsync), Always),
         new("failed logins", "Another user at the same address is not locked out.", Each(FailLoginsAsync), Always)
@@ -45,6 +46,7 @@ internal sealed record Control(string Name, string Outcome, Func<SecuredNode, Ta
         new("max_queues", "The error names the limit.", Each(tenant => LimitCreationsAsync(tenant, "max_queues")), port =>
             Unless(port, Abilities.CreatesQueues, "It creates no queues.")),
         new("max_partitions", "The error names the limit.", Each(tenant => LimitCreationsAsync(tenant, "max_partitions")), IfCreates),
+        new("max_memory_bytes", "Logins or writes wait or fail.", Each(LimitMemoryAsync), IfMessages),
         new("max_stored_bytes", "Writes wait or fail.", Each(LimitStoredBytesAsync), IfMessages),
     ];
 
@@ -73,6 +75,8 @@ internal sealed record Control(string Name, string Outcome, Func<SecuredNode, Ta
     private static string? Always(Port port) => null;
 
     private static string? IfMessages(Port port) => Unless(port, Abilities.Messages, "It carries no messages.");
+
+    private static string? IfKeys(Port port) => Unless(port, Abilities.Keys, "It accepts no shared access keys.");
 
     private static string? IfPasswords(Port port) => Unless(port, Abilities.Passwords, "It uses keys and tokens instead of passwords.");
 

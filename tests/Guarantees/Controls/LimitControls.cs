@@ -79,6 +79,16 @@ internal static class LimitControls
         await (await tenant.OpenAsync(tenant.Neighbor)).CreateAsync();
     }
 
+    public static async Task LimitMemoryAsync(Tenant tenant)
+    {
+        await WriteAsync(tenant.Login);
+        await tenant.SetQuotaAsync("max_memory_bytes", 1000);
+        await UntilHeldBackAsync(() => WriteAsync(tenant.Login));
+        await WriteAsync(tenant.Neighbor);
+
+        async Task WriteAsync(Login login) => await (await tenant.OpenAsync(login)).UseAsync(MessageBytes);
+    }
+
     public static async Task LimitStoredBytesAsync(Tenant tenant)
     {
         var topic = tenant.Port.Kind.Has(Abilities.UsesQueue) ? $"queue.{tenant.Name}" : tenant.Name;

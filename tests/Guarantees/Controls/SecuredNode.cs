@@ -22,6 +22,10 @@ internal sealed class SecuredNode : IAsyncDisposable
 
     public List<Tenant> Tenants { get; } = [];
 
+    public TestKafka Kafka => kafka!;
+
+    public string KeyStore => field ??= files.WriteKeyStore("node.pem", files.Issue("CN=node"));
+
     public NodeLog Log { get; } = new();
 
     public IEnumerable<JsonNode> AuditEntries => File.ReadAllText(auditFile).Split('\n')[..^1].Select(line => JsonNode.Parse(line)!);
@@ -43,7 +47,7 @@ internal sealed class SecuredNode : IAsyncDisposable
                 .Config("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-512,OAUTHBEARER")
                 .Config("actorbroker.sasl.oauthbearer.allow-unsecured-tokens", "true")
                 .Config("actorbroker.sasl.oauthbearer.clock-skew", "0s")
-                .Config("tls.keystore.location", files.WriteKeyStore("node.pem", files.Issue("CN=node")))
+                .Config("tls.keystore.location", KeyStore)
                 .Config("azure.keys-file", SetKey("unused", Tenant.Key)).Config("azure.keys.admin", Tenant.Key)
                 .Config("audit.file", auditFile)
                 .Config("network.proxy-protocol-sources", $"{Balancer}/32")
@@ -56,10 +60,16 @@ internal sealed class SecuredNode : IAsyncDisposable
 
             Array.ForEach(settings, setting => options.Config(setting.Name, setting.Value));
         });
-        var gateway = kafka.Nodes[0].Gateway;
+        ConnectAdmin();
+        await EachAsync(tenant => tenant.CreateAsync());
+    }
+
+    public void ConnectAdmin()
+    {
+        Admin?.Dispose();
+        var gateway = Kafka.Nodes[0].Gateway;
         var connector = new GatewayConnector(gateway, new("User:admin", IPAddress.Loopback));
         Admin = new(new() { BootstrapServers = gateway.BootstrapServers, Connect = connector.ConnectAsync });
-        await EachAsync(tenant => tenant.CreateAsync());
     }
 
     /// <summary>Runs a step concurrently for the tenants that have not failed.</summary>
@@ -76,12 +86,12 @@ internal sealed class SecuredNode : IAsyncDisposable
     }));
 
     /// <summary>Replaces a shared access key, and returns the path of the keys file.</summary>
-    public string SetKey(string name, string value)
+    public string SetKey(string name, string value, string rights = "Manage")
     {
         lock (keys)
         {
-            keys[name] = value;
-            var written = files.Write("keys.new", string.Join('\n', keys.Select(key => $"{key.Key} = \"{key.Value}\"")));
+            keys[name] = $"{{ primary = {value}, rights = [{rights}] }}";
+            var written = files.Write("keys.new", string.Join('\n', keys.Select(key => $"{key.Key} {key.Value}")));
             var path = Path.ChangeExtension(written, "conf");
             File.Move(written, path, overwrite: true);
             return path;
@@ -99,16 +109,16 @@ internal sealed class SecuredNode : IAsyncDisposable
     {
         var number = port.Setting switch
         {
-            "listeners" => kafka!.Nodes[0].Port,
-            "console.listener" => kafka!.Nodes[0].HttpAddress.Port,
-            "amqp.listener" or "amqp.tls-listener" => kafka!.AmqpAddress.Port,
-            "amqp.management-listener" => kafka!.AmqpManagementAddress.Port,
-            "mqtt.listener" or "mqtt.tls-listener" => kafka!.MqttAddress.Port,
-            "mqtt.websocket-listener" or "mqtt.websocket-tls-listener" => kafka!.MqttWebSocketAddress.Port,
+            "listeners" => Kafka.Nodes[0].Port,
+            "console.listener" => Kafka.Nodes[0].HttpAddress.Port,
+            "amqp.listener" or "amqp.tls-listener" => Kafka.AmqpAddress.Port,
+            "amqp.management-listener" => Kafka.AmqpManagementAddress.Port,
+            "mqtt.listener" or "mqtt.tls-listener" => Kafka.MqttAddress.Port,
+            "mqtt.websocket-listener" or "mqtt.websocket-tls-listener" => Kafka.MqttWebSocketAddress.Port,
             var other => ports[other],
         };
         var tls = port.IsTls ? files.ClientOptions() : null;
-        tls?.CertificateChainPolicy!.CustomTrustStore.ImportFromPem(kafka!.CertificatePem);
+        tls?.CertificateChainPolicy!.CustomTrustStore.ImportFromPem(Kafka.CertificatePem);
         tls?.ClientCertificateContext = certificate;
         return new(number, from, "", tls, port.Transport.HasFlag(Transport.WebSocket) ? port.Kind.SubProtocol : null);
     }
