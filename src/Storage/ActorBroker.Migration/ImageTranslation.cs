@@ -3,6 +3,7 @@ using System.Net;
 using ActorBroker.Metadata;
 using ActorBroker.Metadata.Decisions;
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Security;
 
 namespace ActorBroker.Migration;
 
@@ -56,6 +57,7 @@ internal static class ImageTranslation
             }
         }
 
+        image = WithoutEncryptedSettings(image, notes);
         var configs = image.Configs.Remove(BalancingLedger.Resource);
         foreach (var (resource, settings) in image.Configs.Where(resource => resource.Value.Keys.Any(target.UnknownSettings.Contains)))
         {
@@ -146,4 +148,23 @@ internal static class ImageTranslation
 
     /// <summary>Whether there is more than one level to be at.</summary>
     private static bool IsChosen(string name) => Feature.All.Any(feature => feature.Name == name && feature.MinLevel < feature.MaxLevel);
+
+    private static ClusterImage WithoutEncryptedSettings(ClusterImage image, List<string> notes)
+    {
+        if (EncryptionLedger.ActiveKeyOf(image) is not null)
+        {
+            notes.Add("Kafka and its Connect workers cannot read encrypted secrets: first run with the entry none in encryption.keys");
+        }
+
+        foreach (var (resource, settings) in image.Configs.Where(static one => one.Key.Type == ConfigResourceType.Broker))
+        {
+            foreach (var (name, _) in settings.Where(static setting => KeyRing.KeyIdOf(setting.Value) is not null))
+            {
+                notes.Add($"broker {resource.Name}: the encrypted setting {name} is not migrated");
+                image = image with { Configs = image.Apply(new ConfigChanged(resource, name, null)).Configs };
+            }
+        }
+
+        return image;
+    }
 }

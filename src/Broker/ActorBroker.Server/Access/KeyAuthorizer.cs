@@ -11,8 +11,13 @@ namespace ActorBroker.Server.Access;
 internal sealed class KeyAuthorizer(KeyRights rights, Inventory services, IAuthorizer? acls) : IAuthorizer
 {
     public bool Allows(Principal principal, IPAddress host, AclOperation operation, Resource resource) =>
+        FindDenial(operation, resource) is null && acls?.Allows(principal, host, operation, resource) != false;
+
+    /// <summary>Returns why the key's rights do not cover an operation; null if they do.</summary>
+    public string? FindDenial(AclOperation operation, Resource resource) =>
         Permits(operation, resource.Type) && !(resource.Type == ResourceType.Topic && services.IsInternal(resource.Name))
-        && acls?.Allows(principal, host, operation, resource) != false;
+            ? null
+            : $"the shared access key has only the rights {rights}";
 
     public bool AllowsOnAny(Principal principal, IPAddress host, AclOperation operation, ResourceType type) =>
         Permits(operation, type) && acls?.AllowsOnAny(principal, host, operation, type) != false;

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using ActorBroker.Model.Access;
 using ActorBroker.Model.Options;
 using ActorBroker.Network;
@@ -45,13 +46,34 @@ internal sealed class ListenerTls : IDisposable
     }
 
     /// <summary>Why the listener cannot go on with other settings; null when it can.</summary>
-    public string? ProblemOf(TlsOptions next) => next switch
+    public string? ProblemOf(TlsOptions next) => FindOmission(next) ?? credentials.ProblemOf(next);
+
+    /// <summary>Returns why the services' ports cannot use other settings; null if they can.</summary>
+    public static string? ProblemOfServices(TlsOptions next)
+    {
+        if (FindOmission(next) is { } omission)
+        {
+            return omission;
+        }
+
+        try
+        {
+            _ = ServerCredentials.Load(next);
+            return null;
+        }
+        catch (Exception error) when (error is TlsSettingsException or CryptographicException or IOException or ArgumentException)
+        {
+            return error.Message;
+        }
+    }
+
+    private static string? FindOmission(TlsOptions next) => next switch
     {
         { KeyStore: { Location: null, Key: null } or { Location: null, Certificates: null } } =>
             "ssl.keystore.key and ssl.keystore.certificate.chain must be set together",
         { ClientAuthentication: not ClientAuthentication.None, TrustStore.IsGiven: false } =>
             "client certificates cannot be verified without ssl.truststore.location",
-        _ => credentials.ProblemOf(next),
+        _ => null,
     };
 
     /// <inheritdoc cref="ReloadingCredentials.Use"/>

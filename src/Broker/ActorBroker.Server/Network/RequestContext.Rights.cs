@@ -42,7 +42,7 @@ public sealed partial class RequestContext
     /// <returns>The error that it is to get.</returns>
     public ErrorCode Refuse(AclOperation operation, Resource resource)
     {
-        connection.Auditor?.Refused(Client, operation, resource);
+        connection.Auditor?.Refused(Client, operation, resource, (connection.Authorizer as KeyAuthorizer)?.FindDenial(operation, resource));
         return resource.Refusal;
     }
 

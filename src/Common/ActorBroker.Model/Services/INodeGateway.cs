@@ -74,7 +74,7 @@ internal sealed record CallerIdentity(string Principal, IPAddress Address)
     /// <summary>Gets the client listener to which the caller's connections are attributed.</summary>
     public string? Listener { get; init; }
 
-    /// <summary>Gets how the client has connected, for the audit log; null over HTTP.</summary>
+    /// <summary>Gets how the client has connected, for the audit log; null for work that a service does later.</summary>
     public CallerOrigin? Origin { get; init; }
 
     /// <summary>Gets whether ACLs and quotas are bypassed.</summary>

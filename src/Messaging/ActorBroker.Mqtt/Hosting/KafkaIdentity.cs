@@ -88,6 +88,9 @@ internal sealed class KafkaIdentity(Caller caller, IServiceNode node) : IClientI
         return false;
     }
 
+    public void AuditDenial(bool isWrite, string topic) =>
+        caller.AuditDenial(isWrite ? AclOperation.Write : AclOperation.Read, topic, "mqtt.permissions does not allow it");
+
     public int RecordQuota(string clientId, bool isProduce, long bytes) =>
         ((IQueueGateway)node.Gateway!).RecordQuota(caller.Identity, clientId, isProduce, bytes);
 

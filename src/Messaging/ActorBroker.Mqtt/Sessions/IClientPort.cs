@@ -50,4 +50,9 @@ internal interface IClientIdentity : IQuotaAccount
 
     /// <summary>Returns whether the user may write or read a Kafka topic; null if the node cannot tell at the moment.</summary>
     bool? Allows(bool isWrite, string kafkaTopic);
+
+    /// <summary>Writes to the audit log that mqtt.permissions has denied an MQTT topic or filter.</summary>
+    void AuditDenial(bool isWrite, string topic)
+    {
+    }
 }

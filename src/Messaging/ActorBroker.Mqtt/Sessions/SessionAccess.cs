@@ -40,7 +40,8 @@ internal sealed class SessionAccess(SessionShare services, IClientIdentity ident
         : TopicFilters.IsSystem(topic) && (TopicFilters.IsReserved(topic) || topic != TopicFilters.BridgeStateOf(clientId))
             ? new(ReasonCode.NotAuthorized, "only the broker publishes to $SYS")
         : permissions.IsDenied(isPublish: true, topic) || !permissions.IsAllowed(isPublish: true, topic)
-            ? new(ReasonCode.NotAuthorized, $"mqtt.permissions does not let {identity.Principal} publish to this topic")
+            ? Deny(
+                isWrite: true, topic, ReasonCode.NotAuthorized, $"mqtt.permissions does not let {identity.Principal} publish to this topic")
         : Allows(isWrite: true, kafkaTopic) ?? throw Unavailable() ? null
         : new(ReasonCode.NotAuthorized, $"{identity.Principal} needs Write on the Kafka topic {kafkaTopic}");
 
@@ -52,12 +53,14 @@ internal sealed class SessionAccess(SessionShare services, IClientIdentity ident
         var (pattern, isShared) = (TopicFilters.PatternOf(filter)!, TopicFilters.IsShared(filter));
         if (!(isShared ? permissions.IsAllowed(isPublish: false, pattern) : permissions.IsPartlyAllowed(pattern)))
         {
-            return new(ReasonCode.NotAuthorized, $"mqtt.permissions does not let {identity.Principal} subscribe to this filter");
+            return Deny(
+                isWrite: false, filter, ReasonCode.NotAuthorized,
+                $"mqtt.permissions does not let {identity.Principal} subscribe to this filter");
         }
 
         if (isShared ? permissions.IsPartlyDenied(pattern) : permissions.IsDenied(isPublish: false, pattern))
         {
-            return new(ReasonCode.UnspecifiedError, "the subscription is not accepted");
+            return Deny(isWrite: false, filter, ReasonCode.UnspecifiedError, "the subscription is not accepted");
         }
 
         var topics = services.Rules.KafkaTopicsOf(pattern).Distinct().ToList();
@@ -75,6 +78,12 @@ internal sealed class SessionAccess(SessionShare services, IClientIdentity ident
         permissions.IsDenied(isPublish: false, message.Topic) || !permissions.IsAllowed(isPublish: false, message.Topic)
             ? false
             : Allows(isWrite: false, message.KafkaTopic);
+
+    private PublishRefusal Deny(bool isWrite, string topic, ReasonCode code, string reason)
+    {
+        identity.AuditDenial(isWrite, topic);
+        return new(code, reason);
+    }
 
     private bool? Allows(bool isWrite, string topic)
     {

@@ -1,6 +1,7 @@
 using ActorBroker.Http.Connections;
 using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Services;
+using ActorBroker.Model.Text;
 using ActorBroker.Services.Runtime.Access;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -33,6 +34,9 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
 
     /// <summary>The header needs no trust: it affects only the links that are returned to its sender.</summary>
     private string Scheme => Http.Request.Headers["X-Forwarded-Proto"] == "https" ? "https" : Http.Request.Scheme;
+
+    private CallerOrigin? Origin => peer.Port is not { } port ? RequestForwarder.OriginOf(Http.Request)
+        : new("HTTP", port.Setting ?? mount.Name, Http.Request.Headers.UserAgent is [[_, ..] agent, ..] ? TextInput.Excerpt(agent) : null);
 
     private TimeProvider Time => instance.Instance.Context.Time;
 
@@ -109,6 +113,6 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
             throw;
         }
 
-        return instance.Callers.Rent(user.Principal, user.Groups, address);
+        return instance.Callers.Rent(user.Principal, user.Groups, address, Origin);
     }
 }

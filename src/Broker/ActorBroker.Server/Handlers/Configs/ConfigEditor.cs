@@ -5,6 +5,7 @@ using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Protocol;
 using ActorBroker.Server.Configs;
+using ActorBroker.Server.Network;
 
 namespace ActorBroker.Server.Handlers;
 
@@ -139,7 +140,8 @@ internal sealed class ConfigEditor(Broker broker)
             var edit = whole[i];
             if (edit.Operation != ConfigOperation.Delete && ListenerConfigs.ListenerOf(edit.Name) is { } listener)
             {
-                if (!Live.Started.Listeners.Any(one => one.Name == listener && one.Tls is not null))
+                if (!Live.Started.Listeners.Any(one => one.Name == listener && one.Tls is not null)
+                    && !ListenerConfigs.IsPlainClientListener(Live.Started, listener))
                 {
                     return $"This broker has no TLS listener named {listener}: [{edit.Name}]";
                 }
@@ -164,6 +166,12 @@ internal sealed class ConfigEditor(Broker broker)
     /// <param name="named">Listeners whose files may have changed under the same names.</param>
     private string? ProblemOf(BrokerOptions next, IReadOnlySet<string> named)
     {
+        if (named.Any(name => ListenerConfigs.IsPlainClientListener(next, name))
+            && ListenerTls.ProblemOfServices(ListenerConfigs.ServiceTlsOf(next)!) is { } ofServices)
+        {
+            return $"The HTTPS, AMQP and MQTT ports cannot use these settings: {ofServices}";
+        }
+
         var now = Live.Current.Listeners;
         foreach (var (before, after) in now.Zip(next.Listeners))
         {
