@@ -22,6 +22,7 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     private readonly Lock gate = new();
     private readonly Dictionary<Type, IAsyncDisposable> shared = [];
     private bool isDisposed;
+    private long writesResumeMs;
 
     /// <summary>Gets the principal, such as <c>User:alice</c>.</summary>
     public string Principal => identity.Principal;
@@ -43,9 +44,11 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
     /// <summary>Gets the value for <see cref="ClientOptions.Connect"/>. It stays valid after the caller is disposed.</summary>
     public Func<string, int, CancellationToken, ValueTask<Stream>> Connect =>
-        new GatewayConnector(gateway, identity) { OnBreak = Report }.ConnectAsync;
+        new GatewayConnector(gateway, identity) { OnBreak = Report, OnWriteThrottled = PauseWrites }.ConnectAsync;
 
     public ILoggerFactory Loggers { private get; init; } = NullLoggerFactory.Instance;
+
+    public TimeProvider Time { private get; init; } = TimeProvider.System;
 
     public KafkaAdmin Admin => Shared(static caller => new KafkaAdmin(caller.CreateOptions()));
 
@@ -59,6 +62,12 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
         BootstrapTimeoutMs = AdminTimeoutMs,
         RequestTimeoutMs = AdminTimeoutMs,
     };
+
+    /// <summary>Waits until the caller is within its produce quota. A broker pauses a connection, so a new producer would evade it.</summary>
+    public Task WaitForWriteQuotaAsync(CancellationToken cancellation) =>
+        Volatile.Read(ref writesResumeMs) is not 0 and var resumeMs && resumeMs - Time.NowMs() is > 0 and var waitMs
+            ? Task.Delay(TimeSpan.FromMilliseconds(waitMs), Time, cancellation)
+            : Task.CompletedTask;
 
     /// <summary>Logs that one of the caller's readers could not continue at its position.</summary>
     public void Report(LogBreak found) => ServiceTrace.ReaderMoved(Loggers.CreateLogger("ActorBroker.Services"), service, Principal, found);
@@ -153,6 +162,8 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
         AclOperation.Read or AclOperation.Alter => KeyRights.Listen,
         _ => KeyRights.Manage,
     };
+
+    private void PauseWrites(int throttleMs) => Volatile.Write(ref writesResumeMs, Time.NowMs() + throttleMs);
 
     private bool Authorize(AclOperation operation, AclResourceType type, string name, bool audit) =>
         gateway.Allows(identity, (sbyte)operation, (sbyte)type, type == AclResourceType.Cluster ? ClusterName : name, audit);

@@ -78,6 +78,7 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
         new(identity with { Listener = node.ClientListener.Name }, node.Gateway!, name)
         {
             Loggers = loggers,
+            Time = Time,
             Admission = admission,
             Services = Inventory,
         };

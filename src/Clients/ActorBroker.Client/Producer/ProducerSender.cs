@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorBroker.Model;
+using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 
@@ -420,6 +421,11 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
                 ? await connection.SendAndWaitAsync<ProduceResponse>(request, version, stopping.Token).ConfigureAwait(false)
                 : await connection.SendAsync<ProduceResponse>(request, version, stopping.Token).ConfigureAwait(false);
             figures.AddBatch(queuedMs, response.ThrottleTimeMs);
+            if (response.ThrottleTimeMs > 0)
+            {
+                (options.Connect?.Target as GatewayConnector)?.OnWriteThrottled?.Invoke(response.ThrottleTimeMs);
+            }
+
             Apply(connection.Address, batches, response);
         }
         catch (KafkaException problem)

@@ -9,6 +9,9 @@ internal sealed class GatewayConnector(INodeGateway gateway, CallerIdentity call
     /// <summary>Gets the callback through which every consumer on this transport reports a break to the node's log.</summary>
     public Action<LogBreak>? OnBreak { get; init; }
 
+    /// <summary>Gets the callback for the milliseconds for which a broker throttles a producer.</summary>
+    public Action<int>? OnWriteThrottled { get; init; }
+
     private ClusterClock? Clock => gateway.Clock;
 
     /// <summary>Returns the cluster's clock if a client with this callback runs inside a clustered node; otherwise null.</summary>

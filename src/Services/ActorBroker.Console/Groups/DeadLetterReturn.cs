@@ -37,6 +37,7 @@ internal static class DeadLetterReturn
             record = record ?? throw ProblemException.NotFound("The dead letter contains no copy of the record, and the original has been deleted.");
         }
 
+        await request.WaitForWriteQuotaAsync().ConfigureAwait(false);
         await using var producer = new KafkaProducer(request.User.Producer());
         var stored = await producer.ProduceAsync(
             new ProducerRecord(topic, record.Key, record.Value, Headers: [.. record.Headers.Where(static header => !header.Key.StartsWith(Prefix, StringComparison.Ordinal))]), request.Cancellation).ConfigureAwait(false);

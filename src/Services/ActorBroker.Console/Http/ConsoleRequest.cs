@@ -58,6 +58,9 @@ internal sealed class ConsoleRequest(ServiceRequest hosted, ConsoleServices serv
         }
     }
 
+    /// <summary>Waits until the user is within the produce quota, before a request creates its producer.</summary>
+    public Task WaitForWriteQuotaAsync() => User.Connect is null ? Task.CompletedTask : hosted.Caller.WaitForWriteQuotaAsync(Cancellation);
+
     /// <summary>Returns whether the user may describe a resource, without writing to the audit log.</summary>
     public bool MayDescribe(AclResourceType type, string name) => User.Connect is null
         ? services.Node.MayDescribe(User.Principal, type, name)

@@ -31,6 +31,7 @@ internal static class MessageWriter
         var record = new ProducerRecord(
             name, key, value, message.Partition, null,
             RecordFrame.WithoutHeaders([.. headers], message.KeySubject is not null, message.ValueSubject is not null));
+        await request.WaitForWriteQuotaAsync().ConfigureAwait(false);
         await using var producer = new KafkaProducer(request.User.Producer());
         var stored = await producer.ProduceAsync(record, request.Cancellation).ConfigureAwait(false);
         return new StoredMessage(stored.Partition.Partition, stored.Offset, stored.TimestampMs);

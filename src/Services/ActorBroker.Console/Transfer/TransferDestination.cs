@@ -40,6 +40,7 @@ internal sealed class TransferDestination(ConsoleRequest request, TopicDescripti
             Interlocked.Add(ref written, report.Error is null ? 1 : 0);
             Interlocked.CompareExchange(ref failure, report.Error, null);
         };
+        await request.WaitForWriteQuotaAsync().ConfigureAwait(false);
         await using (var producer = new KafkaProducer(request.User.Producer(isBulk: true)))
         {
             try

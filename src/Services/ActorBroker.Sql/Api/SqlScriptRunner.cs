@@ -75,6 +75,7 @@ internal sealed class SqlScriptRunner(SqlApiSession session)
 
         if (statement is InsertValuesStatement insert)
         {
+            await session.Caller.WaitForWriteQuotaAsync(session.Cancellation);
             await SqlRowInserter.InsertAsync(insert, server.ContextOf(session.Caller, session.Properties), session.Cancellation);
         }
         else if (!session.TryApply(statement))
