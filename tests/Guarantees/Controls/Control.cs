@@ -35,7 +35,7 @@ internal sealed record Control(string Name, string Outcome, Func<SecuredNode, Ta
         new("producer_byte_rate", "Writes wait or fail.", Each(LimitWritesAsync), IfMessages),
         new("consumer_byte_rate", "Deliveries wait.", Each(LimitReadsAsync), IfMessages),
         new("request_percentage", "Requests wait.", Each(LimitRequestTimeAsync), port =>
-            Unless(port, Abilities.CreatesTopics, "The quota measures Kafka's request handlers, which do not do this port's work.")),
+            port.Kind is KafkaPortClient or RestClient or SqlClient ? null : "It measures only the user's own Kafka requests."),
         new("controller_mutation_rate", "New topics and durable queues wait or fail.", Each(LimitMutationsAsync), IfCreates),
         new("connection_creation_rate", "Further connections are closed.", Each(LimitConnectionRateAsync), Always)
         {
@@ -81,5 +81,5 @@ internal sealed record Control(string Name, string Outcome, Func<SecuredNode, Ta
     private static string? IfPasswords(Port port) => Unless(port, Abilities.Passwords, "It uses keys and tokens instead of passwords.");
 
     private static string? IfCreates(Port port) =>
-        Unless(port, Abilities.CreatesTopics | Abilities.CreatesQueues, "Its requests create no topics or durable queues.");
+        Unless(port, Abilities.CreatesTopics | Abilities.CreatesQueues, "It has no request for creating a topic or a durable queue.");
 }

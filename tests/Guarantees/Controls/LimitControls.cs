@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using ActorBroker.Guarantees.Ports;
 using static ActorBroker.Guarantees.Controls.Attempt;
 
@@ -7,6 +9,9 @@ namespace ActorBroker.Guarantees.Controls;
 internal static class LimitControls
 {
     private const int MessageBytes = 20_000;
+
+    /// <summary>Leaves room for the Kafka connections that a service opens for its client, which count for its address.</summary>
+    private const int MaxConnections = 6;
 
     public static async Task LimitWritesAsync(Tenant tenant)
     {
@@ -58,15 +63,29 @@ internal static class LimitControls
 
     public static async Task LimitAddressesAsync(SecuredNode node)
     {
-        var limits = string.Join(',', node.Tenants.Select(tenant => $"{tenant.Address}:1"));
+        var limits = string.Join(',', node.Tenants.Select(tenant => $"{tenant.Address}:{MaxConnections}"));
         await node.SetAsync(ConfigResource.Broker(1), ("max.connections.per.ip.overrides", limits));
-        await node.EachAsync(AllowOneConnectionAsync);
+        await node.EachAsync(async tenant =>
+        {
+            var client = await tenant.EnterAsync();
+            for (var count = 1; count < MaxConnections; count++)
+            {
+                var idle = new TcpClient(new IPEndPoint(tenant.Address, 0));
+                client.Resources.Push(idle);
+                await idle.ConnectAsync(IPAddress.Loopback, node.RouteTo(tenant.Port, tenant.Address, null).Port);
+            }
+
+            await UntilFailsAsync(() => tenant.EnterAsync());
+            await ReleaseAsync(tenant, client);
+        });
     }
 
     public static async Task LimitConnectionsAsync(Tenant tenant)
     {
         await tenant.SetQuotaAsync("max_connections", 1);
-        await AllowOneConnectionAsync(tenant);
+        var client = await tenant.EnterAsync();
+        await FailsAsync(tenant.EnterAsync());
+        await ReleaseAsync(tenant, client);
         await tenant.EnterAsync(tenant.Neighbor);
     }
 
@@ -101,10 +120,9 @@ internal static class LimitControls
         await UntilWorksAsync(() => tenant.EnterAsync());
     }
 
-    private static async Task AllowOneConnectionAsync(Tenant tenant)
+    /// <summary>Expects that an admitted client keeps working, and that closing connections makes room.</summary>
+    private static async Task ReleaseAsync(Tenant tenant, PortClient client)
     {
-        var client = await tenant.EnterAsync();
-        await FailsAsync(tenant.EnterAsync());
         await client.UseAsync();
         tenant.Disconnect();
         await UntilWorksAsync(() => tenant.EnterAsync());

@@ -54,7 +54,7 @@ internal sealed class SecuredNode : IAsyncDisposable
                 .Config("mqtt.rules", string.Join(',', Tenants.Select(tenant => $"{tenant.Name}/#={tenant.Name}")));
             foreach (var setting in own)
             {
-                ports[setting] = FreePorts.One();
+                ports[setting] = LoopbackPorts.Take();
                 options.Config(setting, $"127.0.0.1:{ports[setting]}");
             }
 

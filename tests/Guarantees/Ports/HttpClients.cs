@@ -43,12 +43,12 @@ internal abstract class HttpPortClient(string title, Abilities abilities) : Port
     }
 }
 
-internal class RestClient(string title, string prefix) : HttpPortClient(title, Messages | Abilities.CreatesTopics)
+internal class RestClient(string title, string prefix, Abilities abilities) : HttpPortClient(title, abilities)
 {
     private int position;
 
     public RestClient()
-        : this("REST", "")
+        : this("REST", "", Messages)
     {
     }
 
@@ -57,16 +57,10 @@ internal class RestClient(string title, string prefix) : HttpPortClient(title, M
 
     public override Task ReadAsync(CancellationToken cancellation) =>
         PollAsync("GET", $"{prefix}/topics/{Target}/partitions/0/records?offset={position++}&max_records=1", null, cancellation);
-
-    public override async Task CreateAsync(string name, CancellationToken cancellation)
-    {
-        var cluster = JsonNode.Parse(await CallAsync("GET", $"{prefix}/v3/clusters", null, cancellation))!["data"]![0]!["cluster_id"];
-        await CallAsync("POST", $"{prefix}/v3/clusters/{cluster}/topics", new { topic_name = name, partitions_count = 1 }, cancellation);
-    }
 }
 
-/// <summary>Writes through the console's own API, and uses REST on the same port for the rest.</summary>
-internal sealed class ConsoleClient() : RestClient("Console", "/rest")
+/// <summary>Writes through the console's own API, and reads through REST on the same port.</summary>
+internal sealed class ConsoleClient() : RestClient("Console", "/rest", Messages | Abilities.CreatesTopics)
 {
     public override async Task OpenAsync(int port, Login login, CancellationToken cancellation)
     {
@@ -77,6 +71,9 @@ internal sealed class ConsoleClient() : RestClient("Console", "/rest")
 
     public override Task UseAsync(string body, CancellationToken cancellation) =>
         CallAsync("POST", $"/api/v1/topics/{Target}/messages", new { value = body }, cancellation);
+
+    public override Task CreateAsync(string name, CancellationToken cancellation) =>
+        CallAsync("POST", "/api/v1/topics", new { name, partitions = 1 }, cancellation);
 }
 
 internal sealed class RegistryClient() : HttpPortClient("Schema registry", Abilities.Passwords)

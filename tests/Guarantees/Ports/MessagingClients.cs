@@ -113,6 +113,9 @@ internal sealed class MqttPortClient() : PortClient("MQTT", "MQTT", Abilities.Pa
     private readonly Channel<bool> deliveries = Channel.CreateUnbounded<bool>();
     private IMqttClient client = null!;
 
+    /// <summary>Gets a unique id, because a second connection would take over the session.</summary>
+    public override string ClientId { get; } = $"app-{Guid.NewGuid():N}";
+
     public override string SubProtocol => "mqtt";
 
     public override async Task OpenAsync(int port, Login login, CancellationToken cancellation)

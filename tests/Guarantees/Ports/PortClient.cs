@@ -53,7 +53,7 @@ internal abstract class PortClient(string title, string api, Abilities abilities
     public string Api => api;
 
     /// <summary>Gets the name that the client gives itself; null if its library chooses one.</summary>
-    public virtual string? ClientId { get; } = $"app-{Guid.NewGuid():N}";
+    public virtual string? ClientId => $"app-{Target}";
 
     public virtual string SubProtocol => "amqp";
 
