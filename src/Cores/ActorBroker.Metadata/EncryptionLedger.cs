@@ -40,7 +40,7 @@ internal static class EncryptionLedger
         && edits.Edits.All(edit => expected.ContainsKey(edit.Name)
             && (edit.Name.StartsWith(Prefix, StringComparison.Ordinal) || BrokerConfigs.IsSecret(edit.Name)));
 
-    /// <summary>Returns the command that records a broker's first key, and activates it if all brokers agree; null if that is done.</summary>
+    /// <summary>Returns the command that records a broker's first key, and activates it if all brokers agree; null if done.</summary>
     public static AlterConfigs? PlanVote(ClusterImage image, NodeId self, string? firstKey)
     {
         var ledger = image.ConfigOf(BalancingLedger.Resource);

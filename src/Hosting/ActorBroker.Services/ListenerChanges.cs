@@ -33,7 +33,8 @@ internal sealed class ListenerChanges(BrokerOptions started, Func<BrokerOptions?
         {
             KeyStore = (own.KeyStore == before.KeyStore ? now : own).KeyStore,
             TrustStore = (own.TrustStore == before.TrustStore ? now : own).TrustStore,
-            ClientAuthentication = (isTightened || own.ClientAuthentication == before.ClientAuthentication ? now : own).ClientAuthentication,
+            ClientAuthentication =
+                (isTightened || own.ClientAuthentication == before.ClientAuthentication ? now : own).ClientAuthentication,
             Protocols = (own.Protocols.SequenceEqual(before.Protocols) ? now : own).Protocols,
             CipherSuites = (own.CipherSuites.SequenceEqual(before.CipherSuites) ? now : own).CipherSuites,
         };

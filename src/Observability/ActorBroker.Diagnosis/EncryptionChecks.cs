@@ -14,7 +14,8 @@ internal static class EncryptionChecks
             yield break;
         }
 
-        var waiting = brokers.Where(one => one.Report.FirstKey != active).GroupBy(static one => one.Report.FirstKey, static one => one.Node);
+        var waiting = brokers.Where(one => one.Report.FirstKey != active)
+            .GroupBy(static one => one.Report.FirstKey, static one => one.Node);
         foreach (var nodes in waiting)
         {
             yield return Finding.Warning(

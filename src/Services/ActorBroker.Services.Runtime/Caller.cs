@@ -63,7 +63,7 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
         RequestTimeoutMs = AdminTimeoutMs,
     };
 
-    /// <summary>Waits until the caller is within its produce quota. A broker pauses a connection, so a new producer would evade it.</summary>
+    /// <summary>Waits until the caller is within its produce quota. A broker pauses a connection, so a new producer evades it.</summary>
     public Task WaitForWriteQuotaAsync(CancellationToken cancellation) =>
         Volatile.Read(ref writesResumeMs) is not 0 and var resumeMs && resumeMs - Time.NowMs() is > 0 and var waitMs
             ? Task.Delay(TimeSpan.FromMilliseconds(waitMs), Time, cancellation)

@@ -68,7 +68,11 @@ internal sealed class ClusterCapture(BatchClient client, ITransferProgress progr
         var skipped = visible.Except(copied).Order(StringComparer.Ordinal);
         return manifest with
         {
-            Cluster = new(links, quotas ?? [], [.. settings], [.. skipped]) { Inventory = inventory ?? previous?.Inventory, Secrets = secrets },
+            Cluster = new(links, quotas ?? [], [.. settings], [.. skipped])
+            {
+                Inventory = inventory ?? previous?.Inventory,
+                Secrets = secrets,
+            },
             Omissions = [.. manifest.Omissions ?? [], .. omissions],
         };
     }

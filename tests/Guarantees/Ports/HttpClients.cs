@@ -108,7 +108,8 @@ internal sealed class SqlClient() : HttpPortClient("SQL", Messages | Abilities.C
         cancellation);
 }
 
-internal sealed class ManagementClient() : HttpPortClient("RabbitMQ's management API", Messages | Abilities.CreatesQueues | Abilities.UsesQueue)
+internal sealed class ManagementClient()
+    : HttpPortClient("RabbitMQ's management API", Messages | Abilities.CreatesQueues | Abilities.UsesQueue)
 {
     public override Task UseAsync(string body, CancellationToken cancellation) => CallAsync(
         "POST",
@@ -116,8 +117,8 @@ internal sealed class ManagementClient() : HttpPortClient("RabbitMQ's management
         new { properties = new { }, routing_key = Target, payload = body, payload_encoding = "string" },
         cancellation);
 
-    public override Task ReadAsync(CancellationToken cancellation) =>
-        PollAsync("POST", $"/api/queues/%2F/{Target}/get", new { count = 1, ackmode = "ack_requeue_false", encoding = "auto" }, cancellation);
+    public override Task ReadAsync(CancellationToken cancellation) => PollAsync(
+        "POST", $"/api/queues/%2F/{Target}/get", new { count = 1, ackmode = "ack_requeue_false", encoding = "auto" }, cancellation);
 
     public override Task CreateAsync(string name, CancellationToken cancellation) =>
         CallAsync("PUT", $"/api/queues/%2F/{name}", new { durable = true }, cancellation);

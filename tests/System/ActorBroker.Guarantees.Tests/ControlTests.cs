@@ -5,7 +5,7 @@ using ActorBroker.Guarantees.Ports;
 
 namespace ActorBroker.Guarantees.Tests;
 
-/// <summary>A test for each control and port. A control runs once, for all ports. <c>MATRIX_CONTROLS</c> selects controls by name.</summary>
+/// <summary>A test for each control and port. A control runs once, for all ports. <c>MATRIX_CONTROLS</c> selects controls.</summary>
 [Collection(nameof(ControlTests))]
 [CollectionDefinition(nameof(ControlTests), DisableParallelization = true)]
 public sealed class ControlTests

@@ -24,7 +24,8 @@ internal sealed partial class NodeGateway
     }
 
     public void AuditDenial(CallerIdentity caller, sbyte operation, string topic, string reason) =>
-        current()?.Host.AccessOf(WithListener(caller).Listener!).AuditDenial(caller, (AclOperation)operation, Resource.Topic(topic), reason);
+        current()?.Host.AccessOf(WithListener(caller).Listener!)
+            .AuditDenial(caller, (AclOperation)operation, Resource.Topic(topic), reason);
 
     private sealed record PrefixedGrants(AclTable Source, string Prefix, StandardAuthorizer Authorizer);
 }

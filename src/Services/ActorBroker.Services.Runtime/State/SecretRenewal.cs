@@ -9,7 +9,7 @@ internal static class SecretRenewal
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Runs until it is canceled. Only the leader of the topic acts.</summary>
-    /// <param name="renew">Stores the secrets that are not under the active key. It is called after each change, and after a failure.</param>
+    /// <param name="renew">Stores the secrets that are not under the active key. It is called after each change or failure.</param>
     public static async Task RunAsync<TState>(
         ServiceContext context, StateTopic<TState> topic, Func<KeyRing, Task> renew, CancellationToken stopping)
         where TState : class, ITopicState<TState>

@@ -131,6 +131,7 @@ internal sealed class SqlInsertsRoute(SqlApiSession session) : IAsyncDisposable
         var context = session.Server.ContextOf(session.Caller, session.Properties);
         var topic = context.Catalog.Sources.GetValueOrDefault(target.Value)?.Topic ?? target.Written;
         session.Caller.Demand(AclOperation.Write, AclResourceType.Topic, topic);
+        await session.Caller.WaitForWriteQuotaAsync(session.Cancellation);
         inserter = new SqlRowInserter(context, target);
         request.Http.Response.ContentType = isArray ? SqlApiJson.PlainType : SqlApiJson.DelimitedType;
         await request.Http.Response.Body.WriteAsync(isArray ? "["u8.ToArray() : [], session.Cancellation);
