@@ -66,9 +66,17 @@ internal sealed class ServiceConnection(
             accepted with { FirstBytes = firstBytes, Endpoint = accepted.Endpoint with { Service = service } });
     }
 
-    /// <summary>Names the client for the audit log. It applies to later authentications.</summary>
-    public void Identify(string protocolName, string? id) =>
-        (protocol, clientId) = (protocolName, id is null or "" ? null : TextInput.Excerpt(id));
+    /// <summary>Names the client for the audit log.</summary>
+    public void Identify(string protocolName, string? id)
+    {
+        protocol = protocolName;
+        clientId = id is null or "" ? null : TextInput.Excerpt(id);
+        caller?.Identify(clientId);
+        foreach (var other in admitted?.Values ?? [])
+        {
+            other.Identify(clientId);
+        }
+    }
 
     /// <summary>Authenticates the client and starts the service. A later call renews the credential of the same principal.</summary>
     /// <param name="login">Null to use the client certificate, or the anonymous user if the node requires no authentication.</param>
