@@ -48,7 +48,8 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
     public ILoggerFactory Loggers { private get; init; } = NullLoggerFactory.Instance;
 
-    public TimeProvider Time { private get; init; } = TimeProvider.System;
+    /// <summary>Gets the clock for the pauses of quotas; null for the node itself, which has none.</summary>
+    public TimeProvider? Time { private get; init; }
 
     public KafkaAdmin Admin => Shared(static caller => new KafkaAdmin(caller.CreateOptions()));
 
@@ -65,7 +66,7 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
 
     /// <summary>Waits until the caller is within its produce quota. A broker pauses a connection, so a new producer evades it.</summary>
     public Task WaitForWriteQuotaAsync(CancellationToken cancellation) =>
-        Volatile.Read(ref writesResumeMs) is not 0 and var resumeMs && resumeMs - Time.NowMs() is > 0 and var waitMs
+        Time is not null && Volatile.Read(ref writesResumeMs) is not 0 and var resumeMs && resumeMs - Time.NowMs() is > 0 and var waitMs
             ? Task.Delay(TimeSpan.FromMilliseconds(waitMs), Time, cancellation)
             : Task.CompletedTask;
 
@@ -163,7 +164,7 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
         _ => KeyRights.Manage,
     };
 
-    private void PauseWrites(int throttleMs) => Volatile.Write(ref writesResumeMs, Time.NowMs() + throttleMs);
+    private void PauseWrites(int throttleMs) => Volatile.Write(ref writesResumeMs, (Time?.NowMs() + throttleMs) ?? 0);
 
     private bool Authorize(AclOperation operation, AclResourceType type, string name, bool audit) =>
         gateway.Allows(identity, (sbyte)operation, (sbyte)type, type == AclResourceType.Cluster ? ClusterName : name, audit);
