@@ -109,7 +109,7 @@ internal sealed class QueueRestore(BatchClient client, IBackupReader backup, Res
     private static string? DefinitionsTopicOf(Inventory? services) => services?.Objects
         .FirstOrDefault(static one => one is { Kind: InventoryObject.Service, Name: Inventory.Queues })?.StateTopics().FirstOrDefault();
 
-    private static bool IsFeed(JsonObject binding) => binding["owner"] is not null;
+    private static bool IsFeed(JsonObject binding) => $"{binding["source"]?["name"]}".StartsWith("amq.kafka.", StringComparison.Ordinal);
 
     private void Check(string topic, SavedQueue queue, Dictionary<string, JsonObject> live)
     {
