@@ -30,6 +30,8 @@ internal static class AccessControls
         var reader = await tenant.OpenAsync();
         var writer = await tenant.EnterAsync(tenant.Neighbor);
         await reader.ReadAsync();
+        await writer.UseAsync(bytes);
+        await reader.ReadAsync();
         await action();
         await UntilHeldBackAsync(async () =>
         {

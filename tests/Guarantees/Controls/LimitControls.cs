@@ -44,6 +44,7 @@ internal static class LimitControls
     {
         var client = await tenant.OpenAsync();
         await client.CreateAsync();
+        await client.CreateAsync();
         await tenant.SetQuotaAsync("controller_mutation_rate", 0.01);
         await UntilHeldBackAsync(client.CreateAsync);
         await (await tenant.OpenAsync(tenant.Neighbor)).CreateAsync();

@@ -72,6 +72,19 @@ public sealed class EncryptedBackupTests : SecretSite
         int CountPoints() => Directory.GetFiles(store, "*Z-*.json", SearchOption.AllDirectories).Length;
     }
 
+    /// <summary>The first release with encryption wrote the fixture. Never regenerate it.</summary>
+    [Fact]
+    public async Task A_format_2_backup_restores()
+    {
+        var target = await StartAsync("target", null);
+        var fixture = Path.Combine(Checkout.Root, "tests/System/ActorBroker.Guarantees.Tests/Encryption/format-2");
+
+        await target.RunAsync(
+            ["restore", "--dir", fixture, "--config", "retention.ms=-1", .. Keys("HCaQE/CH8pxfNxjJyAyFRH125tBY9B7MUcjud7R7X9Y=")]);
+
+        Assert.Equal("hi", await target.ReadAllAsync("t"));
+    }
+
     private static async Task FailsAsync(Site site, string message, string[] arguments)
     {
         var (code, text) = await RunAsync([.. arguments, "--bootstrap-server", site.Kafka.BootstrapServers]);
