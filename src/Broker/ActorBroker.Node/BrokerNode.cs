@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
@@ -34,6 +35,7 @@ public sealed class BrokerNode : IAsyncDisposable
 
     private BrokerNode(BrokerOptions options, NodeEnvironment environment)
     {
+        environment = environment with { Memory = environment.Memory ?? MemoryBudget.Of(options, environment.Clocks.Waits) };
         this.environment = environment with { Clocks = ClocksOf(options, environment.Clocks), Usage = new() };
         logger = environment.Loggers.CreateLogger("ActorBroker");
         if (options.Cluster.IsClustered && options.Node.Roles.HasFlag(NodeRoles.All)

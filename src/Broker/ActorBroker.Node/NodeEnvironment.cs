@@ -28,7 +28,7 @@ public sealed record NodeEnvironment
     /// <summary>Gets the source of <see cref="Status.NodeReport.ServiceProblems"/>; null if the process hosts no services.</summary>
     internal Func<IReadOnlyList<string>>? ServiceProblems { get; init; }
 
-    /// <summary>Gets the budget that the node shares with its services; null if the process hosts none.</summary>
+    /// <summary>Gets the budget that the node shares with its services; null for a separate one.</summary>
     internal MemoryBudget? Memory { get; init; }
 
     /// <summary>Gets the function that lists a service's secrets. It returns null unless the service has read its state.</summary>

@@ -24,7 +24,7 @@ internal static class MemoryMetrics
         meter.CreateObservableGauge("actorbroker.memory.used.bytes", ByUse, description: "Leased memory, by use");
         meter.CreateObservableGauge("actorbroker.memory.held.bytes", ByHolder, description: "The largest holders' memory, by user and use");
         meter.CreateObservableGauge("actorbroker.memory.sockets", Sockets,
-            description: "File descriptors of the users with the most Kafka, AMQP and MQTT connections, by user");
+            description: "File descriptors of the users with the most connections, by user");
         meter.CreateObservableCounter("actorbroker.memory.denials", () => budget.Denials,
             description: "Times that a holder had to wait for memory or was refused");
 

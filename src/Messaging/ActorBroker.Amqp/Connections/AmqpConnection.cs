@@ -55,8 +55,10 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, SerialMail
 
     private bool IsFull => AwaitsMemory || services?.PendingBytes >= options.MaxUnconfirmedBytes;
 
-    private bool IsOutputFull =>
-        !Output.IsMuted && Output.Position - sentBytes - (services?.UnsentDeliveryBytes ?? 0) >= MaxUnsentResponseBytes;
+    private long UnsentResponseBytes => Output.Position - sentBytes - (services?.UnsentDeliveryBytes ?? 0);
+
+    private bool IsOutputFull => !Output.IsMuted && (UnsentResponseBytes >= MaxUnsentResponseBytes
+        || (UnsentResponseBytes > maxFrameBytes && endpoint.Memory.Output.Holder.Room < 0));
 
     private bool IsBlocked => fullMs > BlockedAfterMs;
 
@@ -98,7 +100,7 @@ internal sealed partial class AmqpConnection(ClientEndpoint endpoint, SerialMail
     {
         services?.EndTurn();
         endpoint.Memory.Objects.Set((long)(channels.Count + (services?.ConsumerCount ?? 0)) * ObjectBytes);
-        endpoint.Memory.Output.Set(IsOutputFull ? Output.Position - sentBytes - (services?.UnsentDeliveryBytes ?? 0) : 0);
+        endpoint.Memory.Output.Set(UnsentResponseBytes > maxFrameBytes ? UnsentResponseBytes : 0);
         if (fullMs > 0 && !IsFull)
         {
             if (IsBlocked && HasCapability("connection.blocked"))

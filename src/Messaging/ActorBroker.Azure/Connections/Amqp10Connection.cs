@@ -55,7 +55,8 @@ internal sealed partial class Amqp10Connection : IPumpedConnection, IMessagingCl
 
     public bool WantsInput => !IsBusy && (isEnding || (!IsFull && !IsThrottled && host.UnsentBytes < MaxUnsentBytes));
 
-    public (long Storing, long Partial) InputBytes => (host.PendingBytes, 2 * host.PartialBytes); // Those buffers double as they grow.
+    /// <remarks>The buffers of incomplete messages double as they grow.</remarks>
+    public (long Storing, long Partial) InputBytes => (host.PendingBytes, (2 * host.PartialBytes) + host.Resolver.TransactionBytes);
 
     public bool AwaitsMemory { get; set; }
 

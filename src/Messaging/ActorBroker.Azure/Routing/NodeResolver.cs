@@ -39,6 +39,8 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
     private readonly BusConnection bus = new(errors, maxMessageBytes, tier);
     private bool hasViaSender;
 
+    public long TransactionBytes => bus.Transactions.Bytes;
+
     /// <summary>Gets or sets what the client is, so that a name never leads one of Azure's SDKs to the other service.</summary>
     public ClientSdk Sdk { get; set; }
 

@@ -12,6 +12,8 @@ internal sealed class DeclaredTransactions(int maxBytes, TierLimits? tier)
 
     private readonly Dictionary<Guid, OpenTransaction> open = [];
 
+    public long Bytes => open.Count == 0 ? 0 : open.Values.Sum(static one => one.Work.Bytes);
+
     /// <param name="coordinator">The node with whose link the transaction ends.</param>
     public byte[] Declare(CoordinatorTarget coordinator)
     {
@@ -44,7 +46,7 @@ internal sealed class DeclaredTransactions(int maxBytes, TierLimits? tier)
                     transaction.Enlist(use.Entity.Queue, use.SentCount, tier);
                 }
 
-                await (open.Values.Sum(static one => one.Work.Bytes) < 4L * maxBytes
+                await (Bytes < 4L * maxBytes
                     ? operation(transaction.Work)
                     : throw ConditionException.OverLimit($"The open transactions of a connection can hold at most {4L * maxBytes} bytes."));
                 transaction.Committed += committed;

@@ -17,7 +17,7 @@ internal sealed class EngineClient(EngineParts engine, ShareLink link, SerialMai
     /// <summary>Gets or sets the size of the share's messages that are not yet stored.</summary>
     public long PendingBytes { get; set; }
 
-    public bool IsFull => PendingBytes * shares >= MaxNodePendingBytes;
+    public bool IsFull => PendingBytes * shares >= Math.Min(MaxNodePendingBytes, engine.Context.Memory.SharedBytes / 4);
 
     /// <inheritdoc cref="CoordinatorClient.CallAsync"/>
     public Task<ConnectionMessage> CallAsync(ConnectionMessage request) =>

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Topology;
+using ActorBroker.Services.Runtime.Logs;
 using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Queues.Feeds;
@@ -30,6 +32,12 @@ internal sealed class TopicFeeds(HostServices services)
             throw QueueException.Invalid(
                 $"the cluster has reached the limit of {MaxFeeds} destinations that are bound to topics. "
                 + "Bind the queues to a shared exchange");
+        }
+
+        var holder = services.Context.Memory.AccountOf(binding.Owner?.Principal)[MemoryUse.Queues];
+        if (holder.Room < LogReader.BufferBytes && !FeedDefinition.ListAll(state).Contains(feed))
+        {
+            throw QueueException.Invalid($"cannot bind to topic {feed.Topic}: {holder.Deny()}");
         }
 
         try
@@ -78,8 +86,16 @@ internal sealed class TopicFeeds(HostServices services)
         foreach (var definition in known.Feeds.Where(definition => !running.ContainsKey(definition) && IsLocal(definition)))
         {
             var feed = new TopicFeed(services, definition);
-            running[definition] = (feed, Task.Run(feed.RunAsync));
+            running[definition] = (feed, Task.Run(() => RunAsync(definition, feed)));
         }
+    }
+
+    private async Task RunAsync(FeedDefinition definition, TopicFeed feed)
+    {
+        var owner = FeedDefinition.ListAll(services.Topology.State)[definition].FirstOrDefault()?.Owner;
+        using var lease = services.Context.Memory.Lease(owner?.Principal, MemoryUse.Queues);
+        lease.Set(LogReader.BufferBytes);
+        await feed.RunAsync().ConfigureAwait(false);
     }
 
     /// <summary>The leader of the definitions takes over while the topic is missing or its first partition has no leader.</summary>

@@ -30,6 +30,11 @@ internal sealed class RequestLimits(HttpOptions options, TimeProvider time)
     /// <exception cref="ServiceException">There are too many connections or requests (429).</exception>
     public void Admit(HttpPeer peer, string protocol)
     {
+        if (peer.Shortage is { } shortage)
+        {
+            throw new ServiceException(429, "TOO_MANY_CONNECTIONS", $"The connection is refused: {shortage}.");
+        }
+
         if (peer.IsOverLimit)
         {
             throw new ServiceException(

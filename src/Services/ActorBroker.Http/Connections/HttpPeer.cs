@@ -15,6 +15,9 @@ internal sealed class HttpPeer(AcceptedConnection? client)
     /// <summary>Gets whether the connection was accepted only to report that there are too many.</summary>
     public bool IsOverLimit => client?.IsOverLimit == true;
 
+    /// <inheritdoc cref="AcceptedConnection.Shortage"/>
+    public string? Shortage => client?.Shortage;
+
     public string? CertificatePrincipal => client?.CertificatePrincipal;
 
     /// <summary>Gets or sets whether Kestrel has passed a request to the host. It is meaningful only for HTTP/1.1.</summary>

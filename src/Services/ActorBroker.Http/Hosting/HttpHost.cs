@@ -13,6 +13,8 @@ namespace ActorBroker.Http.Hosting;
 /// <summary>One Kestrel server for all HTTP services and ports of a node. The node accepts the connections.</summary>
 internal sealed class HttpHost : IAsyncDisposable
 {
+    private const int ConnectionBytes = 20 << 10;
+
     private static readonly TimeSpan DataRateGracePeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(2);
 
@@ -28,7 +30,7 @@ internal sealed class HttpHost : IAsyncDisposable
         services = [.. mounts.Select(mount => new MountedService(mount, host[mount.Name]))];
         sockets = new HandedSockets(host.Node.Time);
         pipeline = new HttpPipeline(host, services);
-        Listener = new ServiceListener(pipeline.Options.MaxConnections, sockets.ServeAsync, host.Logger);
+        Listener = new ServiceListener(pipeline.Options.MaxConnections, AdmitAsync, host.Logger);
         server = new KestrelServer(Options.Create(Configure(pipeline.Options)), sockets, host.Loggers);
         DeclareMetrics(host.Meter);
     }
@@ -108,4 +110,9 @@ internal sealed class HttpHost : IAsyncDisposable
     {
         public object? GetService(Type serviceType) => null;
     }
+
+    private Task AdmitAsync(AcceptedConnection accepted) => sockets.ServeAsync(
+        accepted.Users.Lease(host.Node, accepted, ConnectionBytes) is { } shortage
+            ? accepted with { IsOverLimit = true, Shortage = shortage }
+            : accepted);
 }

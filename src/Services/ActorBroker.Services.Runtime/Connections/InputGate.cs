@@ -10,6 +10,9 @@ internal sealed class InputGate(Func<MemoryLease> findLease, Action wake)
     /// <summary>The input that a connection may always hold, so that acknowledgements and heartbeats pass.</summary>
     public const int FreeBytes = 4096;
 
+    /// <summary>What the read that completes a message can bring of the next one, including its buffers.</summary>
+    private const int MaxLeftoverBytes = 1 << 20;
+
     private bool wasStoring;
 
     /// <summary>Gets whether the user has so little memory left that reads must be small.</summary>
@@ -23,7 +26,9 @@ internal sealed class InputGate(Func<MemoryLease> findLease, Action wake)
         var lease = findLease();
         var total = storingBytes + partialBytes;
         lease.Set(total > FreeBytes ? total : 0);
-        if (storingBytes == 0 && (wasStoring || partialBytes == 0))
+
+        // An open transaction keeps its overdraft, or each connection would add to its own in turn.
+        if (storingBytes == 0 && partialBytes <= (wasStoring ? MaxLeftoverBytes : 0))
         {
             lease.EndOverdraft();
         }

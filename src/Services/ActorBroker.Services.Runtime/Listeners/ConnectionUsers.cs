@@ -1,4 +1,5 @@
 using ActorBroker.Model.Services;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Services.Runtime.Listeners;
 
@@ -6,7 +7,16 @@ namespace ActorBroker.Services.Runtime.Listeners;
 internal sealed class ConnectionUsers
 {
     private readonly List<(IUserGateway Gateway, string Principal)> counted = new(1);
+    private ConnectionLease? lease;
     private bool isClosed;
+
+    /// <summary>Leases the memory of a connection that has no <see cref="ConnectionMemory"/>. Returns why that fails, or null.</summary>
+    public string? Lease(IServiceNode node, AcceptedConnection accepted, int idleBytes)
+    {
+        var bytes = idleBytes + (accepted.Endpoint.Handshake is null ? 0 : ConnectionLease.TlsBytes);
+        lease = new(node.Memory, ConnectionLease.DescriptorOf(accepted.Socket), bytes);
+        return lease.Admit(accepted.Address);
+    }
 
     /// <exception cref="ServiceException">The user has too many connections (429).</exception>
     public void Add(IServiceNode node, string principal)
@@ -18,7 +28,7 @@ internal sealed class ConnectionUsers
                 return;
             }
 
-            if (gateway.Connect(principal) is { } rejection)
+            if (((counted is [] ? lease?.Assign(principal) : null) ?? gateway.Connect(principal)) is { } rejection)
             {
                 throw new ServiceException(429, "TOO_MANY_CONNECTIONS", rejection);
             }
@@ -32,6 +42,7 @@ internal sealed class ConnectionUsers
         lock (counted)
         {
             isClosed = true;
+            lease?.Dispose();
             counted.ForEach(static one => one.Gateway.Disconnect(one.Principal));
         }
     }

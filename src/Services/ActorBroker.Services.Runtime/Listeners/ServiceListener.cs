@@ -140,6 +140,9 @@ internal sealed record AcceptedConnection(Stream Stream, Socket Socket, ServiceE
     /// <summary>Gets the client's address as ACLs and quotas name it.</summary>
     public IPAddress Address => RemoteEndPoint.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : RemoteEndPoint.Address;
 
+    /// <summary>Gets why the memory budget refuses the connection; null if it does not.</summary>
+    public string? Shortage { get; init; }
+
     public string? CertificatePrincipal { get; init; }
 
     public required ConnectionUsers Users { get; init; }
