@@ -28,6 +28,7 @@ internal sealed record Release(string Name, short Level, bool HasCommitLog, bool
                 HasRestores = words.Contains("restores"),
                 HasCheckpoints = words.Contains("checkpoints"),
                 HasOwnerGroups = words.Contains("owner-groups"),
+                HasTenants = words.Contains("tenants"),
             }),
     ];
 
@@ -42,6 +43,9 @@ internal sealed record Release(string Name, short Level, bool HasCommitLog, bool
 
     /// <summary>Gets whether its new clusters have <c>services.version</c> 1.</summary>
     public bool HasCheckpoints { get; private init; }
+
+    /// <summary>Gets whether its fixture has encrypted secrets and backups, creators, and limits of users.</summary>
+    public bool HasTenants { get; private init; }
 
     public string Fixture => $"tests/Suites/Upgrade/kept/{Name}.tar.gz";
 

@@ -63,6 +63,15 @@ internal sealed class ServiceFixture : IDisposable
             services.Add(new KeptSwitchover(sourceClient, client, program, "failover"));
         }
 
+        if (release.HasTenants)
+        {
+            var keys = Path.Combine(work, "encryption-keys");
+            File.WriteAllText(keys, Convert.ToBase64String("the public key of these fixtures"u8));
+            settings.Add($"encryption.keys-file={keys}");
+            services.Add(new KeptEncryptedBackup(sourceClient, client, program, Path.Combine(Folder("files"), "backup"), keys));
+            services.Add(new KeptLimits(client, program));
+        }
+
         if (release.HasOwnerGroups)
         {
             settings.AddRange(OwnerGroupSettings);
