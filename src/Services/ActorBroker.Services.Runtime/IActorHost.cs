@@ -1,5 +1,3 @@
-using ActorBroker.Services.Runtime.Connections;
-
 namespace ActorBroker.Services.Runtime;
 
 /// <summary>Creates the actors of services. A node uses Akka.NET, and a simulation its seeded scheduler.</summary>

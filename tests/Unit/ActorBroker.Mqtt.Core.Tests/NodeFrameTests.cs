@@ -4,7 +4,7 @@ using System.Text;
 using System.Threading.Channels;
 using ActorBroker.Mqtt.Hosting;
 using ActorBroker.Mqtt.State;
-using ActorBroker.Services.Runtime.Connections;
+using ActorBroker.Services.Runtime;
 using ActorBroker.Services.Runtime.Peers;
 using Microsoft.Extensions.Logging.Abstractions;
 

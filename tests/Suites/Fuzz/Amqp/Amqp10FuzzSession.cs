@@ -4,7 +4,7 @@ using ActorBroker.Amqp.Wire;
 using ActorBroker.Azure.Connections;
 using ActorBroker.Azure.Messages;
 using ActorBroker.Azure.Wire;
-using ActorBroker.Services.Runtime.Connections;
+using ActorBroker.Services.Runtime;
 using Amqp.Framing;
 using Amqp.Transactions;
 

@@ -3,7 +3,7 @@ using ActorBroker.Amqp.Channels;
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Queues.Messages;
-using ActorBroker.Services.Runtime.Connections;
+using ActorBroker.Services.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Fuzz.Amqp;

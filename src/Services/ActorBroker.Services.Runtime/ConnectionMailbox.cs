@@ -1,4 +1,4 @@
-namespace ActorBroker.Services.Runtime.Connections;
+namespace ActorBroker.Services.Runtime;
 
 /// <summary>Serializes the events of connections that are not an actor, on the thread that has read its socket if possible.</summary>
 /// <param name="endTurn">Runs after the items that were waiting together, so that their effects are batched.</param>
