@@ -29,7 +29,8 @@ internal sealed class QueuePermissions(Caller caller, IServiceNode? node = null)
     public void DemandQueue(AclOperation operation, EntityName name) => Demand(operation, ResourceNames.OfQueue(name), name.AsQueue);
 
     /// <inheritdoc cref="DemandQueue"/>
-    public void DemandExchange(AclOperation operation, EntityName name) => Demand(operation, ResourceNames.OfExchange(name), name.AsExchange);
+    public void DemandExchange(AclOperation operation, EntityName name) =>
+        Demand(operation, ResourceNames.OfExchange(name), name.AsExchange);
 
     private void Demand(AclOperation operation, string resource, string description)
     {

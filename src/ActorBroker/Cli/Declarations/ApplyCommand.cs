@@ -22,7 +22,8 @@ internal sealed class ApplyCommand(CommandContext context)
     public static Command Build(CommandContext context)
     {
         var self = new ApplyCommand(context);
-        var command = new Command("apply", "Create and update the topics, users, ACLs, quotas, schemas and connectors that a file declares.")
+        var command = new Command(
+            "apply", "Create and update the topics, users, ACLs, quotas, schemas and connectors that a file declares.")
         {
             self.file, self.dryRun, self.prune, self.yes, self.url, self.access, self.json,
         };

@@ -81,7 +81,8 @@ public sealed class NodeQuotas
 
     /// <summary>What clients use of their quotas at this node.</summary>
     /// <param name="time">By which quotas are counted.</param>
-    public IReadOnlyList<QuotaFigures> Used(TimeProvider time) => [.. clients?.Used(MostShown, MonotonicTime.Of(time)) ?? [], .. UsedLimits()];
+    public IReadOnlyList<QuotaFigures> Used(TimeProvider time) =>
+        [.. clients?.Used(MostShown, MonotonicTime.Of(time)) ?? [], .. UsedLimits()];
 
     /// <summary>Takes the quotas from the cluster's image, now and whenever it changes.</summary>
     public void Follow(ClusterState cluster) => cluster.Follow(() =>

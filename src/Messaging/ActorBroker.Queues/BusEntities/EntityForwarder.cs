@@ -23,7 +23,8 @@ internal sealed class EntityForwarder(TransferSource source)
     public bool HasWork => transfers.Count > 0 || ListLanes().Any(lane => store.Index.FirstIn(lane) is not null);
 
     /// <summary>Returns the offset below which all new messages have left, apart from those for an overdue destination.</summary>
-    public long FindSentEnd() => ListLanes().Where(IsPermitted).Union(transfers.Keys).Where(static lane => lane != BusLanes.Of(Subqueue.DeadLetters))
+    public long FindSentEnd() => ListLanes().Where(IsPermitted).Union(transfers.Keys)
+        .Where(static lane => lane != BusLanes.Of(Subqueue.DeadLetters))
         .Min(lane => transfers.GetValueOrDefault(lane) switch
         {
             null => store.Index.FirstIn(lane)?.Offset,
