@@ -8,7 +8,12 @@ namespace ActorBroker.Node;
 /// <summary>Proposes a broker's first key to the cluster, and keeps the metadata's secrets under the key that all have agreed on.</summary>
 internal sealed partial class NodeEncryption(Broker broker, NodeEnvironment environment, ILogger logger)
 {
+    private const int MaxStartAttempts = 20;
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Gets whether the cluster had no broker when this node started.</summary>
+    public bool IsFounder { get; init; }
 
     private KeyRing Keys => broker.Options.Encryption.Keys;
 
@@ -26,11 +31,22 @@ internal sealed partial class NodeEncryption(Broker broker, NodeEnvironment envi
         }
     }
 
-    /// <summary>Completes after the first proposal, so that a new cluster stores no secret in the clear.</summary>
+    /// <summary>Completes when the proposal is stored, so that a new cluster stores no secret in the clear.</summary>
     public async Task StartAsync(CancellationToken stop)
     {
         broker.DescribeSecrets = Describe;
-        var isDone = await TryApplyAsync(broker.Cluster.Image).WaitAsync(stop).ConfigureAwait(false);
+        var isDone = false;
+        for (var attempt = 0; attempt < MaxStartAttempts && !isDone; attempt++)
+        {
+            // Brokers that start together invalidate each other's proposals. Without a change, the controller is unavailable.
+            var image = broker.Cluster.Image;
+            isDone = await TryApplyAsync(image).WaitAsync(stop).ConfigureAwait(false);
+            if (broker.Cluster.Image.Version == image.Version)
+            {
+                break;
+            }
+        }
+
         if (!Keys.IsEmpty || !isDone)
         {
             _ = FollowAsync(stop);
@@ -82,7 +98,7 @@ internal sealed partial class NodeEncryption(Broker broker, NodeEnvironment envi
     {
         var keys = Keys.In(image);
         var topics = Holders.Select(static holder => holder.Topic);
-        List<ControllerCommand> commands = EncryptionLedger.PlanVote(image, broker.NodeId, Keys.ActiveId) is { } vote ? [vote]
+        List<ControllerCommand> commands = EncryptionLedger.PlanVote(image, broker.NodeId, Keys.ActiveId, IsFounder) is { } vote ? [vote]
             : keys.IsEmpty || (keys.ActiveId is { } active && !keys.Has(active)) ? []
             : [.. EncryptionLedger.PlanRenewal(image, keys), .. EncryptionLedger.PlanErasure(image, topics)];
         foreach (var command in commands)

@@ -373,11 +373,12 @@ internal sealed class NodeIncarnation : IDisposable
         host.Bind();
         node.Broker.Stores = host;
         node.Broker.ServiceProblems = environment.ServiceProblems;
+        var encryption = new NodeEncryption(node.Broker, environment, logger) { IsFounder = metadata.Cluster.Image.Brokers.IsEmpty };
         var epoch = await node.JoinAsync(
             host.Listeners.Select(listener => new BrokerEndpoint(listener.Name, listener.AdvertisedHost, listener.AdvertisedPort, listener.Protocol)), stop).ConfigureAwait(false);
         registration = epoch;
         status.Registered(epoch);
-        await new NodeEncryption(node.Broker, environment, logger).StartAsync(stop).ConfigureAwait(false);
+        await encryption.StartAsync(stop).ConfigureAwait(false);
         start.Progress.Enter("the partitions that this broker leads");
         await node.Broker.WhenLeading(epoch).WaitAsync(stop).ConfigureAwait(false);
         storage.Refresh();

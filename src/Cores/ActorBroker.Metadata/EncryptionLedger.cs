@@ -41,11 +41,12 @@ internal static class EncryptionLedger
             && (edit.Name.StartsWith(Prefix, StringComparison.Ordinal) || BrokerConfigs.IsSecret(edit.Name)));
 
     /// <summary>Returns the command that records a broker's first key, and activates it if all brokers agree; null if done.</summary>
-    public static AlterConfigs? PlanVote(ClusterImage image, NodeId self, string? firstKey)
+    /// <param name="isFounder">Whether the broker has started a new cluster, whose first key needs no agreement.</param>
+    public static AlterConfigs? PlanVote(ClusterImage image, NodeId self, string? firstKey, bool isFounder)
     {
         var ledger = image.ConfigOf(BalancingLedger.Resource);
         var isAgreed = image.Brokers.Keys.All(broker => broker == self || ledger.GetValueOrDefault(VoteOf(broker)) == firstKey);
-        var active = isAgreed ? firstKey : ActiveKeyOf(image);
+        var active = isAgreed ? firstKey : ActiveKeyOf(image) ?? (isFounder ? firstKey : null);
         if (image.LevelOf(Feature.ServicesVersion) < 1
             || (ledger.GetValueOrDefault(VoteOf(self)) == firstKey && active == ActiveKeyOf(image)))
         {

@@ -75,9 +75,19 @@ public abstract class SecretSite : IAsyncLifetime
     private protected static async Task<SecretsReport> ReportOfAsync(Site site) => SecretsReport.Parse(
         (await site.Admin.DescribeConfigsAsync([ConfigResource.Broker(1)], [SecretsReport.EntryName]))[0].Entries[0].Value)!;
 
-    private protected static Task UntilAllUseAsync(Site site, string? key) => Eventually.Holds(async () =>
-        await ReportOfAsync(site) is { UnreadTopics: [], Secrets: [_, ..] secrets }
-        && secrets.All(one => one.KeyId == (key is null ? null : IdOf(key))));
+    private protected static Task UntilAllUseAsync(Site site, string? key)
+    {
+        var id = key is null ? null : IdOf(key);
+        SecretsReport? report = null;
+        return Eventually.Holds(
+            async () =>
+            {
+                report = await ReportOfAsync(site);
+                return report is { UnreadTopics: [], Secrets: [_, ..] secrets } && secrets.All(one => one.KeyId == id);
+            },
+            $"all secrets use the key {id}",
+            () => $"{report?.Format()} {site.Problems}");
+    }
 
     private protected async Task<Site> StartAsync(string folder, string? key, int nodes = 1, Action<TestKafkaOptions>? configure = null)
     {

@@ -76,6 +76,7 @@ public sealed class StoredSecretTests : SecretSite
     public async Task A_cluster_changes_its_key_only_when_every_broker_has_it()
     {
         var site = await StartAsync("data", OldKey, nodes: 3);
+        Assert.Equal(IdOf(OldKey), (await ReportOfAsync(site)).ActiveKey);
         await RestartAsync(site.Kafka.Nodes[0], NewKey, OldKey);
         await AddServiceSecretsAsync(site);
         var useLink = await AddMetadataSecretsAsync(site);
