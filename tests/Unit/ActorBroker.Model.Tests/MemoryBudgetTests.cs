@@ -52,6 +52,19 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
+    public void A_user_whose_backlog_fills_its_quota_can_connect_and_consume()
+    {
+        budget.Quotas = _ => 32 * MiB;
+        using var backlog = Fill("User:red", MemoryUse.Transient);
+        using var caches = Fill("User:red", MemoryUse.Caches);
+        using var deliveries = Fill("User:red", MemoryUse.Deliveries);
+        using var queues = Fill("User:red", MemoryUse.Queues);
+
+        Assert.Equal((16 * MiB, 8 * MiB, 8 * MiB), (backlog.Bytes + caches.Bytes, deliveries.Bytes, queues.Bytes));
+        Assert.Equal(2 * MiB, Fill("User:red", MemoryUse.Connections).Bytes);
+    }
+
+    [Fact]
     public void One_lease_overdraws_at_a_time_and_its_end_wakes_the_next()
     {
         var first = Fill("User:red", MemoryUse.Publishes);

@@ -14,9 +14,11 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
     private const int SmallConnectionsFraction = 16;
 
     private const int ReportMs = 60_000;
+    private const int StalledMs = 1000;
 
     private Queue<(MemoryLease Lease, Action Wake)>? waiters;
     private MemoryLease? overdrawn;
+    private long overdrawnMs;
     private long bytes;
     private long deniedMs = long.MinValue;
 
@@ -29,7 +31,7 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
     public long Bytes => Volatile.Read(ref bytes);
 
     /// <summary>Gets the bytes by which the holder may grow now; negative if it is above its share.</summary>
-    public long Room => Math.Min(account.QuotaRoom, SharedRoom);
+    public long Room => Math.Min(QuotaRoom, SharedRoom);
 
     /// <summary>Gets whether the holder had to wait or was refused in the last minute.</summary>
     public bool IsHeldBack => Volatile.Read(ref deniedMs) > Budget.NowMs - ReportMs;
@@ -38,6 +40,14 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
 
     /// <summary>Gets whether a shortage only slows this use. A burst must not cause errors for the user's other uses.</summary>
     private bool CanWait => use is MemoryUse.Publishes or MemoryUse.Deliveries or MemoryUse.Unacknowledged;
+
+    /// <summary>Gets the room in the quota. A user with a backlog must still be able to connect, and to drain or delete it.</summary>
+    private long QuotaRoom => account.Quota is not { } quota ? long.MaxValue : use switch
+    {
+        MemoryUse.Transient or MemoryUse.Caches => (quota / 2) - account.Bytes,
+        MemoryUse.Connections or MemoryUse.Http => Math.Max(quota - account.Bytes, (quota / SmallConnectionsFraction) - Bytes),
+        _ => quota - (CanWait ? quota / 4 : 0) - account.Bytes,
+    };
 
     private long SharedRoom
     {
@@ -82,7 +92,7 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
     public string Deny()
     {
         MarkHeldBack();
-        return account.QuotaRoom < SharedRoom
+        return QuotaRoom < SharedRoom
             ? $"{account.Principal} holds {MemoryReport.Format(account.Bytes)} on this node, and its quota {QuotaKey} leaves too little "
                 + $"for '{UseName}'; release some memory, or raise the quota"
             : $"the node is short of memory, and {account.Principal} holds {MemoryReport.Format(account.Bytes)}, of which "
@@ -104,9 +114,16 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
         }
 
         var isGranted = Budget.TryBeginOverdraft(use);
+        Volatile.Write(ref overdrawnMs, Budget.NowMs);
         Volatile.Write(ref overdrawn, isGranted ? lease : null);
         return isGranted;
     }
+
+    /// <summary>Returns whether a single message may go ahead without an overdraft, because stalled clients keep that.</summary>
+    /// <remarks>The message must be small beside the free memory, so those that stall as well leave room for smaller ones.</remarks>
+    public bool MayOvertake(long messageBytes) =>
+        (overdrawn is null || Budget.NowMs - Volatile.Read(ref overdrawnMs) > StalledMs)
+        && messageBytes <= Math.Min(account.QuotaRoom, Budget.SharedBytes - Budget.UsedBytes - Bytes) / 8;
 
     public void EndOverdraft(MemoryLease lease)
     {

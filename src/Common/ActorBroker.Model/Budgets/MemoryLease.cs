@@ -59,6 +59,9 @@ internal sealed class MemoryLease(MemoryHolder holder) : IDisposable
         return isGranted;
     }
 
+    /// <summary>Returns whether a lease with nothing else in flight may take one message beyond its holder's share.</summary>
+    public bool MayExceed(long messageBytes) => TryOverdraw() || holder.MayOvertake(messageBytes);
+
     public void EndOverdraft() => holder.EndOverdraft(this);
 
     /// <summary>Requests a call when the holder returns memory. The caller must also retry periodically, for other holders' memory.</summary>

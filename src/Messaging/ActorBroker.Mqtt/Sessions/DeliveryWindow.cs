@@ -58,7 +58,7 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
         }
 
         var lease = session.Connection.Memory.Output;
-        if (message.Size <= lease.Holder.Room || (lease.Bytes == 0 && lease.TryOverdraw()))
+        if (message.Size <= lease.Holder.Room || (lease.Bytes == 0 && lease.MayExceed(message.Size)))
         {
             lease.Add(message.Size);
             return true;

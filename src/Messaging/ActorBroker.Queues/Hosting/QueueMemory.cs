@@ -52,7 +52,7 @@ internal sealed class QueueMemory(MemoryAccount account, Action wake) : IDisposa
             return true;
         }
 
-        return (InFlightBytes <= FreeBytes && deliveries.TryOverdraw()) || Wait(deliveries);
+        return (InFlightBytes <= FreeBytes && deliveries.MayExceed(size)) || Wait(deliveries);
     }
 
     public void OnDelivered(HostChannel channel, Guid holder, int bytes)

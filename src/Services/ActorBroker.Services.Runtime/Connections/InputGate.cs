@@ -45,7 +45,7 @@ internal sealed class InputGate(Func<MemoryLease> findLease, Action wake)
     public bool MayProceed(long bufferBytes)
     {
         var lease = findLease();
-        if (lease.Bytes - bufferBytes <= FreeBytes || lease.Holder.Room > 0 || (!wasStoring && lease.TryOverdraw()))
+        if (lease.Bytes - bufferBytes <= FreeBytes || lease.Holder.Room > 0 || (!wasStoring && lease.MayExceed(lease.Bytes)))
         {
             return true;
         }

@@ -4,7 +4,7 @@ using ActorBroker.Platform;
 namespace ActorBroker.Services.Runtime.Listeners;
 
 /// <summary>Counts a connection once against the max_connections of each user that authenticates on it. It is thread-safe.</summary>
-internal sealed class ConnectionUsers
+internal sealed class ConnectionUsers : IDisposable
 {
     private readonly List<(IUserGateway Gateway, string Principal)> counted = new(1);
     private ConnectionLease? lease;
@@ -37,7 +37,7 @@ internal sealed class ConnectionUsers
         }
     }
 
-    public void Close()
+    public void Dispose()
     {
         lock (counted)
         {

@@ -102,7 +102,7 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
         {
             socket.Dispose();
             release?.Invoke();
-            users.Close();
+            users.Dispose();
             lock (gate)
             {
                 (isOverLimit ? ref rejecting : ref open)--;

@@ -62,6 +62,25 @@ public sealed class MemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_consumer_that_does_not_read_does_not_stop_its_users_other_queues()
+    {
+        var (stuck, healthy) = (await channel.DurableAsync(), await channel.DurableAsync());
+        using var stalled = await RawAmqpClient.OpenAsync(cluster);
+        stalled.Consume(stuck, autoAck: false);
+        await stalled.FlushAsync();
+        await channel.SendAsync(stuck, new('m', 10 * MiB));
+        await Eventually.Holds(() => Budget.BytesOf(MemoryUse.Deliveries) >= 10 * MiB);
+
+        var inbox = await channel.ConsumeAsync(healthy, autoAck: true);
+        for (var index = 0; index < 3; index++)
+        {
+            await channel.SendAsync(healthy, new('m', 20_000));
+        }
+
+        Assert.All(await inbox.TakeAsync(3), one => Assert.Equal(20_000, one.Text.Length));
+    }
+
+    [Fact]
     public async Task Unacknowledged_deliveries_pause_until_they_are_settled()
     {
         const int count = 30_000;
