@@ -50,6 +50,10 @@ internal sealed record SavedTopic(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Owner { get; init; }
 
+    /// <summary>Gets the user against whose limits the topic counted; null if it had none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Creator { get; init; }
+
     public string? Setting(string name) => Configs.GetValueOrDefault(name) ?? Inherited.GetValueOrDefault(name);
 
     public bool IsCompacted() => Setting("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true;

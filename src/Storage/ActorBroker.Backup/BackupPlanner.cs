@@ -27,6 +27,7 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
         var starts = await client.OffsetsAsync(reader.Partitions, OffsetSpec.Earliest, cancellation);
         cut = await reader.ReadAsync(cancellation);
         var groups = cut.Groups;
+        var creators = await TopicCreators.ReadAsync(client.Admin, topics.Select(static topic => topic.Name), cancellation);
         var planned = new List<SavedTopic>();
         foreach (var topic in topics)
         {
@@ -48,7 +49,7 @@ internal sealed class BackupPlanner(BatchClient client, ITransferProgress progre
                     : before with { StartOffset = starts[partition], Groups = [.. groups[partition]] };
             }
 
-            planned.Add(saved);
+            planned.Add(saved with { Creator = creators.GetValueOrDefault(topic.Name) });
         }
 
         return planned;

@@ -67,6 +67,7 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
 
             // Quotas would slow down the load, and a group's settings must apply before it consumes.
             await WriteSettingsAsync(groups, services, brokers, cancellation);
+            await AssignCreatorsAsync(cancellation);
             await groups.WriteAsync(records, cancellation);
             await security.WriteUsersAsync(cancellation);
             await links.WriteRemainingAsync(cancellation);
@@ -258,6 +259,18 @@ internal sealed class RestoreRun(BatchClient client, IBackupReader backup, ITran
         {
             report.Warn("A transaction that committed while the backup started may be restored in only some of its partitions and groups. "
                 + "Check the results of exactly-once applications.");
+        }
+    }
+
+    /// <summary>A copy under another name counts against the user who restores it, so that it cannot stop a team's producers.</summary>
+    private async Task AssignCreatorsAsync(CancellationToken cancellation)
+    {
+        var creators = Topics.Where(static topic => topic.Saved.Creator is not null && topic.Name == topic.Saved.Name)
+            .ToDictionary(static topic => topic.Name, static topic => topic.Saved.Creator!);
+        if (!request.Configs.Any(static config => config.Key == Model.Configs.LimitEntries.Creator)
+            && await TopicCreators.AssignAsync(client.Admin, creators, cancellation) is [var (name, reason), ..] rejected)
+        {
+            report.Omit($"{rejected.Count} topic(s), such as {name}, do not count against the limits of their creators: {reason}");
         }
     }
 
