@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.ExceptionServices;
 using ActorBroker.Controllers;
 using ActorBroker.Coordinators;
 using ActorBroker.Engine;
@@ -9,6 +10,7 @@ using ActorBroker.Metadata.Decisions;
 using ActorBroker.Model;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Node.Figures;
 using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Metrics;
@@ -181,6 +183,7 @@ internal sealed class NodeIncarnation : IDisposable
         ProcessMetrics.Declare(meters, OpenFileLimit.OfProcess);
         MemoryMetrics.Declare(meters, environment.Memory);
         _ = new ActorMetrics(meters, system, node);
+        ExceptionDispatchInfo? missingKey = null;
         try
         {
             await Serve(start, ready, ended.Token).ConfigureAwait(false);
@@ -188,6 +191,10 @@ internal sealed class NodeIncarnation : IDisposable
         catch (OperationCanceledException)
         {
             // Asked to stop while it was starting, or its actors ended.
+        }
+        catch (EncryptionException error) when (Parts is null)
+        {
+            missingKey = ExceptionDispatchInfo.Capture(error);
         }
         catch (Exception error) when (IsCausedByShutdown(error, system))
         {
@@ -203,6 +210,13 @@ internal sealed class NodeIncarnation : IDisposable
             {
                 RemotingCaches.Release(system);
             }
+        }
+
+        if (missingKey is not null)
+        {
+            // The broker has not registered, so the next start needs no recovery.
+            logs.Close(BrokerEpochFile.Previous(logs).Value);
+            missingKey.Throw();
         }
 
         var isStopped = stop.IsCancellationRequested;
