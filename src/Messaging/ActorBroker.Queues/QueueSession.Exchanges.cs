@@ -31,8 +31,9 @@ internal sealed partial class QueueSession
             DemandAlternateAccess(exchange);
         }
 
-        var takesOver = TakesOver(service.Topology.State.FindExchange(exchange.Name));
-        await ChangeRoutingAsync(new(exchange) { SetsOwner = takesOver }).ConfigureAwait(false);
+        var owner = FindNewOwner(service.Topology.State.FindExchange(exchange.Name));
+        exchange = exchange with { Owner = owner ?? exchange.Owner };
+        await ChangeRoutingAsync(new(exchange) { SetsOwner = owner is not null }).ConfigureAwait(false);
     }
 
     /// <summary>An alternate exchange needs the same permissions as a binding to it.</summary>
@@ -75,9 +76,9 @@ internal sealed partial class QueueSession
         var isBridge = RequireTopic(source) | (!isToQueue && RequireTopic(destination));
         binding = Exchanges.TopicOf(source) is null ? binding : await service.Feeds.AddStartAsync(binding).ConfigureAwait(false);
         var current = service.Topology.State.All.GetValueOrDefault(binding.GetKey()) as BindingDefinition;
-        var takesOver = TakesOver(current);
-        binding = binding with { Owner = isBridge || takesOver || current is null ? User : current.Owner };
-        await ChangeRoutingAsync(new(binding) { SetsOwner = takesOver }).ConfigureAwait(false);
+        var owner = FindNewOwner(current);
+        binding = binding with { Owner = isBridge || current is null ? User : owner ?? current.Owner };
+        await ChangeRoutingAsync(new(binding) { SetsOwner = owner is not null }).ConfigureAwait(false);
     }
 
     /// <summary>Removes a binding, if it exists. The owner of an exchange can also remove those of other users.</summary>
@@ -105,17 +106,18 @@ internal sealed partial class QueueSession
         }
     }
 
-    /// <summary>Returns whether an object that this user declares again has no creator or has stopped, and can run as this user.</summary>
-    private bool TakesOver(Definition? current) =>
+    /// <summary>Returns the owner of an object after this user has declared it again; null if it stays the same.</summary>
+    private StoredUser? FindNewOwner(Definition? current) =>
         current is not null && StoredFlow.Of(current, service.Topology.State).FirstOrDefault() is { } flow
-        && service.Topology.Access.ChooseUser(flow, User) != flow.User;
+        && service.Topology.Access.ChooseUserOrSuccessor(flow, User) is var owner && owner != flow.User ? owner : null;
 
     private async Task<TopologyState> ApplyAsync(TopologyChange change)
     {
         var state = await service.Topology.ChangeAsync(change).ConfigureAwait(false);
         foreach (var flow in change.SetsOwner ? StoredFlow.Of(change.Definition, state) : [])
         {
-            Audit(flow.Reads, $"took over the {flow.Describe(change.Definition)}");
+            var action = flow.User?.Successor is null ? "took over" : $"became the successor of {flow.User.Principal} for";
+            Audit(flow.Reads, $"{action} the {flow.Describe(change.Definition)}");
         }
 
         return state;

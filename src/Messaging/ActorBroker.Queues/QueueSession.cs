@@ -87,7 +87,10 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
             }
 
             var isRestored = wanted.Topic is { } topic && service.Context.Node.OwnerOf(topic) is { IsQueue: true };
-            var state = await ApplyAsync(new(wanted) { SetsOwner = TakesOver(existing) }).ConfigureAwait(false);
+            TopologyChange change = FindNewOwner(existing) is { } owner
+                ? new(wanted with { Owner = owner }) { SetsOwner = true }
+                : new(wanted);
+            var state = await ApplyAsync(change).ConfigureAwait(false);
             if (state.Queues.GetValueOrDefault(entity) is not { } queue)
             {
                 continue;

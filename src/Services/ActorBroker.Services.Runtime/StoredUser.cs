@@ -17,6 +17,10 @@ internal sealed record StoredUser(string Principal, string Groups, string Addres
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsNode { get; init; }
 
+    /// <summary>Gets the last other user that has declared the same object. It takes this user's place if this one is deleted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StoredUser? Successor { get; init; }
+
     public static StoredUser Of(Caller caller, IServiceNode node) => new(caller.Principal, caller.Groups.Text, caller.Address.ToString())
     {
         IsNode = caller.Identity.IsNode,

@@ -49,6 +49,20 @@ internal sealed class CreatorAccess(ServiceContext context, Func<TopologyState> 
             ? candidate
             : flow?.User;
 
+    /// <summary>Like <see cref="ChooseUser"/>, but a candidate that does not take the flow over becomes its user's successor.</summary>
+    public StoredUser? ChooseUserOrSuccessor(StoredFlow flow, StoredUser candidate)
+    {
+        var chosen = ChooseUser(flow, candidate);
+        return Resolve(chosen) is { HasAccount: true } acting && acting.Principal != candidate.Principal
+            && acting.Successor?.Principal != candidate.Principal && FindReason(flow with { User = candidate }) is null
+                ? acting with { Successor = candidate }
+                : chosen;
+    }
+
+    /// <summary>Returns the user that acts for a stored one.</summary>
+    public StoredUser? Resolve(StoredUser? user) =>
+        user?.Successor is { } successor && Permissions is { } permissions && user.FindDeletion(permissions) is not null ? successor : user;
+
     /// <summary>Returns whether a topic is gone. One that this node has never seen may only be newer than its metadata.</summary>
     public bool WasDeleted(string topic)
     {
@@ -81,7 +95,7 @@ internal sealed class CreatorAccess(ServiceContext context, Func<TopologyState> 
 
     private string? FindReason(StoredFlow flow)
     {
-        if (flow.User is not { IsNode: false } user || context.Node.Gateway is not IUserGateway)
+        if (Resolve(flow.User) is not { IsNode: false } user || context.Node.Gateway is not IUserGateway)
         {
             return null;
         }

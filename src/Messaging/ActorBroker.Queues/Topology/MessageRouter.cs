@@ -103,6 +103,8 @@ internal static class MessageRouter
 
         return route;
 
+        StoredUser? Resolve(StoredUser? owner) => access?.Resolve(owner) ?? owner;
+
         bool MayFollow(BindingDefinition binding)
         {
             var topic = binding.IsToQueue ? null : Exchanges.TopicOf(binding.Destination);
@@ -120,7 +122,7 @@ internal static class MessageRouter
         {
             var denial = access?.FindDenial(definition);
             route.Denial ??= denial;
-            route.OwnDenial ??= owner?.Principal == user?.Principal ? denial : null;
+            route.OwnDenial ??= denial is not null && Resolve(owner)?.Principal == user?.Principal ? denial : null;
             return denial is null;
         }
 
@@ -144,7 +146,7 @@ internal static class MessageRouter
 
             if (!isQueue && state.FindExchange(name) is { } exchange)
             {
-                pending.Enqueue((exchange, owner));
+                pending.Enqueue((exchange, Resolve(owner)));
             }
             else if (isQueue && state.Queues.TryGetValue(name, out var queue))
             {

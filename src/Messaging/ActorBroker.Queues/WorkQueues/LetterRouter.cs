@@ -40,7 +40,8 @@ internal static class LetterRouter
             return new(letter, Hold(denial));
         }
 
-        var route = MessageRouter.Route(state, exchange, letter, access, settings.DeadLetterPolicy is null ? latest.Owner : null);
+        var user = settings.DeadLetterPolicy is null ? access.Resolve(latest.Owner) : null;
+        var route = MessageRouter.Route(state, exchange, letter, access, user);
         var cycles = route.Queues.RemoveAll(target => DeathHistory.IsCycle(letter, target.Name.Name));
         return new(letter, Split(route)) { DependsOnHeaders = route.DependsOnHeaders || cycles > 0 };
     }
