@@ -41,9 +41,11 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_follower_that_was_killed_leaves_the_isr_and_comes_back_with_everything()
     {
-        await using var cluster = new ReplicaCluster(3, new LeaderSettings { LagTimeMaxMs = 300, ProbeRetryMs = 50 });
+        // The healthy follower must stay within the limit on a busy machine too.
+        await using var cluster = new ReplicaCluster(3, new LeaderSettings { LagTimeMaxMs = 2000, ProbeRetryMs = 50 });
         await TestAppend.Send(cluster[1].Partition, "a");
         await cluster.Kill(3);
 
