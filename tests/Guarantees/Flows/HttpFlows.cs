@@ -23,19 +23,26 @@ internal sealed class ConsoleFlow() : Flow("console", "Console", FlowRoles.Write
 /// <summary>An instance of the v2 API, which commits after each response.</summary>
 internal sealed class RestConsumerFlow() : Flow("rest_consumer", "REST consumer", FlowRoles.Reader, "rest")
 {
+    private string? subscribed;
+
     protected override async Task ReadAsync(CancellationToken cancellation)
     {
-        var instance = await UseAsync(() => SubscribeAsync(cancellation), route => CallAsync("DELETE", route, null, default));
+        // An instance whose subscription times out must be deleted too, or it keeps the partition until it expires.
+        var instance = await UseAsync(() => CreateInstanceAsync(cancellation), route => CallAsync("DELETE", route, null, default));
+        if (subscribed != instance)
+        {
+            await CallAsync("POST", $"{instance}/subscription", new { topics = new[] { Name } }, cancellation);
+            subscribed = instance;
+        }
+
         Ledger.Receive($"{await CallAsync("GET", $"{instance}/records?timeout=100", null, cancellation)}");
         await CallAsync("POST", $"{instance}/offsets", null, cancellation);
     }
 
-    private async Task<string> SubscribeAsync(CancellationToken cancellation)
+    private async Task<string> CreateInstanceAsync(CancellationToken cancellation)
     {
         var settings = new JsonObject { ["format"] = "text", ["auto.offset.reset"] = "earliest", ["auto.commit.enable"] = "false" };
-        var instance = (string)(await CallAsync("POST", $"/rest/consumers/{Name}", settings, cancellation))!["base_uri"]!;
-        await CallAsync("POST", $"{instance}/subscription", new { topics = new[] { Name } }, cancellation);
-        return instance;
+        return (string)(await CallAsync("POST", $"/rest/consumers/{Name}", settings, cancellation))!["base_uri"]!;
     }
 
     private Task<JsonNode?> CallAsync(string method, string path, object? body, CancellationToken cancellation) =>
