@@ -65,7 +65,18 @@ internal sealed class QueueTopics(ServiceContext context, TopologyStore store)
                 settings[Model.Configs.LimitEntries.Creator] = creator.Split(':', 2)[^1];
             }
 
-            await context.CreateTopicAsync(topic, 1, replicas, settings, timeout.Token).ConfigureAwait(false);
+            var removals = store.State.Removals;
+            try
+            {
+                await context.CreateTopicAsync(topic, 1, replicas, settings, timeout.Token).ConfigureAwait(false);
+            }
+            catch (Client.KafkaException error) when (error.Error == Protocol.ErrorCode.PolicyViolation && removals.Count > 0)
+            {
+                // A queue's deletion is confirmed before its topic is gone, and until then the topic counts against the limits.
+                await Task.WhenAll(removals.Select(ReconcileAsync)).WaitAsync(timeout.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await context.CreateTopicAsync(topic, 1, replicas, settings, timeout.Token).ConfigureAwait(false);
+            }
         }
     }
 

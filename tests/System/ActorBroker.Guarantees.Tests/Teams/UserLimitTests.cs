@@ -71,6 +71,21 @@ public sealed class UserLimitTests : TeamTest
     }
 
     [Fact]
+    public async Task A_user_at_its_limit_can_replace_queues_at_once()
+    {
+        await LimitRedAsync("max_partitions=5");
+
+        var channels = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => ChannelAsync("red")));
+        for (var round = 0; round < 8; round++)
+        {
+            await Task.WhenAll(channels.Select((channel, index) => DeclareAsync(channel, $"red.{round}.{index}")));
+            await Task.WhenAll(channels.Select((channel, index) => channel.QueueDeleteAsync($"red.{round}.{index}")));
+        }
+
+        await Eventually.Holds(async () => await UsageAsync("max_partitions") == 1);
+    }
+
+    [Fact]
     public async Task A_user_cannot_exceed_its_partitions_or_give_them_away()
     {
         await LimitRedAsync("max_partitions=4");
