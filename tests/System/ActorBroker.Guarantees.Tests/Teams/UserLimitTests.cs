@@ -74,8 +74,8 @@ public sealed class UserLimitTests : TeamTest
     public async Task A_user_at_its_limit_can_replace_queues_at_once()
     {
         await LimitRedAsync("max_partitions=5");
+        var channels = new[] { Red, await ChannelAsync("red"), await ChannelAsync("red"), await ChannelAsync("red") };
 
-        var channels = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => ChannelAsync("red")));
         for (var round = 0; round < 8; round++)
         {
             await Task.WhenAll(channels.Select((channel, index) => DeclareAsync(channel, $"red.{round}.{index}")));
