@@ -6,7 +6,7 @@ import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 
 const FIRST_PORT = Number(process.env.PORT ?? 27300);
-const IMAGE = "mcr.microsoft.com/dotnet/aspnet:10.0";
+const IMAGE = /^ARG RUNTIME=(.+)/m.exec(fs.readFileSync("deploy/Dockerfile", "utf8"))[1];
 
 export const HOST = "127.0.0.1";
 export const MIB = 1 << 20;

@@ -64,7 +64,7 @@ internal sealed class MemoryLease(MemoryHolder holder) : IDisposable
 
     public void EndOverdraft() => holder.EndOverdraft(this);
 
-    /// <summary>Requests a call when the holder returns memory. The caller must also retry periodically, for other holders' memory.</summary>
+    /// <summary>Requests a call when the holder returns memory. The caller must also poll, for other holders' memory.</summary>
     /// <param name="wake">Runs on any thread, and must not block.</param>
     public void Await(Action wake) => holder.Await(this, wake);
 
