@@ -49,7 +49,7 @@ internal sealed record QueueMessage(string Exchange, string RoutingKey, MessageP
 /// <summary>The exchange that routes a delayed message when it is due.</summary>
 internal sealed record MessageSchedule(string VirtualHost, string Exchange, long DueMs, long DelayMs)
 {
-    /// <summary>Gets the user who has written to the exchange; null for a policy, and below services.version 1.</summary>
+    /// <summary>Gets the user that wrote to the exchange; null for a policy, and below services.version 1.</summary>
     public StoredUser? User { get; init; }
 
     /// <summary>Returns null if the fields are not those of a schedule.</summary>

@@ -74,10 +74,10 @@ internal sealed record BusEntity(BusKind Kind, string Path)
     /// <summary>Gets the user as whom a subscription reads its topic; null in release 0.5.0.</summary>
     public StoredUser? Subscriber { get; init; }
 
-    /// <summary>Gets the user who has set <see cref="ForwardTo"/>; null in release 0.5.0.</summary>
+    /// <summary>Gets the user that set <see cref="ForwardTo"/>; null in release 0.5.0.</summary>
     public StoredUser? Forwarder { get; init; }
 
-    /// <summary>Gets the user who has set <see cref="ForwardDeadLettersTo"/>; null in release 0.5.0.</summary>
+    /// <summary>Gets the user that set <see cref="ForwardDeadLettersTo"/>; null in release 0.5.0.</summary>
     public StoredUser? DeadLetterForwarder { get; init; }
 
     /// <summary>

@@ -136,7 +136,7 @@ internal sealed record PolicyDefinition(EntityName Name, string Pattern, string 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsTyped { get; init; }
 
-    /// <summary>Gets the user who has set the policy; null in release 0.5.0.</summary>
+    /// <summary>Gets the user that set the policy; null in release 0.5.0.</summary>
     public StoredUser? Owner { get; init; }
 
     public override string GetKey() => KeyOf("policy", Name.VirtualHost, Name.Name);

@@ -2,7 +2,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Upgrade.Services;
 
-/// <summary>A user's max_partitions, which is reached only as long as the cluster remembers who has created a topic.</summary>
+/// <summary>A user's max_partitions, which is reached only as long as the cluster remembers each topic's creator.</summary>
 internal sealed class KeptLimits(ServiceClient client, string program) : IKeptService
 {
     public string Name => "limits";
