@@ -82,6 +82,13 @@ public abstract class SinkTaskContext : ConnectorTaskContext
     internal virtual Exception Reject(SinkRecord record, string reason, string skipSetting) => new ConnectDataException(
         $"Failed to write offset {record.Offset} of {record.Origin}: {reason} To skip such records, set {skipSetting}.");
 
+    /// <summary>
+    /// Suspends a record's partition because its table has failed, while other topics continue. The status shows the cause, and the
+    /// worker delivers the record again after a backoff. The task must drop it and the partition's later records from its batch.
+    /// </summary>
+    /// <returns>False if no other topic would continue. The task should then fail.</returns>
+    internal virtual bool TrySuspend(SinkRecord record, Exception cause) => false;
+
     /// <summary>Reports that a record after the last mark may have been written, and that writing it again would duplicate it.</summary>
     internal virtual void MarkUncertain(SinkRecord record)
     {

@@ -99,6 +99,8 @@ public sealed record ConnectSchema
         init
         {
             field = value;
+            IsChangeEvent = Type == ConnectType.Struct && value.AsSpan(value?.LastIndexOf('.') is > 0 and var dot ? dot : 0)
+                is ".Envelope" or ".Value" or ".Key";
             LogicalType = value switch
             {
                 LogicalPrefix + "Decimal" => ConnectLogicalType.Decimal,
@@ -147,6 +149,12 @@ public sealed record ConnectSchema
 
     /// <summary>Gets the enclosing struct that this schema refers to, if it is recursive.</summary>
     internal RecursionTarget? Target { get; init; }
+
+    /// <summary>
+    /// Gets whether this is a change event, its row or its key, by Debezium's names for them. A null in one is the database's NULL, which
+    /// only an explicit setting replaces with the column's default.
+    /// </summary>
+    internal bool IsChangeEvent { get; private init; }
 
     /// <summary>Gets the schema that the values have.</summary>
     internal ConnectSchema Resolved => Target?.Schema ?? this;

@@ -29,6 +29,28 @@ internal static partial class EpochMicros
     /// <summary>Returns the time in UTC. It must satisfy <see cref="FitsDateTime"/>.</summary>
     public static DateTime ToDateTime(long micros) => DateTime.UnixEpoch.AddTicks(micros * TimeSpan.TicksPerMicrosecond);
 
+    /// <summary>Formats a date, followed by its time in a custom format.</summary>
+    public static string Format(long micros, string timePattern)
+    {
+        if (IsInfinite(micros))
+        {
+            return micros > 0 ? "infinity" : "-infinity";
+        }
+
+        var time = ToDateTime(micros % Cycle);
+        var year = time.Year + (micros / Cycle * 400);
+        var rest = time.ToString("-MM-dd" + timePattern, CultureInfo.InvariantCulture);
+        return year > 0 ? $"{year:D4}{rest}" : $"{1 - year:D4}{rest} BC";
+    }
+
+    /// <summary>Formats a time of day or a duration. The hours can be negative or exceed 23.</summary>
+    public static string FormatTime(long micros)
+    {
+        var (hours, rest) = Math.DivRem(Math.Abs(micros), 3600 * Second);
+        return string.Create(
+            CultureInfo.InvariantCulture, $"{(micros < 0 ? "-" : "")}{hours:D2}:{ToDateTime(rest):mm:ss.FFFFFF}");
+    }
+
     /// <summary>Parses an ISO date or timestamp. The result is in UTC if the text has an offset, and local otherwise.</summary>
     public static bool TryParse(string text, out long micros, out bool hasOffset)
     {

@@ -29,26 +29,9 @@ internal static partial class SqlTime
     public static string FormatTimestamp(long micros, bool withUtcOffset = false) =>
         Format(micros, withUtcOffset ? " HH:mm:ss.FFFFFF+00:00" : " HH:mm:ss.FFFFFF");
 
-    public static string Format(long micros, string timePattern)
-    {
-        if (IsInfinite(micros))
-        {
-            return micros > 0 ? "infinity" : "-infinity";
-        }
+    public static string Format(long micros, string timePattern) => EpochMicros.Format(micros, timePattern);
 
-        var time = EpochMicros.ToDateTime(micros % EpochMicros.Cycle);
-        var year = time.Year + (micros / EpochMicros.Cycle * 400);
-        var rest = time.ToString("-MM-dd" + timePattern, CultureInfo.InvariantCulture);
-        return year > 0 ? $"{year:D4}{rest}" : $"{1 - year:D4}{rest} BC";
-    }
-
-    /// <summary>Formats a time of day or a duration. The hours can be negative or exceed 23.</summary>
-    public static string FormatTime(long micros)
-    {
-        var (hours, rest) = Math.DivRem(Math.Abs(micros), 3600 * Second);
-        return string.Create(
-            CultureInfo.InvariantCulture, $"{(micros < 0 ? "-" : "")}{hours:D2}:{EpochMicros.ToDateTime(rest):mm:ss.FFFFFF}");
-    }
+    public static string FormatTime(long micros) => EpochMicros.FormatTime(micros);
 
     public static long ParseTime(string text) => text == "24:00:00"
         ? Day
