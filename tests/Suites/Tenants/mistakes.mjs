@@ -157,6 +157,17 @@ export const mistakes = {
         },
     },
 
+    "leaked-consumers": {
+        prepare: red => produceRows(red, "polled", 20, id => ({ id, text: "p".repeat(45_000) })),
+        make: (red, state) => repeat(red, 4, async index => {
+            const instance = `/rest/consumers/leaked/instances/c${index}`;
+            await red.http("POST", "/rest/consumers/leaked", { "name": `c${index}`, "auto.offset.reset": "earliest" });
+            await red.http("POST", `${instance}/assignments`, { partitions: [{ topic: "polled", partition: 0 }] });
+            state.done++;
+        }),
+        check: async red => assert.equal(await red.countRecords("polled"), 20),
+    },
+
     "retained-messages": {
         async make(red, state) {
             const client = await red.mqtt();

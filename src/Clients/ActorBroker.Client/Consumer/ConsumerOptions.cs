@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Services;
 using Microsoft.Extensions.Logging;
 
@@ -160,6 +161,9 @@ public sealed class ConsumerOptions : ReadingOptions
 
     /// <summary>Gets a changing limit that lowers <see cref="QueuedMaxBytes"/> and the fetch size; null for none.</summary>
     internal Func<long>? BufferLimit { get; init; }
+
+    /// <summary>Gets the holder that pays for the buffered records of a consumer inside a node; null for none.</summary>
+    internal MemoryHolder? Memory { get; init; }
 
     /// <summary>
     /// Gets the fetch wait while a partition's buffer is full; null for the normal wait. That partition is not in the

@@ -17,6 +17,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
     private const int UnknownFollowerBackoffMs = 5000;
 
     private readonly ConcurrentDictionary<int, bool> busy = new();
+    private readonly FetchMemory? memory = options.Memory is { } holder ? new(holder, stopping) : null;
     private long followersFrom = long.MinValue;
     private ClusterSnapshot? checkedSnapshot;
     private bool hasRecreated;
@@ -42,7 +43,8 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
             }
         });
 
-        if (!hasRecreated && states.IsBufferFull(Math.Min(options.QueuedMaxBytes, BufferLimit)))
+        var lacksMemory = memory?.MayFetch(states.BufferedBytes) == false;
+        if (!hasRecreated && (lacksMemory || states.IsBufferFull(Math.Min(options.QueuedMaxBytes, BufferLimit))))
         {
             return missing;
         }
@@ -86,6 +88,9 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
 
         return missing;
     }
+
+    private static long SizeOf(FetchResponse response) =>
+        response.Responses.Sum(static topic => topic.Partitions.Sum(static partition => partition.Records?.Size ?? 0L));
 
     private static Guid IdOf(FetchTarget target, ClusterSnapshot snapshot) => snapshot.Topics[target.Partition.Topic].TopicId;
 
@@ -149,6 +154,12 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
             var request = Request(targets, snapshot, version);
             var response = await connection.SendAsync<FetchResponse>(request, version, stopping, options.FetchMaxWaitMs).ConfigureAwait(false);
             KafkaException.ThrowIf(response.ErrorCode);
+            if (memory?.TryKeep(SizeOf(response)) == false)
+            {
+                EndAll(targets);
+                return;
+            }
+
             foreach (var target in targets)
             {
                 var id = IdOf(target, snapshot);
@@ -202,7 +213,7 @@ internal sealed class Fetcher(ClusterClient cluster, ConsumerOptions options, Pa
                 ? Math.Min(shortMs, options.FetchMaxWaitMs)
                 : options.FetchMaxWaitMs,
             MinBytes = options.FetchMinBytes,
-            MaxBytes = (int)Math.Min(options.FetchMaxBytes, BufferLimit),
+            MaxBytes = (int)Math.Min(memory?.FitFetch(options.FetchMaxBytes) ?? options.FetchMaxBytes, BufferLimit),
             IsolationLevel = options.ReadCommitted ? (sbyte)1 : (sbyte)0,
             RackId = Environment.TickCount64 >= Volatile.Read(ref followersFrom) ? options.ClientRack ?? "" : "",
         };

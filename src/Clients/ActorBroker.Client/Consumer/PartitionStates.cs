@@ -27,6 +27,8 @@ internal sealed class PartitionStates(OwnFigures? figures = null)
     private long lastFetchRank;
     private KafkaException? failure;
 
+    public long BufferedBytes => Volatile.Read(ref bufferedBytes);
+
     /// <summary>The fetch that caused <see cref="failure"/>, if any. A seek makes its error obsolete.</summary>
     private FetchTarget? failedFetch;
 

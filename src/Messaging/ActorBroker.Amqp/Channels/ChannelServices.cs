@@ -32,8 +32,7 @@ internal sealed class ChannelServices(IChannelOwner owner, QueueService queues, 
     public int MaxMessageBytes { get; } = queues.Context.Options.Queues.MaxMessageBytes;
 
     /// <summary>Gets the limit of <see cref="BufferedBytes"/>, and of the direct replies that the client has not read.</summary>
-    public long MaxBufferedBytes => Math.Max(
-        4L * Options.MaxUnconfirmedBytes, Math.Clamp(queues.Context.Memory.SharedBytes / 4, 2L * MaxMessageBytes, 4L * MaxMessageBytes));
+    public long MaxBufferedBytes => 4L * Math.Max(MaxMessageBytes, Options.MaxUnconfirmedBytes);
 
     public ConnectionQuota ProduceQuota { get; } = new(session, clientId, isProduce: true);
 

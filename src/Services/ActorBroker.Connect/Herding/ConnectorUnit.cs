@@ -1,6 +1,7 @@
 using ActorBroker.Connect.Runtime;
 using ActorBroker.Connect.State;
 using ActorBroker.Connect.Store;
+using ActorBroker.Model.Budgets;
 
 namespace ActorBroker.Connect.Herding;
 
@@ -38,7 +39,9 @@ internal sealed class ConnectorUnit(ConnectWorker worker, UnitId id) : Supervise
 
         await using var plugin = Worker.Runtime.CreateConnector(prepared.Setup.Context);
         var maxTasks = Math.Min(prepared.MaxTasks, Worker.Host.Options.MaxTasks);
-        await foreach (var plan in plugin.PlanTasksAsync(maxTasks, cancellation).ConfigureAwait(true))
+        var memory = prepared.Setup.Access.Memory[MemoryUse.Connectors];
+        var affordable = CountAffordableTasks(connector, memory);
+        await foreach (var plan in plugin.PlanTasksAsync(Math.Min(maxTasks, affordable), cancellation).ConfigureAwait(true))
         {
             if (plan.Assignments.Count > maxTasks && prepared.Setting("tasks.max.enforce")?.ToUpperInvariant() != "FALSE")
             {
@@ -49,8 +52,17 @@ internal sealed class ConnectorUnit(ConnectWorker worker, UnitId id) : Supervise
             await Worker.Store.WriteAsync(state => Commit(state, connector, tasks), cancellation).ConfigureAwait(true);
             await Worker.FenceAsync(connector.Name, cancellation).ConfigureAwait(true);
             cancellation.ThrowIfCancellationRequested();
-            Report(UnitStatus.Running);
+            var isHeldBack = tasks.Count == affordable && affordable < maxTasks;
+            Report(UnitStatus.Running, isHeldBack ? $"Only {affordable} of {maxTasks} tasks run: {memory.Deny()}." : null);
         }
+    }
+
+    /// <summary>Stored tasks are always kept. While a node starts, they may not hold their memory yet.</summary>
+    private int CountAffordableTasks(StoredConnector connector, MemoryHolder memory)
+    {
+        var more = (long)TaskMemoryBudget.CountAffordable(memory) * Math.Max(1, Worker.Host.LiveWorkers().Count);
+        var count = connector.HasCurrentTasks ? Math.Max(connector.Tasks.Count, more) : connector.Tasks.Count + more;
+        return count > 0 ? int.CreateSaturating(count) : throw new IOException($"The connector cannot start a task: {memory.Deny()}.");
     }
 
     private ConfigRecord[] Commit(ConfigState state, StoredConnector planned, List<IReadOnlyDictionary<string, string>> tasks)

@@ -70,14 +70,16 @@ internal sealed class TaskMemoryBudget(long totalBytes)
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
     }
 
-    /// <summary>Leases a task's memory from the node, until <see cref="RemoveTask"/>.</summary>
-    /// <exception cref="IOException">The user holds too much memory.</exception>
+    /// <summary>Returns how many more tasks of a user this node has memory for.</summary>
+    public static int CountAffordable(MemoryHolder user) => (int)Math.Clamp(user.Room / TaskBytes, 0, int.MaxValue);
+
+    /// <summary>Leases a task's memory until <see cref="RemoveTask"/>. A stored task always starts, also after a failover.</summary>
     public MemoryLease AddTask(MemoryAccount user)
     {
         var lease = new MemoryLease(user[MemoryUse.Connectors]);
         lock (gate)
         {
-            leases.Add(lease.TryAdd(TaskBytes) ? lease : throw new IOException($"The task cannot start: {lease.Holder.Deny()}."));
+            leases.Add(lease);
             Divide();
         }
 

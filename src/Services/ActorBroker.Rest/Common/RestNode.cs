@@ -10,6 +10,9 @@ internal sealed class RestNode
 {
     public const string ClientId = "actorbroker-rest";
 
+    /// <summary>A client with its connections to the coordinator and a leader.</summary>
+    private const int IdleConsumerBytes = 192 << 10;
+
     private readonly Func<Caller, CallerClients> createClients;
     private int consumers;
 
@@ -49,14 +52,17 @@ internal sealed class RestNode
         return new Reservation(this);
     }
 
-    /// <summary>Also leases the buffers of a consumer that fetches ahead.</summary>
-    public IDisposable ReserveConsumer(Caller user, int bufferBytes)
+    /// <summary>Returns the holder of the records that a user's consumers have fetched ahead.</summary>
+    public MemoryHolder BuffersOf(Caller user) => Context.Memory.AccountOf(user.Principal)[MemoryUse.Deliveries];
+
+    /// <summary>Also leases the memory of an idle consumer.</summary>
+    public IDisposable ReserveConsumer(Caller user)
     {
         var reservation = (Reservation)ReserveConsumer();
         try
         {
-            reservation.Memory = Context.Memory.Lease(user.Principal, MemoryUse.Http);
-            reservation.Memory.Demand(2L * bufferBytes);
+            reservation.Memory = Context.Memory.Lease(user.Principal, MemoryUse.Connections);
+            reservation.Memory.Demand(IdleConsumerBytes);
             return reservation;
         }
         catch (ServiceException)

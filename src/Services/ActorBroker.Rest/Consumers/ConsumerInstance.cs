@@ -18,7 +18,7 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
 
     private static readonly Backoff PollBackoff = new(CheckMs, 250);
 
-    private readonly IDisposable reservation = node.ReserveConsumer(creator, node.GetFetchBytes());
+    private readonly IDisposable reservation = node.ReserveConsumer(creator);
     private readonly SemaphoreSlim gate = new(1);
     private readonly CancellationTokenSource closing = new();
     private readonly KafkaConsumer consumer = new(new ConsumerOptions
@@ -36,6 +36,7 @@ internal sealed class ConsumerInstance(RestNode node, Caller creator, string gro
         MaxPollIntervalMs = Math.Max(node.Options.ConsumerIdleTimeoutMs, 300_000),
         FetchMaxBytes = node.GetFetchBytes(),
         QueuedMaxBytes = node.GetFetchBytes(),
+        Memory = node.BuffersOf(creator),
         ApiTimeoutMs = node.Options.RequestTimeoutMs,
         RequestTimeoutMs = node.Options.RequestTimeoutMs / 2,
     });

@@ -36,10 +36,11 @@ internal sealed class TailRoutes(RestNode node)
         request.CheckQuery(Parameters);
         var writer = RecordJsonWriter.From(request);
         var count = request.Number("max_records", 1) ?? long.MaxValue;
-        using var reservation = node.ReserveConsumer(request.Caller, LogReader.BufferBytes);
+        using var reservation = node.ReserveConsumer(request.Caller);
         using var ended = request.CreateStreamCancellation();
         var starts = await FindStartAsync(request, name).ConfigureAwait(false);
-        var reader = new LogReader(node.Context, request.Caller, RestNode.ClientId, node.Options.RequestTimeoutMs);
+        var reader = new LogReader(
+            node.Context, request.Caller, RestNode.ClientId, node.Options.RequestTimeoutMs, memory: node.BuffersOf(request.Caller));
         await using var closing = reader.ConfigureAwait(false);
         await reader.AddAsync(starts, ended.Token).ConfigureAwait(false);
         var next = starts.Keys.ToDictionary(static partition => partition, partition => reader.Positions[partition]);

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 
 namespace ActorBroker.Services.Runtime.Logs;
 
@@ -8,7 +9,9 @@ namespace ActorBroker.Services.Runtime.Logs;
 /// It continues where a truncated log diverges, at the start of a recreated topic, and after deleted records, and reports each of these.
 /// </remarks>
 /// <param name="onBreak">Replaces <see cref="Caller.Report"/>. It is called on any thread, and must not block.</param>
-internal sealed class LogReader(ServiceContext context, Caller caller, string clientId, int timeoutMs, Action<LogBreak>? onBreak = null)
+/// <param name="memory">Pays for the buffered records, unless the reader's owner does.</param>
+internal sealed class LogReader(
+    ServiceContext context, Caller caller, string clientId, int timeoutMs, Action<LogBreak>? onBreak = null, MemoryHolder? memory = null)
     : IAsyncDisposable
 {
     public const int BufferBytes = 1 << 20;
@@ -28,6 +31,7 @@ internal sealed class LogReader(ServiceContext context, Caller caller, string cl
         RequestTimeoutMs = RequestTimeoutMs,
         BufferLimit = static () => BufferBytes,
         OnBreak = onBreak,
+        Memory = memory,
     });
 
     /// <summary>Gets the positions after the records that have been returned.</summary>

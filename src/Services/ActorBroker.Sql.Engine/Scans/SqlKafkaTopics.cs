@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Protocol;
 using ActorBroker.Sql.Engine.Catalog;
 using ActorBroker.Sql.Language.Diagnostics;
@@ -7,7 +8,8 @@ using ActorBroker.Sql.Language.Diagnostics;
 namespace ActorBroker.Sql.Engine.Scans;
 
 /// <summary>Reaches any Kafka cluster through ordinary clients, without a consumer group.</summary>
-internal sealed class SqlKafkaTopics(ClientOptions client, SqlLimits limits) : ISqlTopics
+/// <param name="buffers">Pays for the records that cursors fetch ahead, unless the query has leased their memory.</param>
+internal sealed class SqlKafkaTopics(ClientOptions client, SqlLimits limits, MemoryHolder? buffers = null) : ISqlTopics
 {
     private const int FetchBytes = 4 << 20;
     private const int MaxRecordBytes = 16 << 20;
@@ -95,6 +97,7 @@ internal sealed class SqlKafkaTopics(ClientOptions client, SqlLimits limits) : I
             ReadCommitted = true,
             AutoOffsetReset = AutoOffsetReset.Earliest,
             FetchMaxBytes = FetchBytes,
+            Memory = buffers,
 
             // Each partition buffers two fetches. A tight total would starve the partition that a merge waits for.
             QueuedMaxBytes = Math.Min(limits.MaxReadAheadBytes, Math.Max(4 * FetchBytes, limits.QueryMemory.Value / 4)),

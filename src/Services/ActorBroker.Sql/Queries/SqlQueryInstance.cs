@@ -30,7 +30,7 @@ internal sealed class SqlQueryInstance(
     private const int MaxLoopMs = 600_000;
 
     /// <summary>The clients and caches of a running query.</summary>
-    private const int RunningBytes = 4 << 20;
+    public const int RunningBytes = 4 << 20;
 
     private readonly string group = environment.ApplicationIdOf(id);
     private volatile ImmutableList<SqlQueryError> errors = [];
@@ -146,11 +146,7 @@ internal sealed class SqlQueryInstance(
     private async Task RunOnceAsync(SqlQueryPlan plan, SqlLogEntry entry, CancellationToken stopping)
     {
         using var lease = memory = environment.Context.Memory.Lease(entry.Principal, MemoryUse.State);
-        if (!lease.TryAdd(RunningBytes))
-        {
-            throw SqlMemoryErrors.Denied(lease);
-        }
-
+        lease.Add(RunningBytes);
         await using var author = environment.Context.CreateCaller(
             entry.Principal, PrincipalGroups.Parse(entry.Groups), IPAddress.Parse(entry.Address));
         var options = CreateOptions(author, entry);

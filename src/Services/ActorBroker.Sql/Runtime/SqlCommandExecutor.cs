@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Protocol;
 using ActorBroker.Services.Runtime.State;
 using ActorBroker.Sql.Commands;
@@ -143,6 +144,12 @@ internal sealed class SqlCommandExecutor(SqlQueryEnvironment environment, SqlQue
         {
             throw new SqlLimitException(
                 $"The cluster has {before.Queries.Count} persistent queries. Terminate one, or raise sql.max-persistent-queries.", span);
+        }
+
+        var memory = Context.Memory.AccountOf(caller.Principal)[MemoryUse.State];
+        if (after.Queries.Count > before.Queries.Count && memory.Room < SqlQueryInstance.RunningBytes)
+        {
+            throw new SqlLimitException($"Another persistent query needs more memory, but {memory.Deny()}.", span);
         }
 
         var entries = before.EntryCount;

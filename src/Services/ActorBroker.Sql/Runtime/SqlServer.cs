@@ -4,6 +4,7 @@ using ActorBroker.Client.Serdes;
 using ActorBroker.Connect.Data;
 using ActorBroker.Http;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
 using ActorBroker.Services.Runtime.Standby;
 using ActorBroker.Services.Runtime.State;
@@ -217,6 +218,9 @@ internal sealed class SqlServer : IDisposable
                 OnResize = bytes => transients.ResizeHeap(query, bytes),
                 OnProcessResize = bytes => transients.Resize(query, bytes),
                 Memory = query.Memory.Holder,
+                Topics = query.Kind == SqlTransientKind.Push
+                    ? new SqlKafkaTopics(context.Client, Limits, query.Memory.Holder.Account[MemoryUse.Deliveries])
+                    : context.Topics,
                 OnAnalytics = () => transients.Promote(query),
                 Tables = (owner, lookup, token) =>
                 {

@@ -27,6 +27,9 @@ internal sealed class SqlTransientQueries(SqlOptions options, MemoryBudget? memo
     private const int FetchBytes = 6 << 20;
     private const int LookupBytes = 64 << 10;
 
+    /// <summary>A push query's client and the rows that it is sending. Its consumer pays for what it fetches ahead.</summary>
+    private const int IdlePushBytes = 1 << 20;
+
     /// <summary>The state up to which a query does not fail because of its user's other queries.</summary>
     private const int SmallBytes = 256 << 10;
 
@@ -52,7 +55,12 @@ internal sealed class SqlTransientQueries(SqlOptions options, MemoryBudget? memo
         {
             DemandRoom(kind);
             var lease = (memory ?? MemoryBudget.Unlimited).Lease(status.Principal, MemoryUse.Queries);
-            lease.Demand(kind == SqlTransientKind.Pull ? LookupBytes : FetchBytes + (options.ReadAheadBytes / 4));
+            lease.Demand(kind switch
+            {
+                SqlTransientKind.Pull => LookupBytes,
+                SqlTransientKind.Push => IdlePushBytes,
+                _ => FetchBytes + (options.ReadAheadBytes / 4),
+            });
             var query = new SqlOpenQuery(kind, status, CancellationTokenSource.CreateLinkedTokenSource(cancellations), Release)
             {
                 Memory = lease,

@@ -44,6 +44,21 @@ public sealed class MemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_transaction_has_the_same_limit_on_a_small_node()
+    {
+        var queue = await channel.DurableAsync();
+        var transactional = await connections[0].CreateChannelAsync();
+        await transactional.TxSelectAsync();
+        for (var count = 0; count < 50; count++)
+        {
+            await transactional.BasicPublishAsync("", queue, new byte[1_000_000]);
+        }
+
+        await transactional.TxCommitAsync();
+        Assert.Equal(50u, await channel.MessageCountAsync(queue));
+    }
+
+    [Fact]
     public async Task Consumers_that_do_not_read_hold_only_their_share_and_lose_nothing()
     {
         var queue = await channel.DurableAsync();
