@@ -42,6 +42,9 @@ public abstract class SinkTaskContext : ConnectorTaskContext
     /// <summary>Whether partitions are closed after the current flush, so that records which it holds back are read again.</summary>
     internal bool IsFinalFlush { get; set; }
 
+    /// <summary>Gets whether <see cref="TrySuspend"/> holds back a partition.</summary>
+    internal virtual bool HasSuspensions => false;
+
     /// <summary>Makes the next batch of a partition start at an offset.</summary>
     public abstract void Seek(SinkPartition partition, long offset);
 

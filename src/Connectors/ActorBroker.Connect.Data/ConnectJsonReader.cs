@@ -20,7 +20,7 @@ internal sealed class ConnectJsonReader
     private readonly JsonObjectShape?[] shapes = new JsonObjectShape?[256];
     private uint misses;
 
-    public bool ReplaceNullWithDefault { get; init; } = true;
+    public bool? ReplaceNullWithDefault { get; init; }
 
     /// <summary>Gets whether a schemaless integer of more than 64 bits becomes a decimal, instead of wrapping.</summary>
     public bool KeepsLargeIntegers { get; init; }
@@ -74,7 +74,7 @@ internal sealed class ConnectJsonReader
         if (token == JsonTokenType.Null)
         {
             Budget?.Charge(schema?.Default);
-            return ConnectValues.ResolveNull(schema, ReplaceNullWithDefault, null);
+            return ConnectValues.ResolveNull(schema, ReplaceNullWithDefault != false, null);
         }
 
         if (schema is { LogicalType: not ConnectLogicalType.None })
@@ -247,7 +247,7 @@ internal sealed class ConnectJsonReader
                 Budget?.Charge(field.Default, name);
             }
 
-            values[i] ??= ConnectValues.ResolveNull(field, ReplaceNullWithDefault && !isSet[i], name);
+            values[i] ??= ConnectValues.ResolveNull(field, schema.ReplacesNull(i, ReplaceNullWithDefault) && !isSet[i], name);
             if (field.Type is ConnectType.Array or ConnectType.Map)
             {
                 ConnectValidation.Check(field, values[i], name);

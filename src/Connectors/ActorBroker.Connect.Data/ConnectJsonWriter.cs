@@ -10,7 +10,7 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
     /// <summary>Gets whether Decimals are numbers rather than base64.</summary>
     public bool NumericDecimals { get; init; }
 
-    public bool ReplaceNullWithDefault { get; init; } = true;
+    public bool? ReplaceNullWithDefault { get; init; }
 
     /// <summary>Gets whether a decimal or an instant without a schema is written as a number. Java's converter rejects them.</summary>
     public bool AcceptsSchemalessLogicals { get; init; }
@@ -60,9 +60,9 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
         return encoded.Prefix;
     }
 
-    private JacksonOutput Write(EncodedSchema? encoded, ConnectSchema? schema, object? value)
+    private JacksonOutput Write(EncodedSchema? encoded, ConnectSchema? schema, object? value, bool isResolved = false)
     {
-        value ??= ConnectValues.ResolveNull(schema, ReplaceNullWithDefault, encoded?.Field);
+        value ??= ConnectValues.ResolveNull(schema, !isResolved && ReplaceNullWithDefault != false, encoded?.Field);
         if (value is not null && schema is not null && !ConnectValidation.HasType(schema, value))
         {
             throw ConnectValidation.Mismatch(schema, value, encoded!.Field);
@@ -101,7 +101,7 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
         for (var i = 0; i < encoded.Fields.Length; i++)
         {
             output.Raw(encoded.Fields[i].Label);
-            Write(encoded.Fields[i], value.Schema.Fields[i].Schema, value.Values[i]).Raw(',');
+            Write(encoded.Fields[i], value.Schema.Fields[i].Schema, value.Get(i, ReplaceNullWithDefault), isResolved: true).Raw(',');
         }
 
         return output.Close('}');
@@ -126,7 +126,7 @@ internal sealed class ConnectJsonWriter(int cacheSize = 1000)
         foreach (var (key, value) in map.Entries)
         {
             output.Raw(isObject ? default : "["u8);
-            var name = isObject ? key ?? ConnectValues.ResolveNull(keys, ReplaceNullWithDefault, encoded?.Field) ?? "null" : key;
+            var name = isObject ? key ?? ConnectValues.ResolveNull(keys, ReplaceNullWithDefault != false, encoded?.Field) ?? "null" : key;
             Write(encoded?.Keys, keys, name).Raw(isObject ? ':' : ',');
             Write(encoded?.Values, schema?.ValueSchema, value).Raw(isObject ? ","u8 : "],"u8);
         }

@@ -23,6 +23,9 @@ public sealed record ConnectRecord
 
     /// <summary>Gets the Kafka offset of a sink record, or null for a source record.</summary>
     public long? Offset { get; init; }
+
+    /// <summary>Gets whether the value is a whole document, so that a field which it lacks has been removed.</summary>
+    internal bool IsWholeRow { get; init; }
 }
 
 /// <summary>A key, value or header value with its schema. <see cref="ConnectType"/> lists the CLR types of values.</summary>

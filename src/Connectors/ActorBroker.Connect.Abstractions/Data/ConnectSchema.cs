@@ -236,6 +236,9 @@ public sealed record ConnectSchema
 
     public override string ToString() => Name ?? Type.ToString().ToLowerInvariant();
 
+    /// <summary>Returns whether a null field reads as its default, given <c>replace.null.with.default</c> if that is set.</summary>
+    internal bool ReplacesNull(int index, bool? setting) => setting ?? !(IsChangeEvent && Fields[index].Schema.IsOptional);
+
     private bool HasContentOf(ConnectSchema other) =>
         GetHashCode() == other.GetHashCode()
         && (Type, IsOptional, Name, Version, Doc) == (other.Type, other.IsOptional, other.Name, other.Version, other.Doc)

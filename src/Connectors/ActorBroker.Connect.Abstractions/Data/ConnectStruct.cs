@@ -56,6 +56,10 @@ public sealed class ConnectStruct
     /// <exception cref="ConnectDataException">There is no such field.</exception>
     public object? GetWithoutDefault(string name) => values[Find(name)];
 
+    /// <summary>Returns a field as <see cref="ConnectSchema.ReplacesNull"/> decides.</summary>
+    internal object? Get(int index, bool? replacesNull = null) =>
+        values[index] ?? (Schema.ReplacesNull(index, replacesNull) ? this[index] : null);
+
     public override bool Equals(object? obj) =>
         obj is ConnectStruct other && Schema == other.Schema && Values.SequenceEqual(other.Values, ConnectValueComparer.Instance);
 

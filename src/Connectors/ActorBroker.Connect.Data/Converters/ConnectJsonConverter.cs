@@ -18,8 +18,8 @@ internal sealed class ConnectJsonOptions : PlainConverterOptions
     [Setting("decimal.format", "How Decimals are written. Both forms are read.", OneOf = ["BASE64", "NUMERIC"])]
     public string DecimalFormat { get; init; } = "BASE64";
 
-    [Setting("replace.null.with.default", "Whether a null field is replaced with its schema's default.")]
-    public bool ReplaceNullWithDefault { get; init; } = true;
+    [Setting("replace.null.with.default", "Whether a null field becomes its default. If unset, it does except in change events.")]
+    public bool? ReplaceNullWithDefault { get; init; }
 }
 
 [Plugin("org.apache.kafka.connect.json.JsonConverter")]

@@ -30,7 +30,7 @@ internal static partial class EpochMicros
     public static DateTime ToDateTime(long micros) => DateTime.UnixEpoch.AddTicks(micros * TimeSpan.TicksPerMicrosecond);
 
     /// <summary>Formats a date, followed by its time in a custom format.</summary>
-    public static string Format(long micros, string timePattern)
+    public static string ToDateText(long micros, string timePattern)
     {
         if (IsInfinite(micros))
         {
@@ -44,7 +44,7 @@ internal static partial class EpochMicros
     }
 
     /// <summary>Formats a time of day or a duration. The hours can be negative or exceed 23.</summary>
-    public static string FormatTime(long micros)
+    public static string ToTimeText(long micros)
     {
         var (hours, rest) = Math.DivRem(Math.Abs(micros), 3600 * Second);
         return string.Create(

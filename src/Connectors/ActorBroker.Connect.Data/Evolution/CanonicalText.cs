@@ -28,7 +28,7 @@ internal static class CanonicalText
         (LogicalKind.Date or LogicalKind.LocalTimestamp or LogicalKind.Instant, _) when MicrosOf(schema!, value) is { } micros =>
             OfTimestamp(micros),
         (LogicalKind.Time or LogicalKind.ZonedTime or LogicalKind.Duration, _) when MicrosOf(schema!, value) is { } micros =>
-            EpochMicros.FormatTime(Math.Max(micros, -long.MaxValue)),
+            EpochMicros.ToTimeText(Math.Max(micros, -long.MaxValue)),
         (_, ConnectInstant instant) => OfTimestamp(EpochMicros.Multiply(instant.Milliseconds, 1000)),
         (_, string text) => text,
         (LogicalKind.Bits, byte[] bits) => Convert.ToBase64String(bits.AsSpan().TrimEnd((byte)0)),
@@ -66,7 +66,8 @@ internal static class CanonicalText
         return trimmed == "-0" ? "0" : trimmed;
     }
 
-    public static string OfTimestamp(long micros) => EpochMicros.Format(micros, micros % EpochMicros.Day == 0 ? "" : " HH:mm:ss.FFFFFF");
+    public static string OfTimestamp(long micros) =>
+        EpochMicros.ToDateText(micros, micros % EpochMicros.Day == 0 ? "" : " HH:mm:ss.FFFFFF");
 
     /// <summary>Returns JSON without white space and with sorted members. Other text is returned as it is.</summary>
     public static string OfJson(string text)

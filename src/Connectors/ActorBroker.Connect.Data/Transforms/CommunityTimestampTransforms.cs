@@ -79,7 +79,7 @@ internal abstract class ExtractTimestampTransform(bool isKey) : DataTransform<Ex
         }
 
         var (schema, value) = data is ConnectStruct fields
-            ? StructProjection.Field(fields, StructProjection.RequireField(fields.Schema, Options.Field), useDefaults: true)
+            ? StructProjection.Field(fields, StructProjection.RequireField(fields.Schema, Options.Field), useDefaults: null)
             : new ConnectData(null, RequireMap(data)[Options.Field]);
         return record with
         {

@@ -2,8 +2,8 @@ namespace ActorBroker.Connect.Data.Transforms;
 
 internal class NullReplacingOptions
 {
-    [Setting("replace.null.with.default", "Whether a null field is replaced with its schema's default.")]
-    public bool UseDefaults { get; init; } = true;
+    [Setting("replace.null.with.default", "Whether a null field becomes its default. If unset, it does except in change events.")]
+    public bool? UseDefaults { get; init; }
 }
 
 /// <summary>A transform of either the key or the value.</summary>

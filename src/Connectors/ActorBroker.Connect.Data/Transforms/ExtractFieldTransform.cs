@@ -18,7 +18,7 @@ internal abstract class ExtractFieldTransform(bool isKey) : DataTransform<Extrac
         var (schema, value) = Read(record);
         for (var i = 0; i < path.Length; i++)
         {
-            var (name, useDefault) = (path[i], Options.UseDefaults || i < path.Length - 1);
+            var (name, useDefault) = (path[i], i < path.Length - 1 ? true : Options.UseDefaults);
             if (schema is null)
             {
                 value = value is null ? null : RequireMap(value)[name];

@@ -47,7 +47,7 @@ internal abstract class FlattenTransform(bool isKey) : DataTransform<FlattenOpti
 
             if (input is not null)
             {
-                result[position] = input[i];
+                result[position] = input.Get(i);
             }
 
             position++;

@@ -20,22 +20,22 @@ internal sealed class StructProjection
     public static StructProjection ByName(ConnectSchema schema, ConnectSchema original) =>
         new(schema, schema.Fields.Select(field => original.IndexOf(field.Name)));
 
-    public static ConnectData Field(ConnectStruct value, int index, bool useDefaults) =>
-        new(value.Schema.Fields[index].Schema, useDefaults ? value[index] : value.Values[index]);
+    public static ConnectData Field(ConnectStruct value, int index, bool? useDefaults) =>
+        new(value.Schema.Fields[index].Schema, value.Get(index, useDefaults));
 
     public static int RequireField(ConnectSchema schema, string name) => schema.IndexOf(name) is >= 0 and var index
         ? index
         : throw new ConnectDataException($"The schema ({schema}) has no field named '{name}'.");
 
-    public ConnectStruct Apply(ConnectStruct input, bool useDefaults)
+    public ConnectStruct Apply(ConnectStruct input, bool? useDefaults)
     {
         var values = new object?[sources.Length];
         for (var i = 0; i < values.Length; i++)
         {
             if (sources[i] != Computed)
             {
-                values[i] = input.Values[sources[i]]
-                    ?? ConnectValues.ResolveNull(Schema.Fields[i].Schema, useDefaults, Schema.Fields[i].Name);
+                values[i] = input.Values[sources[i]] ?? ConnectValues.ResolveNull(
+                    Schema.Fields[i].Schema, input.Schema.ReplacesNull(sources[i], useDefaults), Schema.Fields[i].Name);
             }
         }
 

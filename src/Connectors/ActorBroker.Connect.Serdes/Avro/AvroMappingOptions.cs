@@ -13,7 +13,10 @@ internal sealed record AvroMappingOptions
     public bool ScrubInvalidNames { get; init; }
 
     /// <summary><c>ignore.default.for.nullables</c>: whether a null optional field stays null despite its default.</summary>
-    public bool IgnoreDefaultForNullables { get; init; }
+    public bool? IgnoreDefaultForNullables { get; init; }
+
+    /// <summary>Gets whether every column of a change event is optional, so that its schema can read older rows.</summary>
+    public bool OptionalColumns { get; init; }
 
     /// <summary><c>allow.optional.map.keys</c>: whether a map with optional string keys becomes an Avro map.</summary>
     public bool AllowOptionalMapKeys { get; init; }

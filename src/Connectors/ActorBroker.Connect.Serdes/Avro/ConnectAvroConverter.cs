@@ -38,9 +38,15 @@ internal sealed class ConnectAvroConverter() : RegistryConverter<AvroConverterOp
         }
     }
 
-    protected override (ParsedSchema Schema, string? RecordName, Func<ParsedSchema, PayloadWriter> Bind) Derive(ConnectSchema? schema)
+    protected override (ParsedSchema Schema, string? RecordName, Func<ParsedSchema, PayloadWriter> Bind) Derive(ConnectSchema? schema) =>
+        Derive(schema, Mapping);
+
+    protected override (ParsedSchema, string?, Func<ParsedSchema, PayloadWriter>) DeriveWithOptionalColumns(ConnectSchema schema) =>
+        Derive(schema, Mapping with { OptionalColumns = true });
+
+    private (ParsedSchema, string?, Func<ParsedSchema, PayloadWriter>) Derive(ConnectSchema? schema, AvroMappingOptions mapping)
     {
-        var writer = new ConnectAvroWriter(schema, Mapping);
+        var writer = new ConnectAvroWriter(schema, mapping);
         return (writer.Schema, writer.Schema.RecordName(), target => Bind(writer, (AvroSchema)target));
     }
 

@@ -98,7 +98,7 @@ internal sealed class ConnectAvroWriter(ConnectSchema? root, AvroMappingOptions 
         for (var i = 0; i < value.Values.Length; i++)
         {
             var (name, schema) = value.Schema.Fields[i];
-            var keepNull = options.IgnoreDefaultForNullables && schema.IsOptional;
+            var keepNull = (options.IgnoreDefaultForNullables ?? value.Schema.IsChangeEvent) && schema.IsOptional;
             Write(output, type.Fields.GetAt(i).Value.Type, schema, keepNull ? value.Values[i] : value[i], name);
         }
     }

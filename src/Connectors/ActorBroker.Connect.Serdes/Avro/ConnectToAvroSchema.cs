@@ -168,8 +168,9 @@ internal sealed class ConnectToAvroSchema(AvroMappingOptions options)
         }
 
         enclosing[schema.Fields] = CleanFullName(name);
-        var record = Record(name, schema.GetParameter(RecordDoc),
-            schema.Fields.Select(field => Field(field.Name, field.Schema, schema.GetParameter(FieldDoc + field.Name))));
+        var isRelaxed = options.OptionalColumns && schema.IsChangeEvent && !name.EndsWith(".Envelope", StringComparison.Ordinal);
+        var record = Record(name, schema.GetParameter(RecordDoc), schema.Fields.Select(field =>
+            Field(field.Name, isRelaxed ? field.Schema.Optional() : field.Schema, schema.GetParameter(FieldDoc + field.Name))));
         enclosing.Remove(schema.Fields);
         return record;
     }

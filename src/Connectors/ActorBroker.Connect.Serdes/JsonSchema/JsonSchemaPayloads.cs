@@ -32,20 +32,20 @@ internal sealed class JsonSchemaPayloads(JsonSchemaConverterOptions options)
         return Append(schema, value).Written;
     }
 
-    public object? Read(ConnectSchema? schema, JsonElement json, WorkBudget budget, string? field = null)
+    public object? Read(ConnectSchema? schema, JsonElement json, WorkBudget budget, string? field = null, bool isColumn = false)
     {
         budget.Check();
         return schema switch
         {
             null => leafReader.Payload(JsonMarshal.GetRawUtf8Value(json)),
-            _ when json.ValueKind == JsonValueKind.Null => ResolveNull(schema, field),
+            _ when json.ValueKind == JsonValueKind.Null => ResolveNull(schema, field, isColumn),
             { Name: UntypedName } => json.GetRawText(),
             { Type: ConnectType.Float32 or ConnectType.Float64 } when json.ValueKind == JsonValueKind.String
                 && json.GetString() is ("NaN" or "Infinity" or "-Infinity") and var special => JavaNumbers.TryParse(special, schema.Type),
             _ when Fit(schema, json) == 0 => throw new ConnectDataException($"'{field ?? "$"}' does not match its schema ({schema})."),
             { Name: UnionName } => ReadUnion(schema, json, budget),
             { Type: ConnectType.Struct } => new ConnectStruct(schema.Resolved, [.. schema.Resolved.Fields.Select(one =>
-                json.TryGetProperty(one.Name, out var member) ? Read(one.Schema, member, budget, one.Name) : null)]),
+                json.TryGetProperty(one.Name, out var member) ? Read(one.Schema, member, budget, one.Name, schema.IsChangeEvent) : null)]),
             { Type: ConnectType.Array } => json.EnumerateArray().Select(item => Read(schema.ValueSchema, item, budget, field)).ToArray(),
             { Type: ConnectType.Map } => ReadMap(schema, json, budget),
             _ => leafReader.Payload(JsonMarshal.GetRawUtf8Value(json), schema),
@@ -74,8 +74,8 @@ internal sealed class JsonSchemaPayloads(JsonSchemaConverterOptions options)
         _ => 0,
     };
 
-    private object? ResolveNull(ConnectSchema? schema, string? field) =>
-        ConnectValues.ResolveNull(schema, !(options.IgnoreDefaultForNullables && schema is { IsOptional: true }), field);
+    private object? ResolveNull(ConnectSchema? schema, string? field, bool isColumn) =>
+        ConnectValues.ResolveNull(schema, !((options.IgnoreDefaultForNullables ?? isColumn) && schema is { IsOptional: true }), field);
 
     private ConnectStruct ReadUnion(ConnectSchema schema, JsonElement json, WorkBudget budget)
     {
@@ -99,9 +99,9 @@ internal sealed class JsonSchemaPayloads(JsonSchemaConverterOptions options)
         return JavaHashOrder.Apply(map);
     }
 
-    private JacksonOutput Append(ConnectSchema? schema, object? value)
+    private JacksonOutput Append(ConnectSchema? schema, object? value, bool isColumn = false)
     {
-        switch (value ??= ResolveNull(schema, null))
+        switch (value ??= ResolveNull(schema, null, isColumn))
         {
             case null:
                 return output.Raw("null"u8);
@@ -114,7 +114,7 @@ internal sealed class JsonSchemaPayloads(JsonSchemaConverterOptions options)
                 output.Raw('{');
                 for (var i = 0; i < fields.Values.Length; i++)
                 {
-                    Member(fields.Schema.Fields[i].Name, fields.Schema.Fields[i].Schema, fields.Values[i]);
+                    Member(fields.Schema.Fields[i].Name, fields.Schema.Fields[i].Schema, fields.Values[i], fields.Schema.IsChangeEvent);
                 }
 
                 return output.Close('}');
@@ -153,9 +153,9 @@ internal sealed class JsonSchemaPayloads(JsonSchemaConverterOptions options)
         return output.Close(isObject ? '}' : ']');
     }
 
-    private JacksonOutput Member(string name, ConnectSchema? schema, object? value)
+    private JacksonOutput Member(string name, ConnectSchema? schema, object? value, bool isColumn = false)
     {
         output.String(name).Raw(':');
-        return Append(schema, value).Raw(',');
+        return Append(schema, value, isColumn).Raw(',');
     }
 }

@@ -26,7 +26,7 @@ internal sealed class ConnectProtobufWriter(ProtobufConverterOptions options, Pr
                     if ((member == NotInUnion ? fields : fields[index]) is ConnectStruct parent)
                     {
                         var position = member == NotInUnion ? index : member;
-                        WriteField(target, parent.Schema.Fields[position].Schema, parent.Values[position]);
+                        WriteField(target, parent.Schema.Fields[position].Schema, parent.Values[position], parent.Schema.IsChangeEvent);
                     }
                 }
 
@@ -108,9 +108,10 @@ internal sealed class ConnectProtobufWriter(ProtobufConverterOptions options, Pr
             : layout;
     }
 
-    private void WriteField(ProtobufField field, ConnectSchema schema, object? value)
+    private void WriteField(ProtobufField field, ConnectSchema schema, object? value, bool isColumn = false)
     {
-        switch (value ??= ConnectValues.ResolveNull(schema, !(schema.IsOptional && options.IgnoreDefaultForNullables), field.Name))
+        var keepsNull = schema.IsOptional && (options.IgnoreDefaultForNullables ?? isColumn);
+        switch (value ??= ConnectValues.ResolveNull(schema, !keepsNull, field.Name))
         {
             case null when field.Descriptor.Label != Google.Protobuf.Reflection.FieldDescriptorProto.Types.Label.Required:
                 break;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using ActorBroker.Client.Serdes;
 using ActorBroker.Schemas;
 
@@ -111,7 +112,13 @@ internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : Recor
     /// <summary>Derives the schema to register. <c>Bind</c> creates a writer for that schema, or for one from the registry.</summary>
     protected abstract (ParsedSchema Schema, string? RecordName, Func<ParsedSchema, PayloadWriter> Bind) Derive(ConnectSchema? schema);
 
+    /// <summary>Derives the schema of a change event whose exact schema the registry has rejected.</summary>
+    protected virtual (ParsedSchema, string?, Func<ParsedSchema, PayloadWriter>) DeriveWithOptionalColumns(ConnectSchema schema) =>
+        Derive(schema);
+
     protected abstract PayloadReader CreateReader(ParsedSchema schema, int? version);
+
+    private static bool IsIncompatible(Exception error) => error is SchemaRegistryException { StatusCode: HttpStatusCode.Conflict };
 
     private bool HasExpired(long loaded) =>
         Options is { UseLatest: true, LatestTtlSeconds: >= 0 and var ttl } && Context.Time.GetElapsedTime(loaded).TotalSeconds >= ttl;
@@ -152,7 +159,27 @@ internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : Recor
 
     private async Task<(byte[], PayloadWriter, long)> LoadWriterAsync(string topic, ConnectSchema? schema, CancellationToken cancellation)
     {
-        var (derived, name, bind) = Derive(schema);
+        for (var isRelaxed = false; ; isRelaxed = true)
+        {
+            try
+            {
+                return await LoadWriterAsync(topic, isRelaxed ? DeriveWithOptionalColumns(schema!) : Derive(schema), cancellation);
+            }
+            catch (Exception error) when (schema is { IsChangeEvent: true } && IsIncompatible(error))
+            {
+                if (isRelaxed)
+                {
+                    throw new FormatException(
+                        $"{error.Message.TrimEnd('.')}. To accept the table's migration, set the subject's compatibility to NONE", error);
+                }
+            }
+        }
+    }
+
+    private async Task<(byte[], PayloadWriter, long)> LoadWriterAsync(
+        string topic, (ParsedSchema, string?, Func<ParsedSchema, PayloadWriter>) derivation, CancellationToken cancellation)
+    {
+        var (derived, name, bind) = derivation;
         var choice = new SchemaChoice { RecordName = name, Registers = Options.AutoRegister, Normalizes = Options.Normalize };
         choice = (IsKey ? Options.KeyStrategy : Options.ValueStrategy) switch
         {

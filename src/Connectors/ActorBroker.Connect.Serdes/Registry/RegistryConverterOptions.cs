@@ -50,8 +50,8 @@ internal class RegistryConverterOptions : RegistryConnectionOptions
     [Setting("value.subject.name.strategy", "How the subjects of values are named.", OneOf = [ByTopic, ByRecord, ByTopicAndRecord])]
     public string ValueStrategy { get; init; } = ByTopic;
 
-    [Setting("ignore.default.for.nullables", "Whether a null optional field stays null despite its default.")]
-    public bool IgnoreDefaultForNullables { get; init; }
+    [Setting("ignore.default.for.nullables", "Whether a null optional field stays null. If unset, it does only in change events.")]
+    public bool? IgnoreDefaultForNullables { get; init; }
 
     [Setting("schemas.cache.config", "The number of schemas to cache.",
         Min = 1, Aliases = ["schemas.cache.size", "max.schemas.per.subject"])]

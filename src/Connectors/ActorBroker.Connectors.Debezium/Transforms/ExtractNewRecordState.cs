@@ -108,7 +108,7 @@ internal class ExtractNewRecordState : Transform<UnwrapOptions>
     private ConnectStruct Flatten(ConnectStruct envelope, ConnectStruct row, RowLayout layout, bool isDelete)
     {
         var values = new object?[layout.Value.Fields.Length];
-        var usesDefaults = rewrites && Options.ReplaceNullWithDefault;
+        var usesDefaults = rewrites && Options.ReplaceNullWithDefault == true;
         var index = 0;
         for (; index < row.Values.Length; index++)
         {

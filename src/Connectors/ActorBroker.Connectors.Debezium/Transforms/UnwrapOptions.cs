@@ -47,7 +47,7 @@ internal class UnwrapOptions
     public bool KeepsRequiredFields { get; init; } = true;
 
     [Setting("replace.null.with.default", "Whether the rewrite modes replace a null with the column's default.")]
-    public bool ReplaceNullWithDefault { get; init; } = true;
+    public bool? ReplaceNullWithDefault { get; init; }
 
     /// <summary>Gets whether the tombstone after a delete is kept.</summary>
     public bool KeepsTombstones => Mode is null ? DropTombstones == false : Mode == "rewrite-with-tombstone";

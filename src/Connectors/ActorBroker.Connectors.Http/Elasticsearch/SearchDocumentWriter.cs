@@ -40,7 +40,7 @@ internal sealed class SearchDocumentWriter(ElasticsearchOptions options, bool is
     }
 
     private static IEnumerable<(string Name, ConnectData Data)> MembersOf(ConnectData data) => data.Value is ConnectStruct row
-        ? row.Schema.Fields.Select((field, index) => (field.Name, new ConnectData(field.Schema, row[index])))
+        ? row.Schema.Fields.Select((field, index) => (field.Name, new ConnectData(field.Schema, row.Get(index))))
         : ((ConnectMap)data.Value!).Select(entry => (JavaText.Of(entry.Key), new ConnectData(data.Schema?.ValueSchema, entry.Value)));
 
     /// <summary>Returns a date or timestamp as every date field reads it. The infinities become the ends of the years 1 to 9999.</summary>

@@ -29,9 +29,9 @@ internal static partial class SqlTime
     public static string FormatTimestamp(long micros, bool withUtcOffset = false) =>
         Format(micros, withUtcOffset ? " HH:mm:ss.FFFFFF+00:00" : " HH:mm:ss.FFFFFF");
 
-    public static string Format(long micros, string timePattern) => EpochMicros.Format(micros, timePattern);
+    public static string Format(long micros, string timePattern) => EpochMicros.ToDateText(micros, timePattern);
 
-    public static string FormatTime(long micros) => EpochMicros.FormatTime(micros);
+    public static string FormatTime(long micros) => EpochMicros.ToTimeText(micros);
 
     public static long ParseTime(string text) => text == "24:00:00"
         ? Day

@@ -49,8 +49,8 @@ internal sealed class JdbcSinkOptions : JdbcOptions
     [Setting("string.output.value.column.name", "The column for a value that is a plain string.", Importance = SettingImportance.Low)]
     public string StringColumn { get; init; } = "record_value";
 
-    [Setting("replace.null.with.default", "Whether a null field is written as its schema's default.")]
-    public bool ReplacesNullWithDefault { get; init; } = true;
+    [Setting("replace.null.with.default", "Whether a null field becomes its default. If unset, it does except in change events.")]
+    public bool? ReplacesNullWithDefault { get; init; }
 
     [Setting("timestamp.fields.list", "The integer or string fields that hold timestamps.", Importance = SettingImportance.Low)]
     public IReadOnlyList<string> TimestampFields { get; init; } = [];

@@ -94,7 +94,7 @@ internal sealed class SinkFieldReader(JdbcSinkOptions options)
                 for (var index = 0; index < row.Values.Length; index++)
                 {
                     var (name, schema) = row.Schema.Fields[index];
-                    scratch.Add(new(name, schema, options.ReplacesNullWithDefault ? row[index] : row.Values[index]));
+                    scratch.Add(new(name, schema, row.Get(index, options.ReplacesNullWithDefault)));
                 }
 
                 break;

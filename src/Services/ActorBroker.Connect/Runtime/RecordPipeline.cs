@@ -14,6 +14,9 @@ internal sealed class RecordPipeline : IAsyncDisposable
     private const int ValueStep = -2;
     private const int HeaderStep = -3;
 
+    /// <summary>Carries <see cref="ConnectRecord.IsWholeRow"/> from a source's transform to the sinks.</summary>
+    private const string WholeRowHeader = "__debezium.context.wholeDocument";
+
     private readonly PipelineSpec spec;
     private readonly List<Plugin> plugins;
     private readonly RecordConverter keys;
@@ -93,6 +96,7 @@ internal sealed class RecordPipeline : IAsyncDisposable
         step = ValueStep;
         var value = Slice(await values.WriteAsync(topic, record.Value, buffer, cancellation), buffer, ref start);
         step = HeaderStep;
+        record = record.IsWholeRow ? record with { Headers = [.. record.Headers, new(WholeRowHeader, "true")] } : record;
         var written = record.Headers.Count == 0 ? null : new RecordHeader[record.Headers.Count];
         for (var i = 0; i < written?.Length; i++)
         {
@@ -127,6 +131,7 @@ internal sealed class RecordPipeline : IAsyncDisposable
             Key = key,
             Value = value,
             Headers = read,
+            IsWholeRow = read is [_, ..] && Array.Exists(read, static header => header.Name == WholeRowHeader),
         };
     }
 

@@ -24,6 +24,10 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
 
     public IReadOnlyCollection<SinkPartition> Partitions => partitions.Keys;
 
+    public SuspendedPartitions Suspended { get; } = new(run, consumer);
+
+    internal override bool HasSuspensions => !Suspended.IsEmpty;
+
     private ErrorStage Stage => new(ErrorStage.TaskPut, clients.Spec.Plugin.Entry.Name);
 
     public static SinkPartition FromKafka(TopicPartition partition) => new(partition.Topic, partition.Partition);
@@ -43,6 +47,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     {
         foreach (var partition in revoked)
         {
+            Suspended.Remove(partition);
             if (partitions.Remove(partition, out var progress) && isEnding)
             {
                 var committed = progress.Committed ?? progress.First ?? -1;
@@ -98,6 +103,7 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
                 progress.First ??= records[first].Offset;
                 (progress.Next, first) = (record.Offset + 1, i + 1);
                 progress.Written = IsUnbuffered ? progress.Next : progress.Written;
+                Suspended.OnAccepted(FromKafka(record.Partition), record.Offset + 1);
                 run.Handle.UseTopic(record.Partition.Topic);
             }
         }
@@ -259,6 +265,17 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     internal override Exception Reject(SinkRecord record, string reason, string skipSetting) =>
         errors.Reject(Stage, new ConnectDataException(reason), (ConsumeResult)record.Consumed!, skipSetting);
 
+    internal override bool TrySuspend(SinkRecord record, Exception cause)
+    {
+        var isSuspended = Suspended.TryAdd(record, cause, Partitions);
+        if (isSuspended)
+        {
+            Seek(record.Origin, Locate(record.Origin, record.Offset));
+        }
+
+        return isSuspended;
+    }
+
     internal override LogPosition Locate(SinkPartition partition, long offset) => Find(partition).Positions.Locate(offset);
 
     internal override int GetCheckpointEpoch(SinkPartition partition) =>
@@ -301,9 +318,9 @@ internal sealed class SinkProgress(TaskRun run, ConnectorClients clients, KafkaC
     internal override Task PublishAsync(SinkReportTopic topic, SinkRecord record, byte[] value, CancellationToken cancellationToken) =>
         deadLetters.PublishAsync(topic, (ConsumeResult)record.Consumed!, value, cancellationToken);
 
-    private static TopicPartition ToKafka(SinkPartition partition) => new(partition.Topic, partition.Partition);
+    public static TopicPartition ToKafka(SinkPartition partition) => new(partition.Topic, partition.Partition);
 
-    private static void UnlessLost(Action usePartition)
+    public static void UnlessLost(Action usePartition)
     {
         try
         {

@@ -162,6 +162,7 @@ internal sealed class SinkRunner : IRebalanceListener
 
     private async Task<bool> DeliverAsync()
     {
+        progress.Suspended.ResumeDue();
         if (consumed.Count == 0 && badRecord is null)
         {
             consumer.Drain(consumed, clients.Spec.Clients.MaxPollRecords);
