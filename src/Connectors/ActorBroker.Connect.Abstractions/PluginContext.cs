@@ -44,6 +44,11 @@ public sealed record PluginContext
     /// <summary>Returns the task's current share of the worker's memory budget.</summary>
     internal Func<long>? BufferLimit { get; init; }
 
+    /// <summary>Gets the cluster's level of the feature <c>services.version</c>. At 0, tasks of release 0.5.0 may still run.</summary>
+    internal int ServicesVersion => ReadServicesVersion?.Invoke() ?? 1;
+
+    internal Func<int>? ReadServicesVersion { get; init; }
+
     /// <summary>Whether the operator lets connectors use the worker's own credentials, such as an instance profile.</summary>
     public bool AllowsAmbientCredentials { get; init; }
 

@@ -29,6 +29,7 @@ internal sealed class PreparedConnector
             Logger = redactor.Wrap(stored.Version < 0 ? worker.Logger : worker.Loggers.Get($"{WorkerLoggers.Category}.{stored.Name}")),
             AllowsAmbientCredentials = isTrusted || host.Options.AmbientCredentials,
             AllowsStandardStreams = host.IsStandalone,
+            ReadServicesVersion = host.ReadServicesVersion,
             PathResolver = path =>
             {
                 var real = host.Files.Resolve(path, isTrusted);

@@ -23,6 +23,8 @@ internal sealed record WorkerHost(
     /// <summary>Gets the test for whether the connectors now belong to another cluster, so that no worker continues them.</summary>
     public Func<bool> IsDormant { get; init; } = static () => false;
 
+    public Func<int>? ReadServicesVersion { get; init; }
+
     public Meter? Meter { get; init; }
 
     public Func<ConnectorOwner?, ClientAccess> AccessOf { get; init; } = _ => Access;

@@ -84,6 +84,7 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
         var host = new WorkerHost(options, AccessOf(Context.Self), files, ProvidersOf(options, excluded), Context.Time)
         {
             Meter = Context.Meters.Create(WorkerLoggers.Category),
+            ReadServicesVersion = () => Context.ServicesVersion,
             IsDormant = () => Context.Dormancy.IsDormant,
             AccessOf = owner => AccessOf(CallerOf(owner)) with { Memory = Context.Memory.AccountOf(owner?.Principal) },
             ServicesOf = owner => new NodePluginServices(Context, CallerOf(owner)),
