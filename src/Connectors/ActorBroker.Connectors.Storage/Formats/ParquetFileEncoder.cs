@@ -29,7 +29,7 @@ internal sealed class ParquetFileEncoder : FileEncoder
     public ParquetFileEncoder(ConnectSchema? schema, string column, string codec, ParquetMapping mapping, long maxRowGroupBytes)
     {
         rowSchema = schema is { Fields.Length: > 0 } ? schema : null;
-        fields = rowSchema?.Fields.Select(field => new ParquetShredder(field.Name, field.Schema, mapping)).ToArray()
+        fields = rowSchema?.Fields.Select(field => new ParquetShredder(field.Name, field.Schema, mapping.Within(rowSchema))).ToArray()
             ?? [new(column, schema, mapping)];
         columns = [.. fields.SelectMany(static field => field.Columns)];
         this.schema = new ParquetSchema(Array.ConvertAll(fields, static field => field.Field));

@@ -7,7 +7,12 @@ namespace ActorBroker.Connectors.Storage.Formats;
 internal readonly record struct ParquetEntry(ParquetColumn Column, object? Value, int Definition, int Repetition);
 
 /// <summary>The settings that affect how fields map to Parquet.</summary>
-internal readonly record struct ParquetMapping(bool ReplacesNulls, bool NativeTypes);
+internal readonly record struct ParquetMapping(bool? ReplacesNulls, bool NativeTypes)
+{
+    /// <summary>Returns the mapping of a struct's fields. A change event keeps its nulls unless the setting says otherwise.</summary>
+    public ParquetMapping Within(ConnectSchema? parent) =>
+        ReplacesNulls is null && parent is { IsChangeEvent: true } ? new(false, NativeTypes) : this;
+}
 
 /// <summary>Maps one field to Parquet, and splits its nested values into entries for the leaf columns.</summary>
 internal sealed class ParquetShredder
@@ -21,7 +26,8 @@ internal sealed class ParquetShredder
     {
         this.schema = schema
             ?? throw new ConnectDataException($"Parquet needs a schema, and '{name}' has none. Use a converter with schemas.");
-        fallback = mapping.ReplacesNulls || !schema.IsOptional ? schema.Default : null;
+        fallback = mapping.ReplacesNulls != false || !schema.IsOptional ? schema.Default : null;
+        mapping = mapping.Within(schema);
         isNativeTime = mapping.NativeTypes && LogicalTypes.KindOf(schema) is var kind && (kind.HasDate() || kind == LogicalKind.Time);
         if (ParquetColumn.Create(name, schema, mapping.NativeTypes) is { } column)
         {

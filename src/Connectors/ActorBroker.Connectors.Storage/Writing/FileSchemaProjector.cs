@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Evolution;
 
 namespace ActorBroker.Connectors.Storage.Writing;
 
@@ -15,8 +16,24 @@ internal static class FileSchemaProjector
             FileSchemaPolicy.Forward => data.Schema?.Version > current?.Version,
             _ => data.Schema?.Version < current?.Version,
         };
-        return applies && CanProject(data.Schema, current) ? new(current, Convert(data.Value, current)) : data;
+        return applies && CanProject(data.Schema, current) && IsExact(data.Value, current)
+            ? new(current, Convert(data.Value, current))
+            : data;
     }
+
+    /// <summary>No number may be rounded. A database's row must also keep its NULLs and all its columns.</summary>
+    private static bool IsExact(object? value, ConnectSchema? to) => to is null || value switch
+    {
+        ConnectStruct row => row.Schema.Fields.Index().All(field => to.IndexOf(field.Item.Name) is >= 0 and var index
+            ? row.Values[field.Index] is { } member
+                ? IsExact(member, to.Fields[index].Schema)
+                : !to.IsChangeEvent || to.Fields[index].Schema.IsOptional
+            : !to.IsChangeEvent),
+        ConnectMap map => map.All(entry => IsExact(entry.Key, to.KeySchema) && IsExact(entry.Value, to.ValueSchema)),
+        IReadOnlyList<object?> items => items.All(item => IsExact(item, to.ValueSchema)),
+        int or long => ValueDomain.Of(null, Widen((IConvertible)value, to.Type)).Holds(null, value),
+        _ => true,
+    };
 
     private static bool CanProject(ConnectSchema? from, ConnectSchema? to) => from is null || to is null
         ? from == to

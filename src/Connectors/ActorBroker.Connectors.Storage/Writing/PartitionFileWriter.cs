@@ -52,12 +52,13 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
 
     public bool IsDue(long now) => records > 0 && (committing || records >= options.FlushSize || now >= deadline);
 
-    public async ValueTask WriteAsync(SinkRecord record, long now, SinkTaskContext task, CancellationToken cancellationToken)
+    /// <returns>False if the partition is suspended at this record.</returns>
+    public async ValueTask<bool> WriteAsync(SinkRecord record, long now, SinkTaskContext task, CancellationToken cancellationToken)
     {
         // A first record below the committed offset shows that the log ended before that offset, so later offsets are reused.
         if (record.Offset < skipBelow && record.Offset >= resetBelow && resumedAt?.Covers(record.Offset, record.LeaderEpoch) != false)
         {
-            return;
+            return true;
         }
 
         if (record.Offset < nextOffset)
@@ -75,7 +76,10 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
         }
         catch (ConnectDataException error)
         {
-            await task.ReportAsync(record, error, cancellationToken);
+            if (!await TrySkipAsync(task, record, error, cancellationToken))
+            {
+                return false;
+            }
         }
 
         resumedAt = null;
@@ -92,6 +96,8 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
         {
             await CommitAsync(cancellationToken);
         }
+
+        return true;
     }
 
     /// <summary>Frees memory without closing a file, if one has buffered enough for a row group or a part.</summary>
@@ -135,6 +141,24 @@ internal sealed class PartitionFileWriter(FileLayout layout, IStagingStore store
         foreach (var file in Files)
         {
             file.Encoder.Dispose();
+        }
+    }
+
+    private static async Task<bool> TrySkipAsync(SinkTaskContext task, SinkRecord record, Exception cause, CancellationToken token)
+    {
+        try
+        {
+            await task.ReportAsync(record, cause, token);
+            return true;
+        }
+        catch (Exception error) when (error is not (RetriableConnectException or OperationCanceledException))
+        {
+            if (!task.TrySuspend(record, error))
+            {
+                throw;
+            }
+
+            return false;
         }
     }
 

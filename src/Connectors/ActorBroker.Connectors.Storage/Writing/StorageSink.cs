@@ -109,11 +109,16 @@ internal abstract class StorageSink<TOptions> : SinkConnector<TOptions>
     {
         var memoryBytes = await EnforceBudgetAsync(cancellationToken);
         var now = Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        foreach (var record in records)
+        var suspended = new HashSet<SinkPartition>();
+        foreach (var record in records.Where(record => !suspended.Contains(record.Origin)))
         {
             var writer = writers[record.Origin];
             memoryBytes -= writer.MemoryBytes;
-            await writer.WriteAsync(record, now, task, cancellationToken);
+            if (!await writer.WriteAsync(record, now, task, cancellationToken))
+            {
+                suspended.Add(record.Origin);
+            }
+
             memoryBytes += writer.MemoryBytes;
             if (memoryBytes > Context.BufferLimitBytes)
             {

@@ -108,8 +108,9 @@ internal abstract class StorageSinkOptions
     [Setting("json.decimal.format", "How JSON files hold a Decimal.", OneOf = ["BASE64", "NUMERIC"], Group = "Format")]
     public string JsonDecimals { get; init; } = "BASE64";
 
-    [Setting("replace.null.with.default", "Whether a null optional field is written as its default.", Group = "Format")]
-    public bool ReplaceNulls { get; init; } = true;
+    [Setting("replace.null.with.default", "Whether a null is written as its default. If unset, it is, except in change events.",
+        Group = "Format")]
+    public bool? ReplaceNulls { get; init; }
 
     [Setting("connect.meta.data", "Whether Avro schemas get connect.* properties.", Group = "Format", Importance = SettingImportance.Low)]
     public bool ConnectMetaData { get; init; } = true;
