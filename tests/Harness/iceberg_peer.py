@@ -2,6 +2,7 @@
 
   iceberg_peer.py read CATALOG_JSON TABLE     checks each file's metrics and partition, and prints the rows as JSON lines
   iceberg_peer.py meddle CATALOG_JSON TABLE   appends rows with the offset -1 and expires snapshots, until it is stopped
+  iceberg_peer.py sample {} FILE              writes a Parquet file with dictionaries and several row groups
 
 CATALOG_JSON has the properties of a REST catalog. With {}, TABLE is the location of a metadata file.
 """
@@ -11,11 +12,12 @@ import time
 from typing import Any
 
 import pyarrow
+import pyarrow.parquet
 from pyiceberg.catalog.rest import RestCatalog
 from pyiceberg.conversions import from_bytes
 from pyiceberg.expressions import AlwaysTrue
 from pyiceberg.io.pyarrow import ArrowScan
-from pyiceberg.table import StaticTable
+from pyiceberg.table import FileScanTask, StaticTable
 
 KEPT_SNAPSHOTS = 1
 
@@ -56,11 +58,19 @@ def audit(table: Any, file: Any, rows: Any) -> None:
 def read(table: Any) -> None:
     total = 0
     for task in table.scan().plan_files():
-        rows = ArrowScan(table.metadata, table.io, table.schema(), AlwaysTrue()).to_table([task])
-        audit(table, task.file, rows)
-        total += rows.num_rows
+        scan = ArrowScan(table.metadata, table.io, table.schema(), AlwaysTrue())
+        rows = scan.to_table([task])
+        audit(table, task.file, scan.to_table([FileScanTask(task.file)]) if task.delete_files else rows)
+        total += task.file.record_count
         print("\n".join(json.dumps(row, default=str, separators=(",", ":")) for row in rows.to_pylist()))
     assert int(table.current_snapshot().summary["total-records"]) == total, "wrong total-records"
+
+
+def sample(path: str) -> None:
+    schema = pyarrow.schema([pyarrow.field("id", pyarrow.int32(), metadata={"PARQUET:field_id": "1"}),
+                             pyarrow.field("name", pyarrow.string(), metadata={"PARQUET:field_id": "2"})])
+    rows = [{"id": number, "name": f"n{number // 40}" if number % 11 else None} for number in range(100_000)]
+    pyarrow.parquet.write_table(pyarrow.Table.from_pylist(rows, schema), path, row_group_size=30_000, dictionary_pagesize_limit=50_000)
 
 
 def meddle(properties: dict[str, str], name: str) -> None:
@@ -79,5 +89,7 @@ def meddle(properties: dict[str, str], name: str) -> None:
 if __name__ == "__main__":
     if sys.argv[1] == "meddle":
         meddle(json.loads(sys.argv[2]), sys.argv[3])
+    elif sys.argv[1] == "sample":
+        sample(sys.argv[3])
     else:
         read(load(json.loads(sys.argv[2]), sys.argv[3]))

@@ -7,6 +7,10 @@ internal sealed class DebeziumTransformOptions
 {
     [Setting("cdc.target.pattern", "The value of _cdc.target, with the placeholders {db} and {table}.")]
     public string TargetPattern { get; init; } = "";
+
+    [Setting("array.encoding", "With document, MongoDB's arrays become structs with the fields _0, _1 and so on, of any types.",
+        OneOf = ["array", "document"])]
+    public string ArrayEncoding { get; init; } = "array";
 }
 
 /// <summary>Turns a change event into its row, with the operation and the source in the field <c>_cdc</c>.</summary>
@@ -23,12 +27,13 @@ internal sealed class DebeziumTransform : Transform<DebeziumTransformOptions>
     ];
 
     private readonly Dictionary<(ConnectSchema Row, ConnectSchema? Key), ConnectSchema> schemas = [];
+    private DocumentChanges? documents;
 
     public override ConnectRecord? Apply(ConnectRecord record)
     {
         if (record.Value.Value is not { } envelope)
         {
-            return record;
+            return documents?.ParseTombstone(record) ?? record;
         }
 
         var code = Member(envelope, "op") as string
@@ -36,6 +41,18 @@ internal sealed class DebeziumTransform : Transform<DebeziumTransformOptions>
         var (row, source) = (Member(envelope, code == "d" ? "before" : "after"), Member(envelope, "source"));
         var database = Member(source, "schema") as string ?? Member(source, "db") as string;
         var table = Member(source, "table") as string ?? Member(source, "collection") as string;
+        if (row is string or null && code != "t" && Member(source, "collection") is string)
+        {
+            documents ??= new(Options.ArrayEncoding == "document", Context.Logger);
+            if (documents.Parse(record, code, row as string) is not { } parsed)
+            {
+                return null;
+            }
+
+            record = parsed;
+            row = parsed.Value.Value;
+        }
+
         if (row is not (ConnectStruct or ConnectMap) || database is null || table is null || Member(envelope, "ts_ms") is not long timeMs)
         {
             throw new ConnectDataException(

@@ -2,6 +2,7 @@ using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Catalogs;
 using ActorBroker.Connectors.Iceberg.DataFiles;
 using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Connectors.Iceberg.Mirrors;
 using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Connectors.Iceberg.Sink;
 
@@ -12,6 +13,8 @@ internal static class IcebergSettingChecks
 {
     private const string Catalog = "iceberg.catalog.";
     private const string Tables = "iceberg.tables";
+    private const string Location = "Expected a location such as s3://lake.";
+    private const string OnlyAppends = $"The sink appends unless {IcebergSinkOptions.CdcSetting} or upsert-mode-enabled is set.";
     private const string Url = "Expected an http:// or https:// URL without credentials or a query.";
 
     public static void Run(IcebergSinkOptions options, PluginContext context)
@@ -23,8 +26,7 @@ internal static class IcebergSettingChecks
             (isRest || options.UsesNodeCatalog, Catalog + (options.CatalogClass == "" ? "type" : "catalog-impl"),
                 "Set iceberg.catalog.type to rest, or to actorbroker for the cluster's own catalog. Glue and Nessie have REST endpoints."),
             (!isRest || (options.Uri != "" && IsUrl(options.Uri)), Catalog + "uri", Url),
-            (!options.UsesNodeCatalog || TableFiles.IsSupported(options.Warehouse), Catalog + "warehouse",
-                "Expected a location such as s3://lake."),
+            (!options.UsesNodeCatalog || TableFiles.IsSupported(options.Warehouse), Catalog + "warehouse", Location),
             (!options.UsesNodeCatalog || !options.Warehouse.StartsWith('s') || options.AccessKey != "" || context.AllowsAmbientCredentials,
                 Catalog + "s3.access-key-id",
                 "Set the access keys. To use the worker's own AWS credentials, the operator must set connect.allow-ambient-credentials."),
@@ -44,8 +46,14 @@ internal static class IcebergSettingChecks
             (options.DeadLetterTable == "" || (IsTable(options.DeadLetterTable) && !options.Tables.Contains(options.DeadLetterTable)),
                 Tables + ".dead-letter-table", "Expected the name of a separate table, as namespace.table."),
             (options.CreateProperties.GetValueOrDefault("format-version", "2") is var version
-                && (version == "2" || (version == "1" && isRest)),
-                Tables + ".auto-create-props.format-version", "Expected 2, or 1 with a REST catalog."),
+                && (version == "2" || (version == "1" && isRest && !options.Mirrors)),
+                Tables + ".auto-create-props.format-version", "Expected 2, or 1 with a REST catalog and without upserts."),
+            (!options.Mirrors || context.ServicesVersion >= 1,
+                options.Upserts ? IcebergSinkOptions.UpsertSetting : IcebergSinkOptions.CdcSetting,
+                "Nodes of release 0.5.0 cannot upsert. Finish the upgrade, and raise the feature services.version to 1."),
+            (options.Location == "" || TableFiles.IsSupported(options.Location), IcebergSinkOptions.LocationSetting, Location),
+            .. options.TableSettings.Where(static entry => entry.Key.EndsWith(".location", StringComparison.Ordinal))
+                .Select(static entry => (TableFiles.IsSupported(entry.Value), "iceberg.table." + entry.Key, Location)),
             Try(Tables + ".default-partition-by", () => PartitionField.ParseTerms(options.PartitionBy)),
             .. options.TableSettings.Where(static entry => entry.Key.EndsWith(".partition-by", StringComparison.Ordinal))
                 .Select(static entry => Try("iceberg.table." + entry.Key, () => PartitionField.ParseTerms(entry.Value))),
@@ -59,6 +67,12 @@ internal static class IcebergSettingChecks
         }
 
         _ = new TableRouter(options);
+        _ = new RowChanges(options);
+        if (options is { Mirrors: false, IdColumns: not "" })
+        {
+            context.WarnAboutSetting(IcebergSinkOptions.IdSetting, $"The setting {IcebergSinkOptions.IdSetting} is ignored. {OnlyAppends}");
+        }
+
         WarnAboutTables(options, context);
         foreach (var name in options.WriteProperties.Keys.Where(static name => !IsWriteProperty(name)))
         {
@@ -79,12 +93,12 @@ internal static class IcebergSettingChecks
             var (table, setting) = (name[..Math.Max(0, name.LastIndexOf('.'))], name[(name.LastIndexOf('.') + 1)..]);
             var reason = setting switch
             {
-                "id-columns" => "The sink only appends.",
+                "id-columns" when !options.Mirrors => OnlyAppends,
                 "route-regex" when options.IsDynamic || options.RouteField == "" => "It needs listed tables and a route field.",
-                "route-regex" or "partition-by" or "commit-branch" =>
+                "route-regex" or "partition-by" or "commit-branch" or "id-columns" or "location" =>
                     options.IsDynamic || options.Tables.Contains(table) || table == options.DeadLetterTable ? null
                         : "The table is not listed.",
-                _ => "A table has route-regex, partition-by and commit-branch.",
+                _ => "A table has route-regex, partition-by, id-columns, location and commit-branch.",
             };
             if (reason is not null)
             {

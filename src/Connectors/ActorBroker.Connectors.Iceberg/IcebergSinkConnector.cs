@@ -3,12 +3,13 @@ using ActorBroker.Connectors.Iceberg.Catalogs;
 using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Connectors.Iceberg.Sink;
 using ActorBroker.Connectors.Iceberg.Tables;
+using ActorBroker.Connectors.Iceberg.Verification;
 
 namespace ActorBroker.Connectors.Iceberg;
 
-/// <summary>Appends records to Apache Iceberg tables, exactly once. See docs/connectors/iceberg.md.</summary>
+/// <summary>Writes records to Apache Iceberg tables, exactly once. See docs/connectors/iceberg.md.</summary>
 [Plugin("org.apache.iceberg.connect.IcebergSinkConnector", "io.tabular.iceberg.connect.IcebergSinkConnector")]
-internal sealed class IcebergSinkConnector : SinkConnector<IcebergSinkOptions>
+internal sealed class IcebergSinkConnector : SinkConnector<IcebergSinkOptions>, IVerifiableSink
 {
     private Lakehouse? lake;
     private IcebergTask running = null!;
@@ -64,7 +65,7 @@ internal sealed class IcebergSinkConnector : SinkConnector<IcebergSinkOptions>
                 var change = new SnapshotChange("append");
                 await session.CommitAsync(change, session.Metadata, _ =>
                 {
-                    change.Offsets = TableOffsets.Format(session.ReadOffsets().Where(entry => !IsMovedBack(entry)).ToDictionary());
+                    session.SetOffsets(change, session.ReadOffsets().Where(entry => !IsMovedBack(entry)).ToDictionary());
                     return true;
                 }, cancellationToken);
             }
@@ -75,6 +76,9 @@ internal sealed class IcebergSinkConnector : SinkConnector<IcebergSinkOptions>
         bool IsMovedBack(KeyValuePair<SinkPartition, TableOffset> stored) =>
             offsets.TryGetValue(stored.Key, out var offset) && !(offset >= stored.Value.Next);
     }
+
+    public Task<ICopyTable> OpenCopyAsync(ConnectRecord sample, CancellationToken cancellationToken) =>
+        Task.FromResult<ICopyTable>(new IcebergCopy(Options, Context, sample));
 
     public override ValueTask DisposeAsync()
     {

@@ -61,7 +61,8 @@ public sealed class RoomReferencesTests
         ["Connectors.MySql"] = ["Connect.Abstractions", "Connect.Data", "Connectors.Debezium", "Model", "Network"],
         ["Connectors.MongoDb"] = ["Connect.Abstractions", "Connect.Data", "Connectors.Debezium", "Model", "Network"],
         ["Connectors.Iceberg"] =
-            ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Storage", "Schemas", "Model", "Network", "Records", "S3"],
+            ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Connectors.Storage", "Connectors.MongoDb",
+                "Schemas", "Model", "Network", "Records", "S3"],
         ["Connectors.Datagen"] = ["Connect.Abstractions", "Connect.Data", "Connect.Serdes", "Schemas", "Model"],
         ["Connectors.Jdbc"] = ["Model", "Connect.Abstractions", "Connect.Data"],
         ["Connectors.Queues"] = ["Connect.Abstractions", "Connect.Data"],

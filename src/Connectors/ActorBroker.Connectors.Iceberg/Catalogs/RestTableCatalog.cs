@@ -60,8 +60,8 @@ internal sealed class RestTableCatalog : ITableCatalog
         for (var length = 1; length <= name.Namespace.Length; length++)
         {
             // A principal may have permission to create only tables. If the namespace is missing, the next request fails.
-            var levels = new JsonArray([.. name.Namespace[..length].Select(static level => (JsonNode)level)]);
-            await SendAsync($"create the namespace of {name}", $"{root}/namespaces", new() { ["namespace"] = levels }, cancellationToken,
+            var parent = new JsonObject { ["namespace"] = LevelsOf(name.Namespace[..length]), ["properties"] = new JsonObject() };
+            await SendAsync($"create the namespace of {name}", $"{root}/namespaces", parent, cancellationToken,
                 HttpStatusCode.Conflict, HttpStatusCode.Forbidden);
         }
 
@@ -72,8 +72,9 @@ internal sealed class RestTableCatalog : ITableCatalog
     public async Task<LoadedTable?> TryCommitAsync(
         LoadedTable basis, JsonArray requirements, JsonArray updates, CancellationToken cancellationToken)
     {
-        var (url, body) =
-            (await UrlOfAsync(basis.Name, cancellationToken), new JsonObject { ["requirements"] = requirements, ["updates"] = updates });
+        var url = await UrlOfAsync(basis.Name, cancellationToken);
+        var identifier = new JsonObject { ["namespace"] = LevelsOf(basis.Name.Namespace), ["name"] = basis.Name.Name };
+        var body = new JsonObject { ["identifier"] = identifier, ["requirements"] = requirements, ["updates"] = updates };
         return await SendAsync($"commit to the table {basis.Name}", url, body, cancellationToken, HttpStatusCode.Conflict) is { } table
             ? basis with { Metadata = new(table["metadata"]!.AsObject()), Pointer = (string?)table["metadata-location"] }
             : null;
@@ -101,6 +102,8 @@ internal sealed class RestTableCatalog : ITableCatalog
 
     private static Dictionary<string, string> Texts(JsonNode? json) => (json as JsonObject ?? [])
         .Where(static entry => entry.Value is not null).ToDictionary(static entry => entry.Key, static entry => entry.Value!.ToString());
+
+    private static JsonArray LevelsOf(string[] levels) => new([.. levels.Select(static level => (JsonNode)level)]);
 
     private static string ReasonOf(byte[] body)
     {

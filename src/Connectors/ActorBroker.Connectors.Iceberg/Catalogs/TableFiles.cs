@@ -58,6 +58,26 @@ internal sealed class TableFiles(TableStorage storage, IReadOnlyDictionary<strin
             return content;
         }, cancellationToken);
 
+    public async Task<byte[]> ReadAsync(string location, long position, int length, CancellationToken cancellationToken)
+    {
+        var content = new byte[length];
+        if (LocalPath(location) is { } path)
+        {
+            await using var file = File.OpenRead(path);
+            file.Position = position;
+            await file.ReadExactlyAsync(content, cancellationToken);
+            return content;
+        }
+
+        return await CallAsync("read", location, length, async (s3, bucket, key, token) =>
+        {
+            using var response = await s3.Client.GetObjectAsync(
+                new() { BucketName = bucket, Key = key, ByteRange = new(position, position + length - 1) }, token);
+            await response.ResponseStream.ReadExactlyAsync(content, token);
+            return content;
+        }, cancellationToken);
+    }
+
     public static bool IsMissing(IOException error) =>
         error is FileNotFoundException || error.InnerException is AmazonS3Exception { StatusCode: HttpStatusCode.NotFound };
 

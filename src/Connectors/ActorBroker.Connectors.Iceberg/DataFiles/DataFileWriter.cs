@@ -27,6 +27,8 @@ internal sealed partial class DataFileWriter(DataFileLayout layout, PageCodec co
     /// <summary>Gets the size of the compressed pages.</summary>
     public long Bytes { get; private set; }
 
+    public long Rows => rows;
+
     public long MemoryBytes => chunks.Sum(static chunk => chunk.Bytes + chunk.Open.Capacity + ColumnOverheadBytes);
 
     /// <summary>Returns the id of a file's schema if its name shows that this class wrote it, otherwise null.</summary>

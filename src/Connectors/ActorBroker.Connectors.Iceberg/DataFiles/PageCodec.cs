@@ -13,7 +13,12 @@ internal sealed record PageCodec(int Id, int? Level = null)
     private const byte Magic = 2;
 
     // Both have the same framing in Parquet as in a record batch.
-    private CompressionCodec BatchCodec => Id == Gzip ? CompressionCodec.Gzip : CompressionCodec.Zstd;
+    private CompressionCodec BatchCodec => Id switch
+    {
+        Gzip => CompressionCodec.Gzip,
+        Zstd => CompressionCodec.Zstd,
+        _ => throw new NotSupportedException("Its codec is not zstd, gzip or snappy."),
+    };
 
     /// <exception cref="NotSupportedException">The codec is unknown.</exception>
     public static PageCodec Parse(string? name, string? level) => new(name?.ToUpperInvariant() switch

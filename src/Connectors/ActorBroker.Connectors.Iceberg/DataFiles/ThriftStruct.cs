@@ -8,7 +8,7 @@ namespace ActorBroker.Connectors.Iceberg.DataFiles;
 /// <remarks>A value is a bool, int, long, string, byte array, struct or array of those. Reading returns longs and byte arrays.</remarks>
 internal sealed class ThriftStruct
 {
-    private const byte True = 1, False = 2, Int32 = 5, Int64 = 6, Binary = 8, List = 9, Struct = 12;
+    private const byte True = 1, False = 2, Int8 = 3, Int16 = 4, Int32 = 5, Int64 = 6, Binary = 8, List = 9, Struct = 12;
 
     private readonly SortedList<int, object?> fields = [];
 
@@ -57,7 +57,9 @@ internal sealed class ThriftStruct
         {
             case True or False:
                 return type == True;
-            case Int32 or Int64:
+            case Int8:
+                return (long)(sbyte)input[position++];
+            case Int16 or Int32 or Int64:
                 return ReadSigned(input, ref position);
             case Binary:
                 var length = ReadLength(input, ref position);

@@ -42,6 +42,9 @@ internal sealed record IcebergType(IcebergKind Kind, int Size = 0, int Scale = 0
     /// <summary>Gets a struct's fields, a list's element, or a map's key and value.</summary>
     public IcebergField[] Fields { get; init; } = [];
 
+    /// <summary>Gets the name of Debezium's date or time type whose raw numbers an int or a long column holds, or null.</summary>
+    public string? Unit { get; init; }
+
     public bool IsNested => Kind >= IcebergKind.Struct;
 
     /// <summary>Gets the length of a uuid, a fixed, or a decimal that is stored as a fixed.</summary>
@@ -120,6 +123,34 @@ internal sealed record IcebergType(IcebergKind Kind, int Size = 0, int Scale = 0
     public IEnumerable<(string Path, IcebergField Field)> Flatten(string prefix = "") => Kind != IcebergKind.Struct
         ? []
         : Fields.SelectMany(field => field.Type.Flatten($"{prefix}{field.Name}.").Prepend((prefix + field.Name, field)));
+
+    /// <summary>Returns all fields with their dotted paths, including those in lists and maps.</summary>
+    public IEnumerable<(string Path, IcebergField Field)> Descendants(string prefix = "") =>
+        Fields.SelectMany(field => field.Type.Descendants($"{prefix}{field.Name}.").Prepend((prefix + field.Name, field)));
+
+    /// <summary>Returns the fields that a later schema has dropped, or replaced with a field of another id.</summary>
+    public IEnumerable<(string Path, IcebergField Field)> MissingFrom(IcebergType later) =>
+        Descendants().ExceptBy(later.Descendants().Select(static column => column.Field.Id), static column => column.Field.Id);
+
+    /// <summary>Changes each field, parents first. The function gets the dotted path, and returns null to remove the field.</summary>
+    public IcebergType Map(Func<string, IcebergField, IcebergField?> change, string prefix = "") => !IsNested ? this : this with
+    {
+        Fields =
+        [
+            .. Fields.Select(field => change(prefix + field.Name, field)).OfType<IcebergField>()
+                .Select(field => field with { Type = field.Type.Map(change, $"{prefix}{field.Name}.") }),
+        ],
+    };
+
+    /// <summary>Returns a schema with only some columns, their parents and their children.</summary>
+    public IcebergType Project(IEnumerable<string> paths, StringComparer names)
+    {
+        var chosen = Flatten().Where(column => paths.Contains(column.Path, names))
+            .SelectMany(static column => IdsOf(column.Field)).ToHashSet();
+        return Map((_, field) => chosen.Overlaps(IdsOf(field)) ? field : null);
+
+        static IEnumerable<int> IdsOf(IcebergField field) => field.Type.Fields.SelectMany(IdsOf).Append(field.Id);
+    }
 
     public override string ToString() => Kind switch
     {

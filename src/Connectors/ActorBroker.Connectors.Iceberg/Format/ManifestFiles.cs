@@ -13,6 +13,12 @@ internal static class ManifestFiles
 
     public static AvroRow FileOf(AvroRow entry) => (AvroRow)entry[EntryIds.File]!;
 
+    public static long ContentOf(AvroRow file) => file.Number(EntryIds.Content) ?? EntryIds.Data;
+
+    /// <summary>Returns a column's lower or upper bound in a file, or null.</summary>
+    public static byte[]? BoundOf(AvroRow file, int bounds, int fieldId) => (byte[]?)(file[bounds] as List<object?>)?.Cast<AvroRow>()
+        .FirstOrDefault(bound => bound.Number(EntryIds.KeyOf(bounds)) == fieldId)?[EntryIds.KeyOf(bounds) + 1];
+
     /// <summary>Returns how many files of a manifest are in the table, or null if an old writer did not count them.</summary>
     public static long? LiveFiles(AvroRow manifest) => manifest.Number(ManifestIds.AddedFiles) + manifest.Number(ManifestIds.ExistingFiles);
 
@@ -57,10 +63,12 @@ internal static class ManifestFiles
         foreach (var (file, partition) in entries.Select(FileOf).Zip(partitions))
         {
             // Encoding the values again widens those that were written for an older schema.
-            (file[EntryIds.Content], file[EntryIds.BlockBytes]) = (0L, LegacyBlockBytes);
+            file[EntryIds.Content] ??= EntryIds.Data;
+            file[EntryIds.BlockBytes] = LegacyBlockBytes;
             file[EntryIds.Partition] = ToRow(table.Spec, partition);
         }
 
+        var hasDeletes = entries.Exists(static entry => ContentOf(FileOf(entry)) != EntryIds.Data);
         var content = AvroRows.Write(ManifestSchemas.OfManifest(table.FormatVersion, table.Spec), new()
         {
             ["schema"] = table.SchemaJson.ToJsonString(),
@@ -68,7 +76,7 @@ internal static class ManifestFiles
             ["partition-spec"] = new JsonArray([.. table.Spec.Select(static field => field.ToJson())]).ToJsonString(),
             ["partition-spec-id"] = Text(table.SpecId),
             ["format-version"] = Text(table.FormatVersion),
-            ["content"] = "data",
+            ["content"] = hasDeletes ? "deletes" : "data",
         }, entries);
         var byStatus = entries.ToLookup(static entry => entry.Number(EntryIds.Status));
         var row = new AvroRow
@@ -76,7 +84,7 @@ internal static class ManifestFiles
             [ManifestIds.Path] = path,
             [ManifestIds.Length] = content.LongLength,
             [ManifestIds.SpecId] = (long)table.SpecId,
-            [ManifestIds.Content] = 0L,
+            [ManifestIds.Content] = hasDeletes ? 1L : 0L,
             [ManifestIds.SnapshotId] = snapshotId,
         };
 

@@ -17,7 +17,8 @@ internal static class EntryIds
     public const int Status = 0, SnapshotId = 1, File = 2, Sequence = 3, FileSequence = 4;
     public const int Content = 134, Path = 100, Format = 101, Partition = 102, Records = 103, Bytes = 104, BlockBytes = 105;
     public const int ColumnSizes = 108, ValueCounts = 109, NullCounts = 110, NaNCounts = 137, LowerBounds = 125, UpperBounds = 128;
-    public const int SplitOffsets = 132, SortOrder = 140;
+    public const int SplitOffsets = 132, SortOrder = 140, ReferencedFile = 143;
+    public const long Data = 0, PositionDeletes = 1, EqualityDeletes = 2;
 
     /// <summary>Returns the field id of a map's keys. That of its values is the next one.</summary>
     public static int KeyOf(int map) =>

@@ -4,6 +4,7 @@ using System.Text;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
 using ActorBroker.Connect.Data.Debezium;
+using ActorBroker.Connect.Data.Evolution;
 using ActorBroker.Connectors.Iceberg.DataFiles;
 using ActorBroker.Connectors.Iceberg.Format;
 
@@ -16,6 +17,9 @@ internal sealed class ColumnValues(RowRules rules)
         [.. Enumerable.Range(0, IcebergType.MaxPrecision + 1).Select(static n => BigInteger.Pow(10, n))];
 
     private readonly ConnectJsonWriter json = new() { ReplaceNullWithDefault = false, AcceptsSchemalessLogicals = true };
+
+    /// <summary>Gets or sets whether the values are a database's, so that their types are what they mean.</summary>
+    public bool IsChange { get => field || rules.TrustsTypes; set; }
 
     /// <summary>Returns the text of a map's key, or of a route field.</summary>
     public static string NameOf(object? value) => value switch
@@ -31,6 +35,11 @@ internal sealed class ColumnValues(RowRules rules)
     public void Append(ColumnBuffer buffer, ConnectSchema? schema, object value)
     {
         var type = buffer.Column.Field.Type;
+        if (type.Unit is not null || rules.HasInferredTypes || IsChange || (rules.Evolves && schema is not null))
+        {
+            value = Exactly(type, schema, value);
+        }
+
         switch (type.Kind)
         {
             case IcebergKind.String:
@@ -85,6 +94,8 @@ internal sealed class ColumnValues(RowRules rules)
     /// <summary>Returns a scalar's text, and anything else as JSON.</summary>
     public string ToText(ConnectSchema? schema, object value) => value switch
     {
+        int or long when ColumnDomains.UnitOf(schema) is not null => CanonicalText.Of(schema, value)!,
+        ConnectDecimal or ConnectStruct when IsChange && ValueDomain.Of(schema, value).IsNumber => LogicalTypes.ToDecimalText(value),
         ConnectDecimal { Scale: > IcebergType.MaxPrecision } => LogicalTypes.ToDecimalText(value),
         ConnectStruct when rules.MapsDebeziumTypes && LogicalTypes.KindOf(schema) == LogicalKind.VariableDecimal =>
             LogicalTypes.ToDecimalText(value),
@@ -200,15 +211,70 @@ internal sealed class ColumnValues(RowRules rules)
         return EpochMicros.IsInfinite(micros) ? throw TooLarge() : micros;
     }
 
+    private static long ToUnit(string unit, long micros) => unit switch
+    {
+        DebeziumNames.Date => EpochMicros.IsInfinite(micros) ? Math.Sign(micros) * int.MaxValue : micros / EpochMicros.Day,
+        _ when EpochMicros.IsInfinite(micros) => micros,
+        DebeziumNames.Time or DebeziumNames.Timestamp => micros / 1000,
+        DebeziumNames.NanoTime or DebeziumNames.NanoTimestamp or DebeziumNames.NanoDuration =>
+            EpochMicros.Multiply(micros, 1000) is var nanos && !EpochMicros.IsInfinite(nanos) ? nanos : throw TooLarge(),
+        _ => micros,
+    };
+
+    /// <summary>Checks that a column holds a value unchanged, and returns the value in the column's unit.</summary>
+    private object Exactly(IcebergType type, ConnectSchema? schema, object value)
+    {
+        var column = ColumnDomains.Of(type);
+        var given = ValueDomain.Of(schema, value);
+        if (ColumnDomains.AreRelated(column, given, schema))
+        {
+            return !column.Holds(schema, value) ? throw Describe(column, value)
+                : type.Unit is { } unit && unit != schema?.Name
+                    ? ToUnit(unit, LogicalTypes.ToMicros(schema ?? ConnectSchema.Timestamp, value))
+                : column.Kind == DomainKind.Boolean ? CanonicalText.OfNumber(value) == "1"
+                : value is bool flag ? Convert.ToInt32(flag)
+                : value;
+        }
+
+        if (!IsChange || column.Kind == given.Kind || (type.Kind, LogicalTypes.KindOf(schema)) is (IcebergKind.Time, LogicalKind.ZonedTime))
+        {
+            return value;
+        }
+
+        if (!rules.HasInferredTypes)
+        {
+            // A user may have declared the column in order to parse text, but not to lose the zeros of a code such as 007.
+            return column.IsNumber && value is string and (['0', >= '0' and <= '9', ..] or ['+', ..]) ? throw IsNot("a number") : value;
+        }
+
+        return type.Kind switch
+        {
+            IcebergKind.Binary => Encoding.UTF8.GetBytes(ToText(schema, value)),
+            IcebergKind.String when value is not byte[] => value,
+            _ => throw new FormatException($"has the type {schema}"),
+        };
+    }
+
+    private static FormatException Describe(ValueDomain column, object value) => column.Kind switch
+    {
+        DomainKind.Boolean => IsNot("true or false"),
+        DomainKind.Date => new("has a time of day"),
+        DomainKind.Time => IsNot("a time of day"),
+        DomainKind.Integer or DomainKind.Decimal when (column with { Size = ValueDomain.Unbounded }).Holds(null, ToDecimal(value)) =>
+            TooLarge(),
+        DomainKind.Integer => IsNot("an integer"),
+        DomainKind.Float => new("would be rounded"),
+        _ => new($"has more than {column.Scale} decimal places"),
+    };
+
     private void AppendDecimal(ColumnBuffer buffer, ConnectSchema? schema, ConnectDecimal number)
     {
         // A column that a user has declared rounds, as in Java. The scale of one that follows the records was not chosen for that.
         var type = buffer.Column.Field.Type;
         var result = Rescale(number, type.Scale);
-        if ((type.Size == IcebergType.MaxPrecision || rules.Evolves) && schema?.LogicalType == ConnectLogicalType.Decimal
-            && IsRounded(number, result))
+        if (type.Size == IcebergType.MaxPrecision && schema?.LogicalType == ConnectLogicalType.Decimal && IsRounded(number, result))
         {
-            throw new FormatException($"has more than {type.Scale} decimal places, and Iceberg cannot change a scale");
+            throw new FormatException($"has more than {type.Scale} decimal places");
         }
 
         var unscaled = BigInteger.Abs(result.Unscaled) < Powers[type.Size] ? result.Unscaled : throw TooLarge();

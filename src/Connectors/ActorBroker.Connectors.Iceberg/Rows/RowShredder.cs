@@ -46,12 +46,15 @@ internal sealed class RowShredder
         }
 
         UnknownField = null;
+        values.IsChange = data.Schema?.IsChangeEvent == true;
         Write(root, data.Schema, data.Value, 0);
         return spec.Length == 0 ? [] : [.. spec.Select(Partition)];
     }
 
-    private static ConnectDataException Misfit(ShredNode node, string problem) =>
-        new(node.Path == "" ? $"The record's value {problem}." : $"The value for the {node.Field.Type} column {node.Path} {problem}.");
+    private static ConnectDataException Misfit(ShredNode node, string problem, ConnectData value = default) => node.Path == ""
+        ? new($"The record's value {problem}.")
+        : new($"The value for the {node.Field.Type} column {node.Path} {problem}.",
+            value.Value is null ? null : new ColumnMisfitException(node.Path, node.Field, value));
 
     private static bool HasContent(object? value) => value switch
     {
@@ -94,8 +97,9 @@ internal sealed class RowShredder
         switch (node.Kind)
         {
             case IcebergKind.String when value is string text: node.Columns[0].AddText(text); break;
-            case IcebergKind.Long when value is long number: node.Columns[0].AddInt64(number); break;
-            case IcebergKind.Int when value is int number: node.Columns[0].AddInt32(number); break;
+            case IcebergKind.Long when value is long number && schema?.Name == node.Unit: node.Columns[0].AddInt64(number); break;
+            case IcebergKind.Int when value is int number && schema?.Name == node.Unit: node.Columns[0].AddInt32(number); break;
+            case IcebergKind.Boolean when value is bool flag: node.Columns[0].Reserve(1)[0] = flag ? (byte)1 : (byte)0; break;
             case IcebergKind.Double when value is double number: node.Columns[0].AddInt64(BitConverter.DoubleToInt64Bits(number)); break;
             default:
                 WriteAny(node, schema, value, repetition);
@@ -107,7 +111,7 @@ internal sealed class RowShredder
 
     private void WriteAny(ShredNode node, ConnectSchema? schema, object? value, byte repetition)
     {
-        if (value is null && (!node.Field.IsRequired || (value = schema?.Default) is null))
+        if (value is null && (!node.Field.IsRequired || (value = DefaultOf(schema)) is null))
         {
             node.AddEmpty(
                 node.Field.IsRequired ? throw Misfit(node, "is missing, but the column is required") : node.Definition - 1, repetition);
@@ -117,6 +121,9 @@ internal sealed class RowShredder
         schema = schema?.Resolved;
         switch (node.Field.Type.Kind, value)
         {
+            case (_, ConnectData typed):
+                Write(node, typed.Schema, typed.Value, repetition);
+                break;
             case (< IcebergKind.Struct, _):
                 WriteScalar(node, schema, value, repetition);
                 break;
@@ -148,9 +155,12 @@ internal sealed class RowShredder
                     IcebergKind.List => "is not an array",
                     IcebergKind.Map => "is not a map",
                     _ => "is not an object",
-                });
+                }, new(schema, value));
         }
     }
+
+    /// <summary>A null in a database's nullable column is not a request for its default.</summary>
+    private object? DefaultOf(ConnectSchema? schema) => values.IsChange && schema is { IsOptional: true } ? null : schema?.Default;
 
     private void WriteScalar(ShredNode node, ConnectSchema? schema, object value, byte repetition)
     {
@@ -161,7 +171,7 @@ internal sealed class RowShredder
         }
         catch (FormatException error)
         {
-            throw Misfit(node, error.Message);
+            throw Misfit(node, error.Message, new(schema, value));
         }
         catch (ConnectDataException error)
         {
@@ -223,6 +233,8 @@ internal sealed class RowShredder
         private readonly (string? Name, int Index)[] recent = new (string?, int)[Children.Length * 2];
 
         public IcebergKind Kind { get; } = Field.Type.Kind;
+
+        public string? Unit { get; } = Field.Type.Unit;
 
         public Dictionary<string, int>? Positions { get; init; }
 

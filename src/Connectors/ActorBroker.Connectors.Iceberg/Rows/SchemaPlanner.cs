@@ -41,6 +41,12 @@ internal sealed class SchemaPlanner(RowRules rules, IReadOnlyCollection<int> ide
         _ => null,
     };
 
+    /// <summary>A table that has not recorded a unit gets the record's. But an int cannot have held a 64-bit type so far.</summary>
+    private static string? EarlierUnit(IcebergType type, ConnectSchema schema) =>
+        (type.Kind, schema.Type) is not (IcebergKind.Int, ConnectType.Int64) ? null
+        : LogicalTypes.KindOf(schema).HasDate() ? DebeziumNames.Date
+        : DebeziumNames.Time;
+
     private bool IsRequired(ConnectSchema schema) => !schema.IsOptional && !rules.ForcesOptional;
 
     private IcebergType? Map(ConnectSchema schema, int depth)
@@ -59,8 +65,8 @@ internal sealed class SchemaPlanner(RowRules rules, IReadOnlyCollection<int> ide
             ConnectLogicalType.Timestamp => new(IcebergKind.Timestamptz),
             _ => schema.Type switch
             {
-                <= ConnectType.Int32 => new(IcebergKind.Int),
-                ConnectType.Int64 => new(IcebergKind.Long),
+                <= ConnectType.Int32 => new(IcebergKind.Int) { Unit = ColumnDomains.UnitOf(schema) },
+                ConnectType.Int64 => new(IcebergKind.Long) { Unit = ColumnDomains.UnitOf(schema) },
                 ConnectType.Float32 => new(IcebergKind.Float),
                 ConnectType.Float64 => new(IcebergKind.Double),
                 ConnectType.Boolean => new(IcebergKind.Boolean),
@@ -88,6 +94,9 @@ internal sealed class SchemaPlanner(RowRules rules, IReadOnlyCollection<int> ide
         (schema, depth) = (schema?.Resolved, Deeper(depth));
         return (type.Kind, schema) switch
         {
+            _ when type.Unit is not null => type,
+            (IcebergKind.Int or IcebergKind.Long, _) when !rules.HasInferredTypes && ColumnDomains.UnitOf(schema) is { } unit =>
+                type with { Unit = EarlierUnit(type, schema!) ?? unit },
             (IcebergKind.Int, { Type: ConnectType.Int64 }) => new(IcebergKind.Long),
             (IcebergKind.Float, { Type: ConnectType.Float64 }) => new(IcebergKind.Double),
             (IcebergKind.List, { Type: ConnectType.Array }) => With(type, [Merge(type.Fields[0], schema.ValueSchema, depth)]),
@@ -133,7 +142,7 @@ internal sealed class SchemaPlanner(RowRules rules, IReadOnlyCollection<int> ide
         (null or IcebergKind.List, IReadOnlyList<object?> items) => MergeAll(type?.Fields[0], items, depth) is { } element
             ? With(type ?? new(IcebergKind.List), [element])
             : null,
-        (IcebergKind.Int, long number) when number != (int)number => new(IcebergKind.Long),
+        (IcebergKind.Int, long number) when number != (int)number => type! with { Kind = IcebergKind.Long },
         (IcebergKind.Long, double number) when isNew && !double.IsInteger(number) => new(IcebergKind.Double),
         (not null, _) or (_, null) => type,
         (_, ConnectDecimal number) => DecimalOf(number.Scale),

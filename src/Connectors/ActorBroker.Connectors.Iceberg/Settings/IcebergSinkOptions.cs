@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Debezium;
 using ActorBroker.Connectors.Iceberg.Format;
 using ActorBroker.Connectors.Iceberg.Rows;
 
@@ -8,22 +9,21 @@ namespace ActorBroker.Connectors.Iceberg.Settings;
 [IgnoredSettings(
     "Each task commits directly, without a control topic.", "iceberg.control.*", "iceberg.kafka.*", "iceberg.coordinator.*",
     "iceberg.connect.group-id")]
-[IgnoredSettings("The sink only appends.", "iceberg.tables.default-id-columns")]
 [IgnoredSettings(
     "It configures Java's libraries.", "iceberg.catalog", "iceberg.hadoop*", "iceberg.catalog.io-impl", "iceberg.catalog.http-client.*",
     "iceberg.catalog.client.factory", "iceberg.catalog.cache*", "iceberg.catalog.rest-metrics-reporting-enabled",
     "iceberg.catalog.s3.multipart.*", "iceberg.catalog.s3.retry.*", "iceberg.catalog.s3.staging-dir", "iceberg.catalog.token-*")]
-[RejectedSettings(
-    "The sink only appends. Store each change as a row with org.apache.iceberg.connect.transforms.DebeziumTransform, "
-    + "and merge the rows in a query engine.",
-    "iceberg.tables.cdc-field")]
-[FixedSetting("iceberg.tables.upsert-mode-enabled", "false", Advice = "The sink only appends. Merge the rows in a query engine.")]
 [FixedSetting("iceberg.catalog.s3.remote-signing-enabled", "false", Advice = "Set access keys, or have the catalog vend them.")]
 [RejectedSettings("Set the access keys or a role.", "iceberg.catalog.client.credentials-provider")]
 [RejectedSettings("Files would not be encrypted.", "iceberg.catalog.encryption.*", "iceberg.catalog.s3.sse.md5")]
 internal sealed class IcebergSinkOptions
 {
     public const string GapSetting = "iceberg.skip-deleted-records";
+    public const string CdcSetting = "iceberg.tables.cdc-field";
+    public const string UpsertSetting = "iceberg.tables.upsert-mode-enabled";
+    public const string IdSetting = "iceberg.tables.default-id-columns";
+    public const string RewriteSetting = "iceberg.tables.max-rewrite-bytes";
+    public const string LocationSetting = "iceberg.tables.default-location";
 
     [Setting("iceberg.tables", "The tables to write, as namespace.table. Leave it empty for dynamic routing.", Group = "Tables",
         Importance = SettingImportance.High)]
@@ -51,7 +51,8 @@ internal sealed class IcebergSinkOptions
     [Setting("iceberg.tables.dynamic-enabled", "Whether the route field has the name of the table.", Group = "Tables")]
     public bool IsDynamic { get; init; }
 
-    [Setting("iceberg.table.", "Settings of one table: NAME.route-regex, NAME.partition-by and NAME.commit-branch.", Group = "Tables")]
+    [Setting("iceberg.table.", "Settings of one table: NAME. and route-regex, partition-by, id-columns, location or commit-branch.",
+        Group = "Tables")]
     public IReadOnlyDictionary<string, string> TableSettings { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
     [Setting("iceberg.tables.schema-force-optional", "Whether all new columns are optional.", Group = "Tables")]
@@ -70,6 +71,28 @@ internal sealed class IcebergSinkOptions
     [Setting("iceberg.tables.write-props.", "Properties that override those of a table, such as write.parquet.compression-codec.",
         Group = "Tables", Importance = SettingImportance.Low)]
     public IReadOnlyDictionary<string, string> WriteProperties { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    [Setting(LocationSetting, "The location below which new tables get NAMESPACE/TABLE. By default, the catalog chooses.",
+        Group = "Tables")]
+    public string Location { get; init; } = "";
+
+    [Setting(RewriteSetting, "The size of the largest table that is rewritten to widen a column which Iceberg cannot promote.",
+        Group = "Tables", Min = 0, Importance = SettingImportance.Low)]
+    public long MaxRewriteBytes { get; init; } = 10L << 30;
+
+    [Setting(CdcSetting, "The field with a change's operation, I, U or D. With it, a table has each key's current row.", Group = "Mirrors")]
+    public string CdcField { get; init; } = "";
+
+    [Setting(UpsertSetting, "Whether a record replaces the row with its key, and a tombstone deletes it.", Group = "Mirrors")]
+    public bool Upserts { get; init; }
+
+    [Setting(IdSetting, "The key columns. The default is the table's identifier fields, or the fields of the record's key.",
+        Group = "Mirrors")]
+    public string IdColumns { get; init; } = "";
+
+    [Setting(UnavailableValue.Setting, "Debezium's marker for an unchanged large value. A mirror keeps the row's earlier value.",
+        Group = "Mirrors", Importance = SettingImportance.Low)]
+    public string Placeholder { get; init; } = UnavailableValue.DefaultText;
 
     [Setting("iceberg.catalog.type", "rest for a REST catalog, or actorbroker for the cluster's own catalog.", Group = "Catalog",
         Importance = SettingImportance.High)]
@@ -231,6 +254,11 @@ internal sealed class IcebergSinkOptions
 
     public bool UsesNodeCatalog => CatalogType.Equals("actorbroker", StringComparison.OrdinalIgnoreCase);
 
+    public bool Mirrors => Upserts || CdcField != "";
+
+    /// <summary>Gets whether tombstones delete rows. Otherwise the change event before a tombstone does that.</summary>
+    public bool AppliesTombstones => Upserts && (CdcField == "" || RouteField == "");
+
     public bool Signs => SigningEnabled || AuthType == "sigv4";
 
     public string RegionOrDefault => Array.Find([Region, RoleRegion, SigningRegion], static region => region != "") ?? "us-east-1";
@@ -257,6 +285,10 @@ internal sealed class IcebergSinkOptions
         ["s3.write.storage-class"] = StorageClass,
         ["client.region"] = Region,
     }.Where(static entry => entry.Value != "").ToDictionary();
+
+    /// <summary>Returns the location of a new table, or null if the catalog chooses it.</summary>
+    public string? LocationOf(TableName table) =>
+        ForTable(table, "location") ?? (Location == "" ? null : $"{Location.TrimEnd('/')}/{table.Text.Replace('.', '/')}");
 
     /// <summary>Returns a setting of one table, or null.</summary>
     public string? ForTable(TableName table, string setting) =>

@@ -52,4 +52,12 @@ internal static partial class IcebergTrace
         "The tables have the offsets {First} to {Last} of {Partition} from another cluster or from before a truncation; "
         + "treating the records at these offsets as new")]
     public static partial void LogDiverged(ILogger logger, long first, long last, SinkPartition partition);
+
+    [LoggerMessage(7754, LogLevel.Information, "Rewriting the files of {Table} to widen {Columns}")]
+    public static partial void Rewriting(ILogger logger, string table, string columns);
+
+    [LoggerMessage(7755, LogLevel.Warning,
+        "Skipping the updates in {Topic} that have no document; that is right only if the document was deleted meanwhile, so make sure "
+        + "that the source's capture.mode is change_streams_update_full")]
+    public static partial void UpdateWithoutDocument(ILogger logger, string topic);
 }

@@ -13,6 +13,7 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     private readonly TableSet tables = new(lake);
     private readonly PartitionCursors cursors = new(lake, task);
     private readonly DeadLetterRows deadLetterRows = new();
+    private readonly HashSet<SinkPartition> suspended = [];
     private long committedAt = lake.Context.Time.GetTimestamp();
     private bool mustResume;
     private bool isReporting;
@@ -85,10 +86,7 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
                 mustResume = await cursors.FindRecreatedAsync(cancellationToken);
                 await (mustResume ? Task.CompletedTask : AdvanceAsync(offsets, cancellationToken));
                 var written = await CommitAsync(cancellationToken);
-                foreach (var table in written.Where(table => table.HasRows && lake.Options.Maintains && isDue && !task.IsFinalFlush))
-                {
-                    await tables.MaintainAsync(table.Session!, cancellationToken);
-                }
+                await MaintainAsync(isDue && !task.IsFinalFlush ? written : [], cancellationToken);
             });
         }
 
@@ -114,7 +112,7 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
         {
             await action();
         }
-        catch (Exception error) when (error is RetriableConnectException or StaleTableException)
+        catch (Exception error) when (error is RetriableConnectException or StaleTableException or TableFailedException)
         {
             (mustResume, outage) = (true, error as RetriableConnectException);
             IcebergTrace.Rewinding(lake.Context.Logger, error.Message);
@@ -126,7 +124,7 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     {
         try
         {
-            foreach (var (partition, offset) in offsets)
+            foreach (var (partition, offset) in offsets.Where(entry => !suspended.Contains(entry.Key)))
             {
                 var cursor = cursors[partition];
                 await (offset > cursor.Next + 1 ? cursors.CheckGapAsync(cursor, offset, cancellationToken) : Task.CompletedTask);
@@ -145,6 +143,7 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     private async Task ResumeAsync(CancellationToken cancellationToken)
     {
         await tables.DiscardAsync(cancellationToken);
+        tables.IsolatesFailures = !router.Broadcasts && cursors.All.DistinctBy(static cursor => cursor.Partition.Topic).Count() > 1;
         var listed = new List<TableWriter>();
         foreach (var name in router.Listed)
         {
@@ -164,9 +163,15 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     {
         PartitionCursor? cursor = null;
         var isChecked = false;
+        suspended.ExceptWith(records.Select(static record => record.Origin));
         for (var i = 0; i < records.Count; i++)
         {
             var record = records[i];
+            if (suspended.Count > 0 && suspended.Contains(record.Origin))
+            {
+                continue;
+            }
+
             if (cursor is null || cursor.Partition != record.Origin)
             {
                 (cursor, isChecked) = (cursors[record.Origin], false);
@@ -200,17 +205,22 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
                 await RouteAsync(cursor, record, cancellationToken);
                 cursor.Next = record.Offset + 1;
             }
-            catch (Exception error) when (error is PermanentConnectException or ConnectDataException || isReporting)
+            catch (Exception error) when (!mustResume && (isReporting || TableFailedException.IsCause(error)))
             {
-                // The task fails here. The records before this one are good.
+                // The partition stops here. The records before this one are good.
                 isReporting = false;
                 await CommitAsync(cancellationToken);
-                throw;
+                if (error is RetriableConnectException or OperationCanceledException || !task.TrySuspend(record, error))
+                {
+                    throw;
+                }
+
+                suspended.Add(record.Origin);
             }
 
             if (tables.IsFull)
             {
-                await CommitAsync(cancellationToken);
+                await MaintainAsync(await CommitAsync(cancellationToken), cancellationToken);
             }
         }
     }
@@ -218,7 +228,7 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     private async ValueTask RouteAsync(PartitionCursor cursor, SinkRecord record, CancellationToken cancellationToken)
     {
         var data = record.Record.Value;
-        if (data.Value is null)
+        if (data.Value is null && !lake.Options.AppliesTombstones)
         {
             return;
         }
@@ -238,9 +248,9 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
         {
             try
             {
-                await AppendAsync(name, cursor, record, data, cancellationToken);
+                await AppendAsync(name, cursor, record, record.Record, cancellationToken);
             }
-            catch (ConnectDataException error)
+            catch (ConnectDataException error) when (!mustResume)
             {
                 await RejectAsync(cursor, record, name.Text, error, cancellationToken);
             }
@@ -248,12 +258,38 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     }
 
     private async ValueTask AppendAsync(
-        TableName name, PartitionCursor cursor, SinkRecord record, ConnectData data, CancellationToken cancellationToken)
+        TableName name, PartitionCursor cursor, SinkRecord record, ConnectRecord row, CancellationToken cancellationToken)
     {
         var table = tables.Find(name) ?? await LoadAsync(name, cancellationToken);
-        if (!table.Contains(cursor, record))
+        if (table.Contains(cursor, record))
         {
-            await tables.ChargeAsync(await table.AppendAsync(cursor, record.Offset, data, cancellationToken), cancellationToken);
+            return;
+        }
+
+        if (tables.Failed.Contains(name))
+        {
+            await ProbeAsync(name, cursor, record, row, cancellationToken);
+        }
+        else if (await table.WriteAsync(cursor, record.Offset, row, cancellationToken) is { } size)
+        {
+            await tables.ChargeAsync(size, cancellationToken);
+        }
+        else
+        {
+            await CommitAsync(cancellationToken);
+            await AppendAsync(name, cursor, record, row, cancellationToken);
+        }
+    }
+
+    /// <summary>Commits a single record to a table that has failed, so that another failure stops only that record's partition.</summary>
+    private async Task ProbeAsync(TableName name, PartitionCursor cursor, SinkRecord record, ConnectRecord row, CancellationToken token)
+    {
+        await CommitAsync(token);
+        var table = new TableWriter(lake, name, await lake.OpenAsync(name, token));
+        if (!table.Contains(cursor, record) && await table.WriteAsync(cursor, record.Offset, row, token) is not null && table.HasRows)
+        {
+            tables.Audit.Add(await table.CommitAsync(cursors.All, token) ? table : throw new StaleTableException(name), cursors.All);
+            tables.Failed.Remove(name);
         }
     }
 
@@ -279,9 +315,19 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
             return;
         }
 
-        await AppendAsync(
-            new(lake.Options.DeadLetterTable), cursor, record, deadLetterRows.Describe(record, table, cause), cancellationToken);
+        var letter = record.Record with { Value = deadLetterRows.Describe(record, table, cause) };
+        await AppendAsync(new(lake.Options.DeadLetterTable), cursor, record, letter, cancellationToken);
         rejected = (rejected.Count + 1, record.Origin, record.Offset, cause.Message);
+    }
+
+    private async Task MaintainAsync(List<TableWriter> written, CancellationToken cancellationToken)
+    {
+        var sessions = written.Where(table => table.HasRows && lake.Options.Maintains).Select(static table => table.Session!).ToList();
+        written.Clear();
+        foreach (var session in sessions)
+        {
+            await tables.MaintainAsync(session, cancellationToken);
+        }
     }
 
     /// <summary>Lets the group's offsets follow the commits so far.</summary>
@@ -298,7 +344,12 @@ internal sealed class IcebergTask(Lakehouse lake, SinkTaskContext task)
     {
         // This commit's offsets would hide the loss of the previous one.
         await ConfirmAsync(cancellationToken);
+
+        // A commit that fails has dropped rows, so no later one may move the offsets.
+        var wasResuming = mustResume;
+        mustResume = true;
         var written = await tables.CommitAsync(cursors.All, cancellationToken);
+        mustResume = wasResuming;
         var listed = written.FindAll(table => router.Listed.Contains(table.Name));
         foreach (var cursor in cursors.All)
         {

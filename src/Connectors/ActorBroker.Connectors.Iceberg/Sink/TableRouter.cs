@@ -24,11 +24,17 @@ internal sealed class TableRouter(IcebergSinkOptions options)
     public bool Broadcasts => path.Length == 0;
 
     /// <exception cref="ConnectDataException">The record names an invalid table.</exception>
-    public TableName[] Route(object value)
+    public TableName[] Route(object? value)
     {
         if (Broadcasts)
         {
             return Listed;
+        }
+
+        if (value is null)
+        {
+            throw new ConnectDataException(
+                $"A tombstone has no route field, so its row cannot be deleted. Mark deletes with {IcebergSinkOptions.CdcSetting}.");
         }
 
         object? field = value is ConnectMap or ConnectStruct ? value

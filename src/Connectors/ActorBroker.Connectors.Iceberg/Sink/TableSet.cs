@@ -1,6 +1,7 @@
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.DataFiles;
 using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Connectors.Iceberg.Mirrors;
 using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Connectors.Iceberg.Tables;
 
@@ -20,6 +21,12 @@ internal sealed class TableSet(Lakehouse lake)
     public bool IsFull { get; private set; }
 
     public CommitAudit Audit { get; } = new(lake);
+
+    /// <summary>Gets the tables whose last upload or commit has failed.</summary>
+    public HashSet<TableName> Failed { get; } = [];
+
+    /// <summary>Gets or sets whether other topics can continue if a table fails.</summary>
+    public bool IsolatesFailures { get; set; }
 
     public TableWriter? Find(TableName name) => last?.Name == name ? last : last = writers.GetValueOrDefault(name);
 
@@ -48,7 +55,10 @@ internal sealed class TableSet(Lakehouse lake)
 
             // From here on, only the commit knows whether the writer's files may be deleted.
             writers.Remove(writer.Name);
-            if (!await writer.CommitAsync(cursors, cancellationToken))
+            last = null;
+            var commit = writer.CommitAsync(cursors, cancellationToken);
+            await IsolateAsync(writer, commit);
+            if (!await commit)
             {
                 throw new StaleTableException(writer.Name);
             }
@@ -77,16 +87,30 @@ internal sealed class TableSet(Lakehouse lake)
         string? problem = null;
         try
         {
+            await (lake.Options.Mirrors ? new MirrorCompactor(session).RunAsync(cancellationToken) : Task.CompletedTask);
             await new TableCompactor(session).RunAsync(cancellationToken);
             await new SnapshotExpiry(session).RunAsync(cancellationToken);
         }
-        catch (Exception error) when (error is IOException or InvalidDataException or NotSupportedException or RetriableConnectException)
+        catch (Exception error) when (error is RetriableConnectException || TableFailedException.IsCause(error))
         {
             problem = error.Message;
             IcebergTrace.MaintenanceFailed(lake.Context.Logger, session.Name.Text, problem);
         }
 
         lake.Task!.SetProblem($"maintenance of {session.Name}", problem);
+    }
+
+    private async Task IsolateAsync(TableWriter writer, Task request)
+    {
+        try
+        {
+            await request;
+        }
+        catch (Exception error) when (IsolatesFailures && TableFailedException.IsCause(error))
+        {
+            Failed.Add(writer.Name);
+            throw new TableFailedException(writer.Name, error);
+        }
     }
 
     private void Clear()
@@ -117,7 +141,7 @@ internal sealed class TableSet(Lakehouse lake)
 
         foreach (var writer in writers.Values)
         {
-            await writer.UploadAsync(largest, cancellationToken);
+            await IsolateAsync(writer, writer.UploadAsync(largest, cancellationToken));
         }
     }
 }

@@ -1,6 +1,7 @@
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.DataFiles;
 using ActorBroker.Connectors.Iceberg.Format;
+using ActorBroker.Connectors.Iceberg.Mirrors;
 using ActorBroker.Connectors.Iceberg.Rows;
 using ActorBroker.Connectors.Iceberg.Tables;
 using ActorBroker.Model;
@@ -14,8 +15,8 @@ internal sealed class TableWriter
 
     private readonly Lakehouse lake;
     private readonly bool isForDeadLetters;
-    private readonly SnapshotChange change = new("append");
-    private readonly Dictionary<string, DataFileWriter> open = [];
+    private readonly RowChanges? changes;
+    private readonly List<AvroRow> added = [];
     private readonly HashSet<ConnectSchema> knownSchemas = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>The offset after the last row of each partition in this commit.</summary>
@@ -26,12 +27,15 @@ internal sealed class TableWriter
 
     /// <summary>The metadata with which the commit began. Its files share that partition spec.</summary>
     private TableMetadata? basis;
-    private long targetBytes;
+    private OpenFiles? files;
+    private MirrorBatch? mirror;
+    private string[]? declaredKey;
 
     public TableWriter(Lakehouse lake, TableName name, TableSession? session)
     {
         (this.lake, Name, isForDeadLetters) = (lake, name, name.Text == lake.Options.DeadLetterTable);
         rules = isForDeadLetters ? new() : lake.Options.Rules;
+        changes = lake.Options.Mirrors && !isForDeadLetters ? new(lake.Options) : null;
         if (session is not null)
         {
             Attach(session);
@@ -46,14 +50,17 @@ internal sealed class TableWriter
     /// <summary>Gets the offsets that the table had when it was loaded.</summary>
     public Dictionary<SinkPartition, TableOffset> Offsets { get; private set; } = [];
 
-    public IEnumerable<DataFileWriter> OpenFiles => open.Values;
+    public IEnumerable<DataFileWriter> OpenFiles => files?.All ?? [];
 
-    public IEnumerable<string> UploadedPaths => change.AddedPaths;
+    public IEnumerable<string> UploadedPaths => added.Select(static file => (string)file[EntryIds.Path]!);
 
-    /// <summary>Gets the memory that the descriptions of the uploaded files take.</summary>
-    public long PendingBytes => change.Entries.Count == 0 ? 0 : change.Entries.Count * TableCompactor.EntryBytes(basis!.Schema);
+    /// <summary>Gets the memory that the descriptions of the uploaded files and a mirror's keys take.</summary>
+    public long PendingBytes =>
+        (added.Count == 0 ? 0 : added.Count * TableCompactor.EntryBytes(basis!.Schema)) + (mirror?.MemoryBytes ?? 0);
 
     public bool HasRows => written.Count > 0;
+
+    private RowShredder Shredder => shredder ??= new(new(basis!.Schema, basis.SchemaId), basis.Spec, rules);
 
     /// <summary>Returns the offset up to which the table had a partition when it was loaded, or null.</summary>
     public long? StoredOffset(PartitionCursor cursor) =>
@@ -69,54 +76,66 @@ internal sealed class TableWriter
         && StoredPosition(cursor)?.Covers(record.Offset, record.LeaderEpoch) == true
         && (record.Record.Timestamp ?? -1) <= Offsets[cursor.Partition].TimestampMs;
 
-    /// <summary>Adds a row, after creating or changing the table if necessary, and returns the memory that it takes.</summary>
+    /// <summary>Applies a record, after creating or changing the table if necessary.</summary>
+    /// <returns>The memory that it takes, or null if the earlier rows must be committed first.</returns>
     /// <exception cref="ConnectDataException">The record does not fit the table.</exception>
-    public async ValueTask<int> AppendAsync(PartitionCursor cursor, long offset, ConnectData data, CancellationToken cancellationToken)
+    public async ValueTask<int?> WriteAsync(PartitionCursor cursor, long offset, ConnectRecord record, CancellationToken cancellationToken)
     {
-        var partition = (Session is null ? null : TryShred(data)) ?? await AdaptAsync(data, cancellationToken);
-        if (shredder!.UnknownField is { } field)
+        var operation = changes?.OperationOf(record.Value);
+        if (operation == RowOperation.Delete && Session is null && lake.Options.CreatesTables)
         {
-            lake.WarnAboutDroppedField(Name, field);
+            return 0;
         }
 
-        var (key, size) = (partition.Length == 0 ? "" : ManifestFiles.KeyOf(partition), 0);
-        if (!open.TryGetValue(key, out var file))
+        var partial = changes is null ? null : PartialRow.Of(record.Value, changes.Placeholder, basis?.Schema);
+        var data = partial?.Row ?? record.Value;
+        int? size;
+        while ((size = Session is null ? null : TryWrite(operation, record.Key, data, partial)) is null)
         {
-            open[key] = file = new(shredder.Layout, Session!.Codec, partition, lake.Scratch);
-            size = (int)file.MemoryBytes;
+            // Keys are compared within one schema, and a rewrite reaches only committed rows.
+            if (HasRows && (changes is not null || basis!.Schema.MissingFrom(PlanEvolution(data) ?? basis.Schema).Any()))
+            {
+                return null;
+            }
+
+            await AdaptAsync(data, cancellationToken);
         }
 
-        size += file.Append(shredder.Row);
         written[cursor] = offset + 1;
-        if (file.Bytes >= targetBytes)
+        if (files!.IsLastFull)
         {
-            await UploadAsync([file], cancellationToken);
+            await UploadAsync([files.Last], cancellationToken);
         }
 
         return size;
     }
 
-    public async Task UploadAsync(HashSet<DataFileWriter> files, CancellationToken cancellationToken)
-    {
-        foreach (var (key, file) in open.Where(entry => files.Contains(entry.Value)).ToList())
-        {
-            await Session!.RenewAsync(cancellationToken);
-            var (content, description) = file.Finish(basis!, Session.WriteProperty);
-            await Session.Files.WriteAsync((string)description[EntryIds.Path]!, content, cancellationToken);
-            change.Add(description);
-            open.Remove(key);
-        }
-    }
+    public Task UploadAsync(HashSet<DataFileWriter> chosen, CancellationToken cancellationToken) =>
+        files?.UploadAsync(chosen, cancellationToken) ?? Task.CompletedTask;
 
     /// <summary>Commits the rows with the cursors' offsets. Returns false if another writer has changed one of those offsets.</summary>
-    public async Task<bool> CommitAsync(IReadOnlyCollection<PartitionCursor> cursors, CancellationToken cancellationToken)
+    public async Task<bool> CommitAsync(IReadOnlyCollection<PartitionCursor> all, CancellationToken cancellationToken)
     {
-        await UploadAsync([.. open.Values], cancellationToken);
+        await UploadAsync([.. OpenFiles], cancellationToken);
+
+        // A table that gets only some records needs only the offsets of their partitions.
+        var cursors = lake.Options.RouteField == "" && !isForDeadLetters ? all : written.Keys;
         var committed = Offsets;
-        var isCommitted = await Session!.CommitAsync(change, basis!, _ =>
+        var isCommitted = await (mirror?.CommitAsync(added, Prepare, cancellationToken) ?? AppendAsync());
+        Offsets = isCommitted ? committed : Offsets;
+        return isCommitted;
+
+        Task<bool> AppendAsync()
         {
-            committed = Session.ReadOffsets();
-            if (cursors.Any(cursor => Mark(committed, cursor) != Mark(Offsets, cursor)) || !Session.Metadata.HasSchemaOf(basis!))
+            var change = new SnapshotChange("append");
+            added.ForEach(change.Add);
+            return Session!.CommitAsync(change, basis!, _ => Prepare(change), cancellationToken);
+        }
+
+        bool Prepare(SnapshotChange change)
+        {
+            committed = Session!.ReadOffsets();
+            if (all.Any(cursor => Mark(committed, cursor) != Mark(Offsets, cursor)) || !Session.Metadata.HasSchemaOf(basis!))
             {
                 return false;
             }
@@ -126,11 +145,9 @@ internal sealed class TableWriter
                 Advance(committed, cursor);
             }
 
-            change.Offsets = TableOffsets.Format(committed);
+            Session.SetOffsets(change, committed);
             return true;
-        }, cancellationToken);
-        Offsets = isCommitted ? committed : Offsets;
-        return isCommitted;
+        }
 
         // Other tasks raise the timestamp, which a topic's partitions share. Those of release 0.5.0 drop the epoch.
         static TableOffset Mark(Dictionary<SinkPartition, TableOffset> offsets, PartitionCursor cursor) =>
@@ -156,8 +173,14 @@ internal sealed class TableWriter
 
     private void Attach(TableSession session)
     {
-        (Session, basis, Offsets, targetBytes) = (session, session.Metadata, session.ReadOffsets(), session.TargetFileBytes);
-        rules = rules.WithNameMapping(basis.Property("schema.name-mapping.default"));
+        Session = session;
+        Offsets = session.ReadOffsets();
+        Use(session.Metadata);
+        if (changes is not null && session.Metadata.FormatVersion < 2)
+        {
+            throw new NotSupportedException($"The table {Name} cannot have deletes. Set its property format-version to 2.");
+        }
+
         if (session.WriteProperty("write.format.default") is { } format && !format.Equals("parquet", StringComparison.OrdinalIgnoreCase))
         {
             throw new NotSupportedException(
@@ -165,13 +188,93 @@ internal sealed class TableWriter
         }
     }
 
+    private void Use(TableMetadata metadata)
+    {
+        basis = metadata;
+        rules = rules.For(metadata);
+        declaredKey = RowKeys.Declared(lake.Options, Name, metadata);
+        shredder = null;
+        mirror = null;
+        knownSchemas.Clear();
+        files = new(Session!, metadata);
+        files.Uploaded += (file, description) =>
+        {
+            added.Add(description);
+            mirror?.OnUploaded(file, description);
+        };
+    }
+
+    /// <summary>Returns the memory that the record takes, or null if the schema or the key columns must change first.</summary>
+    private int? TryWrite(RowOperation? operation, ConnectData key, ConnectData data, PartialRow? partial)
+    {
+        try
+        {
+            return (operation == RowOperation.Delete ? [] : TryShred(data)) is not { } partition ? null
+                : operation is null ? files!.Append(Shredder, partition)
+                : TryMirror(operation.Value, key, data, partial, partition);
+        }
+        catch (ConnectDataException error) when (data.Value is not null)
+        {
+            if (rules.Evolves && PlanEvolution(data) is not null)
+            {
+                return null;
+            }
+
+            if (error.InnerException is ColumnMisfitException misfit
+                && ColumnDomains.Widen(basis!.Schema, misfit, data.Schema?.IsChangeEvent == true) is not null)
+            {
+                throw new ConnectDataException($"{error.Message} To widen the column, set iceberg.tables.evolve-schema-enabled=true.");
+            }
+
+            throw;
+        }
+    }
+
+    private int? TryMirror(RowOperation operation, ConnectData key, ConnectData data, PartialRow? partial, byte[]?[] partition)
+    {
+        key = RowKeys.AsRow(key, basis!.Schema.Fields.Select(static field => field.Name));
+        var names = declaredKey ?? RowKeys.NamesOf(key);
+        if (!names.AsSpan().SequenceEqual(mirror?.KeyNames))
+        {
+            if (HasRows)
+            {
+                return null;
+            }
+
+            mirror = names is [] ? null : new(Session!, basis!, new(basis!.Schema, names, rules), Shredder, files!);
+        }
+
+        if (mirror is null)
+        {
+            return operation == RowOperation.Insert
+                ? files!.Append(Shredder, partition)
+                : throw new ConnectDataException($"The record has no key, so its row cannot be changed. {RowKeys.Advice}");
+        }
+
+        var before = mirror.MemoryBytes;
+        var size = 0;
+        if (operation == RowOperation.Delete)
+        {
+            mirror.Delete(RowKeys.OfDelete(key, data, names));
+        }
+        else if (partial is not null)
+        {
+            mirror.Defer(partial);
+        }
+        else
+        {
+            size = mirror.Upsert(data, partition);
+        }
+
+        return size + (int)(mirror.MemoryBytes - before);
+    }
+
     /// <summary>Returns the partition, or null if the schema must change first.</summary>
     private byte[]?[]? TryShred(ConnectData data)
     {
-        shredder ??= new(new(basis!.Schema, basis.SchemaId), basis.Spec, rules);
         if (rules.Evolves && data.Schema is { } schema && !knownSchemas.Contains(schema))
         {
-            if (NeedsEvolution(data))
+            if (PlanEvolution(data) is not null)
             {
                 return null;
             }
@@ -184,22 +287,23 @@ internal sealed class TableWriter
             knownSchemas.Add(schema);
         }
 
-        var mayEvolve = rules.Evolves && data.Schema is null;
-        try
+        var partition = Shredder.Shred(data);
+        if (Shredder.UnknownField is { } field)
         {
-            return shredder.Shred(data) is var partition && mayEvolve && shredder.UnknownField is not null && NeedsEvolution(data)
-                ? null
-                : partition;
+            if (rules.Evolves && data.Schema is null && PlanEvolution(data) is not null)
+            {
+                return null;
+            }
+
+            lake.WarnAboutDroppedField(Name, field);
         }
-        catch (ConnectDataException) when (mayEvolve && NeedsEvolution(data))
-        {
-            return null;
-        }
+
+        return partition;
     }
 
-    private bool NeedsEvolution(ConnectData data) => TableDefinitions.PlanEvolution(basis!, rules, data) is not null;
+    private IcebergType? PlanEvolution(ConnectData data) => TableDefinitions.PlanEvolution(basis!, rules, data);
 
-    private async Task<byte[]?[]> AdaptAsync(ConnectData data, CancellationToken cancellationToken)
+    private async Task AdaptAsync(ConnectData data, CancellationToken cancellationToken)
     {
         if (Session is null)
         {
@@ -218,15 +322,10 @@ internal sealed class TableWriter
         {
             await Session.ReloadAsync(cancellationToken);
             await TableDefinitions.EvolveAsync(Session, rules, data, cancellationToken);
-            await UploadAsync([.. open.Values], cancellationToken);
-            basis = Session.Metadata.SpecId == basis!.SpecId && Session.Metadata.HasSchemaOf(basis)
-                ? Session.Metadata
-                : throw new StaleTableException(Name);
-            shredder = null;
-            knownSchemas.Clear();
+            await UploadAsync([.. OpenFiles], cancellationToken);
+            var keepsRows = !HasRows || (Session.Metadata.SpecId == basis!.SpecId && Session.Metadata.HasSchemaOf(basis));
+            Use(keepsRows ? Session.Metadata : throw new StaleTableException(Name));
         }
-
-        return TryShred(data) ?? await AdaptAsync(data, cancellationToken);
     }
 
     private Exception Missing()

@@ -32,6 +32,9 @@ internal sealed class Lakehouse : IDisposable
     /// <summary>Gets the task, or null in the connector's own calls.</summary>
     public SinkTaskContext? Task { get; init; }
 
+    /// <summary>Gets whether no task of release 0.5.0 can write the same tables.</summary>
+    public bool IsUpgraded => Context.ServicesVersion >= 1;
+
     /// <summary>Gets or sets the buffer in which pages are assembled.</summary>
     public ArrayBufferWriter<byte> Scratch { get; set; } = new();
 
@@ -48,6 +51,11 @@ internal sealed class Lakehouse : IDisposable
             IcebergTrace.FieldDropped(Context.Logger, field, table.Text);
         }
     }
+
+    public void ReportUnavailable(TableName table, string column) => Task?.SetProblem(
+        $"column {column} of {table}",
+        $"A change lacked an unchanged value of the column {column}, and {table} has no earlier row with its key. Restore the value with "
+        + "'actorbroker connectors verify --repair'. To prevent this, set REPLICA IDENTITY FULL on the source table.");
 
     public void Dispose()
     {

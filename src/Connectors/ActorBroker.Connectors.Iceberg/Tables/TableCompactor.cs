@@ -8,7 +8,7 @@ namespace ActorBroker.Connectors.Iceberg.Tables;
 internal sealed class TableCompactor(TableSession session)
 {
     /// <summary>Bounds how long a task stops reading.</summary>
-    private const long MaxBytesPerRun = 256 << 20;
+    public const long MaxBytesPerRun = 256 << 20;
 
     private readonly TableMetadata basis = session.Metadata;
     private readonly SnapshotChange change = new("replace");
@@ -16,6 +16,21 @@ internal sealed class TableCompactor(TableSession session)
 
     /// <summary>Returns the memory that a decoded manifest entry takes, with its metrics.</summary>
     public static long EntryBytes(IcebergType schema) => 1024 + (1536L * schema.Flatten().Count());
+
+    /// <summary>Returns the files of a partition that are worth merging into one.</summary>
+    public static List<T> SelectSmallest<T>(IEnumerable<T> files, Func<T, long> sizeOf, long maxBytes)
+    {
+        var total = 0L;
+        var group = files.OrderBy(sizeOf).TakeWhile(file => (total += sizeOf(file)) <= maxBytes).ToList();
+
+        // A file is rewritten only if that makes it half as large again, so that each row is copied a few times at most.
+        while (group.Count > 1 && sizeOf(group[^1]) > 2 * group.SkipLast(1).Sum(sizeOf))
+        {
+            group.RemoveAt(group.Count - 1);
+        }
+
+        return group;
+    }
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -66,20 +81,10 @@ internal sealed class TableCompactor(TableSession session)
             from entry in change.Entries
             let schemaId = DataFileWriter.SchemaIdOf(PathOf(entry))
             where schemaId is { } id && basis.FindSchema(id) is not null && entry.Number(EntryIds.Sequence) > lastDelete
-            orderby SizeOf(entry)
             group entry by (schemaId, ManifestFiles.KeyOf(ManifestFiles.PartitionOf(basis.Spec, ManifestFiles.FileOf(entry))));
         foreach (var files in partitions)
         {
-            var total = 0L;
-            var group = files.TakeWhile(entry => (total += SizeOf(entry)) <= maxBytes).ToList();
-
-            // A file is rewritten only if that makes it half as large again, so that each row is copied a few times at most.
-            while (group.Count > 1 && SizeOf(group[^1]) > 2 * group.SkipLast(1).Sum(SizeOf))
-            {
-                group.RemoveAt(group.Count - 1);
-            }
-
-            groups.Add([.. group.OrderBy(static entry => entry.Number(EntryIds.Sequence))]);
+            groups.Add([.. SelectSmallest(files, SizeOf, maxBytes).OrderBy(static entry => entry.Number(EntryIds.Sequence))]);
         }
 
         return groups.FindAll(static group => group.Count > 1);

@@ -11,14 +11,16 @@ internal static class TableDefinitions
 {
     private const string DefaultMaxAgeMs = "432000000";
     private const int MaxColumns = 10_000;
+    private const int MaxAttempts = 10;
 
     /// <exception cref="ConnectDataException">The record cannot define the table.</exception>
     public static async Task<TableSession> CreateAsync(
         Lakehouse lake, TableName name, RowRules rules, string partitionBy, ConnectData first, CancellationToken cancellationToken)
     {
         var lastId = 0;
+        rules = rules with { HasInferredTypes = true };
         var schema = new SchemaPlanner(rules, []).Infer(first) is { Kind: IcebergKind.Struct } inferred
-            ? inferred.AssignIds(() => ++lastId)
+            ? Fit(inferred, rules, first).AssignIds(() => ++lastId)
             : throw new ConnectDataException("The table does not exist, and the record has no fields from which to create it.");
         var spec = PlanSpec(name, partitionBy, schema, rules, first.Schema is not null);
         Check(schema, lastId, spec, rules, first);
@@ -26,6 +28,13 @@ internal static class TableDefinitions
         {
             ["format-version"] = "2", [PageCodec.Property] = "zstd", [SnapshotExpiry.MaxAgeProperty] = DefaultMaxAgeMs,
         };
+        properties[TableMetadata.UnitsProperty] = TableMetadata.FormatUnits(schema);
+        if (lake.IsUpgraded)
+        {
+            // Release 0.5.0 would add columns without their units.
+            properties[TableMetadata.InferredProperty] = "true";
+        }
+
         foreach (var (key, value) in lake.Options.CreateProperties)
         {
             properties[key] = value;
@@ -33,14 +42,21 @@ internal static class TableDefinitions
 
         var json = schema.ToJson();
         json["schema-id"] = 0;
-        await lake.ConfirmLeaseAsync(cancellationToken);
-        await lake.Catalog.CreateAsync(name, new()
+        var request = new JsonObject
         {
             ["schema"] = json,
             ["partition-spec"] =
                 new JsonObject { ["spec-id"] = 0, ["fields"] = new JsonArray([.. spec.Select(static field => field.ToJson())]) },
             ["properties"] = properties,
-        }, cancellationToken);
+            ["stage-create"] = false,
+        };
+        if (lake.Options.LocationOf(name) is { } location)
+        {
+            request["location"] = location;
+        }
+
+        await lake.ConfirmLeaseAsync(cancellationToken);
+        await lake.Catalog.CreateAsync(name, request, cancellationToken);
         return await lake.OpenAsync(name, cancellationToken)
             ?? throw new RetriableConnectException($"The new table {name} is not visible yet.");
     }
@@ -49,11 +65,12 @@ internal static class TableDefinitions
     public static IcebergType? PlanEvolution(TableMetadata table, RowRules rules, ConnectData data)
     {
         // The parents of an identifier field must stay required too.
-        var ids = (table.SchemaJson["identifier-field-ids"]?.AsArray() ?? []).Select(static id => (int)id!).ToList();
+        var ids = table.IdentifierIds.ToList();
         var identifiers = ids.Count == 0 ? ids : [.. table.Schema.Flatten()
             .Where(column => column.Field.Type.Flatten().Append(column).Any(inner => ids.Contains(inner.Field.Id)))
             .Select(static column => column.Field.Id)];
-        return new SchemaPlanner(rules, identifiers).Evolve(table.Schema, data) is var wanted && wanted == table.Schema ? null : wanted;
+        var wanted = Fit(new SchemaPlanner(rules, identifiers).Evolve(table.Schema, data), rules, data);
+        return wanted == table.Schema ? null : wanted;
     }
 
     /// <summary>Gives the table the schema that a record needs, unless another writer has done so.</summary>
@@ -61,22 +78,40 @@ internal static class TableDefinitions
     {
         for (var attempt = 1; PlanEvolution(session.Metadata, rules, data) is { } wanted; attempt++)
         {
-            var (table, lastId) = (session.Metadata, session.Metadata.LastColumnId);
-            var schema = wanted.AssignIds(() => ++lastId);
-            Check(schema, lastId, table.Spec, rules, data);
-            var json = schema.ToJson();
-            json["schema-id"] = table.Items("schemas").Select(static old => (int)old["schema-id"]!).DefaultIfEmpty().Max() + 1;
-            json["identifier-field-ids"] = table.SchemaJson["identifier-field-ids"]?.DeepClone() ?? new JsonArray();
-            await session.TryUpdateAsync(
-                [
-                    new JsonObject { ["type"] = "assert-current-schema-id", ["current-schema-id"] = table.SchemaId },
-                    new JsonObject { ["type"] = "assert-last-assigned-field-id", ["last-assigned-field-id"] = table.LastColumnId },
-                ],
-                [
-                    new JsonObject { ["action"] = "add-schema", ["schema"] = json, ["last-column-id"] = lastId },
-                    new JsonObject { ["action"] = "set-current-schema", ["schema-id"] = -1 },
-                ],
-                attempt <= 10 ? cancellationToken : throw new RetriableConnectException($"Failed to change the schema of {session.Name}."));
+            var table = attempt <= MaxAttempts
+                ? session.Metadata
+                : throw new RetriableConnectException($"Failed to change the schema of {session.Name}, because of other writers.");
+            var widening = new ColumnRewrite(session, table);
+            var isRewrite = widening.IsNeededFor(wanted);
+            var next = table.WithSchema(wanted);
+            Check(next.Schema, next.LastColumnId, next.Spec, rules, data);
+            await (isRewrite
+                ? widening.RunAsync(next, data, cancellationToken)
+                : session.TryUpdateAsync(
+                    [.. TableUpdates.RequireSchema(table)], [.. TableUpdates.SetSchema(table, next)], cancellationToken));
+        }
+    }
+
+    /// <summary>Widens each column that would change one of the record's values, as far as that is possible.</summary>
+    private static IcebergType Fit(IcebergType schema, RowRules rules, ConnectData data)
+    {
+        while (true)
+        {
+            try
+            {
+                new RowShredder(new(schema, 0), [], rules).Shred(data);
+                return schema;
+            }
+            catch (ConnectDataException error)
+            {
+                if (error.InnerException is not ColumnMisfitException misfit
+                    || ColumnDomains.Widen(schema, misfit, data.Schema?.IsChangeEvent == true) is not { } wider)
+                {
+                    return schema;
+                }
+
+                schema = wider;
+            }
         }
     }
 
@@ -89,7 +124,8 @@ internal static class TableDefinitions
 
         // Java's library cannot load a table in which a name is ambiguous.
         var ids = new Dictionary<string, int>();
-        foreach (var (path, id) in PathsOf(schema, "").Concat(spec.Select(static field => (field.Name, field.SourceId))))
+        var columns = schema.Descendants().Select(static column => (column.Path, column.Field.Id));
+        foreach (var (path, id) in columns.Concat(spec.Select(static field => (field.Name, field.SourceId))))
         {
             if (!ids.TryAdd(path, id) && ids[path] != id)
             {
@@ -97,13 +133,8 @@ internal static class TableDefinitions
             }
         }
 
-        var types = schema.Flatten().ToDictionary(static column => column.Field.Id, static column => column.Field.Type);
-        var widened = Array.ConvertAll(spec, field => field with { Source = types.GetValueOrDefault(field.SourceId, field.Source) });
-        new RowShredder(new(schema, 0), widened, rules).Shred(data);
+        new RowShredder(new(schema, 0), spec, rules).Shred(data);
     }
-
-    private static IEnumerable<(string Path, int Id)> PathsOf(IcebergType type, string prefix) =>
-        type.Fields.SelectMany(field => PathsOf(field.Type, $"{prefix}{field.Name}.").Prepend((prefix + field.Name, field.Id)));
 
     private static PartitionField[] PlanSpec(TableName name, string partitionBy, IcebergType schema, RowRules rules, bool hasSchema)
     {

@@ -25,10 +25,14 @@ internal static class TableOffsets
     public static string KeyOf(string connector, string branch) =>
         $"actorbroker.offsets.{connector}{(branch == TableMetadata.MainBranch ? "" : "@" + branch)}";
 
+    /// <summary>Returns the property with the offsets that release 0.5.0 wrote, and that no later commit has moved.</summary>
+    public static string EarlierKeyOf(string key) => key.Insert("actorbroker.".Length, "earlier-");
+
     /// <summary>Reads the newest snapshot with offsets, or the table's property if that snapshot has expired.</summary>
     public static Dictionary<SinkPartition, TableOffset> Read(TableMetadata table, string branch, string key) =>
         Parse(table.History(branch).Select(snapshot => snapshot.Summary(key)).FirstOrDefault(static text => text is not null)
-            ?? table.Property(key) ?? "[]");
+            ?? table.Property(key) ?? "[]")
+        .UnionBy(Parse(table.Property(EarlierKeyOf(key)) ?? "[]"), static entry => entry.Key).ToDictionary();
 
     public static Dictionary<SinkPartition, TableOffset> Parse(string json) => JsonNode.Parse(json)!.AsArray()
         .SelectMany(static topic => topic!["next"]!.AsObject(), static (topic, entry) => (

@@ -37,13 +37,29 @@ internal sealed class TableSession(Lakehouse lake, LoadedTable table)
             : DataFileWriter.MaxBytes;
 
     /// <summary>Gets the parent of the next snapshot. A new branch starts from main.</summary>
-    private TableSnapshot? Parent => Metadata.Head(Branch) ?? Metadata.Head(TableMetadata.MainBranch);
+    public TableSnapshot? Parent => Metadata.Head(Branch) ?? Metadata.Head(TableMetadata.MainBranch);
 
     private string OffsetsKey => TableOffsets.KeyOf(lake.Context.ConnectorName, Branch);
 
     public string? WriteProperty(string name) => lake.Options.WriteProperties.GetValueOrDefault(name) ?? Metadata.Property(name);
 
     public Dictionary<SinkPartition, TableOffset> ReadOffsets() => TableOffsets.Read(Metadata, Branch, OffsetsKey);
+
+    /// <summary>Makes a change store the connector's offsets. Call it for each attempt.</summary>
+    public void SetOffsets(SnapshotChange change, Dictionary<SinkPartition, TableOffset> offsets)
+    {
+        // Release 0.5.0 gave a routed table the offsets of all topics. They move to one property, which that release does not read.
+        var key = TableOffsets.EarlierKeyOf(OffsetsKey);
+        var earlier = Metadata.Property(key) is { } text ? TableOffsets.Parse(text)
+            : lake.Options.RouteField != "" && lake.IsUpgraded ? ReadOffsets()
+            : null;
+        var unchanged = earlier?.Intersect(offsets).ToDictionary();
+        change.Offsets = change.Properties[OffsetsKey] = TableOffsets.Format(offsets.Except(unchanged ?? []).ToDictionary());
+        if (unchanged is not null)
+        {
+            change.Properties[key] = TableOffsets.Format(unchanged);
+        }
+    }
 
     /// <exception cref="RetriableConnectException">The table is gone, so the task must start again from what the catalog has.</exception>
     public async Task ReloadAsync(CancellationToken cancellationToken)
@@ -64,6 +80,39 @@ internal sealed class TableSession(Lakehouse lake, LoadedTable table)
 
     public async Task<IEnumerable<AvroRow>> ReadEntriesAsync(AvroRow manifest, CancellationToken cancellationToken) =>
         ManifestFiles.ReadEntries(manifest, await Files.ReadAsync(ManifestFiles.PathOf(manifest), cancellationToken));
+
+    /// <summary>Uploads a data file, and returns its description for a manifest.</summary>
+    public async Task<AvroRow> UploadAsync(DataFileWriter file, TableMetadata basis, CancellationToken cancellationToken)
+    {
+        await RenewAsync(cancellationToken);
+        var (content, description) = file.Finish(basis, WriteProperty);
+        await Files.WriteAsync((string)description[EntryIds.Path]!, content, cancellationToken);
+        return description;
+    }
+
+    /// <summary>Writes a manifest for a change, and clears the entries. They are all of data files or all of delete files.</summary>
+    public async Task StageAsync(SnapshotChange change, TableMetadata basis, List<AvroRow> entries, CancellationToken cancellationToken)
+    {
+        if (entries.Count > 0)
+        {
+            var (content, manifest) = ManifestFiles.Write(basis, basis.MetadataPath($"{Guid.NewGuid()}-m0.avro"), change.Id, entries);
+            await Files.WriteAsync(ManifestFiles.PathOf(manifest), [content], cancellationToken);
+            change.Stage(manifest, entries, basis.Spec);
+            entries.Clear();
+        }
+    }
+
+    /// <summary>Waits after a conflict, and reloads the table.</summary>
+    public async Task BackOffAsync(int attempt, CancellationToken cancellationToken)
+    {
+        if (attempt >= MaxAttempts)
+        {
+            throw new RetriableConnectException($"Failed to commit to {Name}: other writers won {MaxAttempts} times.");
+        }
+
+        await Task.Delay(Retries.Delay(attempt), cancellationToken);
+        await ReloadAsync(cancellationToken);
+    }
 
     /// <summary>Makes one attempt. After a conflict, it reloads the table and returns false.</summary>
     public async Task<bool> TryUpdateAsync(JsonArray requirements, JsonArray updates, CancellationToken cancellationToken)
@@ -97,22 +146,15 @@ internal sealed class TableSession(Lakehouse lake, LoadedTable table)
     public async Task<bool> CommitAsync(
         SnapshotChange change, TableMetadata basis, Func<List<AvroRow>, bool> prepare, CancellationToken cancellationToken)
     {
-        AvroRow? manifest = null;
-        var (commitId, unknownOutcomes) = (Guid.NewGuid(), 0);
-        var manifestPath = basis.MetadataPath($"{commitId}-m0.avro");
-        if (change.Entries.Count > 0)
-        {
-            (var content, manifest) = ManifestFiles.Write(basis, manifestPath, change.Id, change.Entries);
-            await Files.WriteAsync(manifestPath, [content], cancellationToken);
-        }
-
+        var commitId = Guid.NewGuid();
+        await StageAsync(change, basis, change.Entries, cancellationToken);
         await ReloadAsync(cancellationToken);
         for (var attempt = 1; !Metadata.Snapshots.ContainsKey(change.Id); attempt++)
         {
             try
             {
                 var manifests = await ReadManifestsAsync(Parent, cancellationToken);
-                if (manifests.Exists(listed => ManifestFiles.PathOf(listed) == manifestPath))
+                if (manifests.Exists(listed => listed.Number(ManifestIds.SnapshotId) == change.Id))
                 {
                     // An earlier attempt succeeded, and another writer has already expired its snapshot.
                     break;
@@ -121,15 +163,16 @@ internal sealed class TableSession(Lakehouse lake, LoadedTable table)
                 if (!prepare(manifests))
                 {
                     // After an unknown outcome, the snapshot may have been committed, and its manifest rewritten since.
-                    await Files.TryDeleteAsync(unknownOutcomes > 0 ? [] : [.. change.AddedPaths, manifestPath], cancellationToken);
+                    await Files.TryDeleteAsync(change.UnknownOutcomes > 0 ? [] : change.Owned, cancellationToken);
                     return false;
                 }
 
                 var listPath = Metadata.MetadataPath(FormattableString.Invariant($"snap-{change.Id}-{attempt}-{commitId}.avro"));
-                var updates = await WriteSnapshotAsync(change, basis, manifest, manifests, listPath, cancellationToken);
+                var updates = await WriteSnapshotAsync(change, basis, manifests, listPath, cancellationToken);
+                JsonArray requirements = [RequireHead(), .. change.SetsSchema ? TableUpdates.RequireSchema(Metadata) : []];
                 try
                 {
-                    if (await TryUpdateAsync([RequireHead()], updates, cancellationToken))
+                    if (await TryUpdateAsync(requirements, updates, cancellationToken))
                     {
                         break;
                     }
@@ -138,7 +181,7 @@ internal sealed class TableSession(Lakehouse lake, LoadedTable table)
                     var isUsed = Metadata.Snapshots.ContainsKey(change.Id);
                     await Files.TryDeleteAsync(isUsed ? [] : [listPath], cancellationToken);
                 }
-                catch (RetriableConnectException error) when (++unknownOutcomes <= MaxUnknownOutcomes)
+                catch (RetriableConnectException error) when (++change.UnknownOutcomes <= MaxUnknownOutcomes)
                 {
                     // A late request and the retry require the same head, so at most one of them succeeds.
                     IcebergTrace.OutcomeUnknown(lake.Context.Logger, Name.Text, error.Message);
@@ -156,32 +199,19 @@ internal sealed class TableSession(Lakehouse lake, LoadedTable table)
                 }
             }
 
-            await Task.Delay(attempt < MaxAttempts
-                ? Retries.Delay(attempt)
-                : throw new RetriableConnectException($"Failed to commit to {Name}: other writers won {MaxAttempts} times."),
-                    cancellationToken);
-            await ReloadAsync(cancellationToken);
+            await BackOffAsync(attempt, cancellationToken);
         }
 
         return true;
     }
 
     private async Task<JsonArray> WriteSnapshotAsync(
-        SnapshotChange change, TableMetadata basis, AvroRow? manifest, List<AvroRow> manifests, string path,
-            CancellationToken cancellationToken)
+        SnapshotChange change, TableMetadata basis, List<AvroRow> manifests, string path, CancellationToken cancellationToken)
     {
         var (parent, sequence) = (Parent, Metadata.NextSequenceNumber);
-        manifests.RemoveAll(old => ManifestFiles.LiveFiles(old) == 0 || change.Replaced.Contains(ManifestFiles.PathOf(old)));
-        if (manifest is not null)
-        {
-            manifest[ManifestIds.Sequence] = sequence;
-            manifest[ManifestIds.MinSequence] = change.Entries.Where(static entry => entry.Number(EntryIds.Status) == EntryIds.Existing)
-                .Min(static entry => entry.Number(EntryIds.Sequence)) ?? sequence;
-            manifests.Insert(0, manifest);
-        }
-
+        change.ApplyTo(manifests, sequence);
         await Files.WriteAsync(path, [ManifestFiles.WriteList(Metadata, change.Id, parent?.Id, manifests)], cancellationToken);
-        var summary = change.Summarize(parent, manifests, basis.Spec);
+        var summary = change.Summarize(parent, manifests);
         var snapshot = new JsonObject
         {
             ["snapshot-id"] = change.Id,
@@ -189,7 +219,7 @@ internal sealed class TableSession(Lakehouse lake, LoadedTable table)
             ["timestamp-ms"] = Math.Max(lake.Context.Time.GetUtcNow().ToUnixTimeMilliseconds(), parent?.TimestampMs ?? 0),
             ["manifest-list"] = path,
             ["summary"] = summary,
-            ["schema-id"] = Metadata.SchemaId,
+            ["schema-id"] = (change.SetsSchema ? basis : Metadata).SchemaId,
         };
         if (parent is not null)
         {
@@ -199,13 +229,18 @@ internal sealed class TableSession(Lakehouse lake, LoadedTable table)
         // The branch keeps its retention settings.
         var head = Metadata.Refs[Branch]?.DeepClone() ?? new JsonObject { ["type"] = "branch" };
         (head["action"], head["ref-name"], head["snapshot-id"]) = ("set-snapshot-ref", Branch, change.Id);
-        JsonArray updates = [new JsonObject { ["action"] = "add-snapshot", ["snapshot"] = snapshot }, head];
         if (change.Offsets is not null)
         {
             summary[OffsetsKey] = change.Offsets;
-            updates.Add(new JsonObject { ["action"] = "set-properties", ["updates"] = new JsonObject { [OffsetsKey] = change.Offsets } });
         }
 
+        JsonArray updates =
+        [
+            .. change.SetsSchema ? TableUpdates.SetSchema(Metadata, basis) : [],
+            new JsonObject { ["action"] = "add-snapshot", ["snapshot"] = snapshot },
+            head,
+            .. TableUpdates.SetProperties(Metadata, change.Properties),
+        ];
         return (string?)head["type"] == "branch" ? updates
             : throw new PermanentConnectException($"{Branch} is a tag of {Name}, not a branch.");
     }

@@ -134,7 +134,7 @@ public sealed class IcebergColumnTests : IDisposable
     [Fact]
     public async Task ADecimalWhoseScaleGrowsIsNotRounded()
     {
-        await using var sink = lake.Sink(Evolve);
+        await using var sink = lake.Sink();
         await sink.WriteAsync(Row(("c", ConnectSchema.Decimal(1), new ConnectDecimal(15, 1))),
             Row(("c", ConnectSchema.Decimal(2), new ConnectDecimal(150, 2))));
         var error =

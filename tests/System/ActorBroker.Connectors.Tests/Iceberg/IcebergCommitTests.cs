@@ -222,6 +222,29 @@ public sealed class IcebergCommitTests : IDisposable
         Assert.Equal(["k=b"], await lake.RowsAsync("db.u"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task ARoutedTablesSnapshotsHaveOnlyItsOwnTopics(bool hasOlderOffsets)
+    {
+        string[] routed = ["iceberg.tables=", "iceberg.tables.dynamic-enabled=true", "iceberg.tables.route-field=to"];
+        ConnectRecord[] records = [Event("""{"to":"db.t"}""") with { Topic = "rare" }, Event("""{"to":"db.u"}""") with { Topic = "other" }];
+        if (hasOlderOffsets)
+        {
+            // Without a route, a table gets all offsets, as every table did in release 0.5.0.
+            await using var earlier = lake.Sink();
+            await earlier.WriteAsync(records[0], records[1] with { Value = default });
+        }
+
+        for (var run = 0; run < 2; run++)
+        {
+            await using var withoutGroup = lake.Sink(routed);
+            await withoutGroup.WriteAsync([.. records, Event("""{"to":"db.t"}""")]);
+            Assert.Equal(2, (await lake.RowsAsync()).Count);
+            Assert.DoesNotContain("other", lake.Metadata()!.Head("main")!.Summary("actorbroker.offsets.test")!, StringComparison.Ordinal);
+        }
+    }
+
     private static async Task DrainAsync(SinkHarness sink)
     {
         await sink.WriteAsync();

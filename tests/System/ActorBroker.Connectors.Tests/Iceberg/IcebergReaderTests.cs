@@ -1,5 +1,8 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using ActorBroker.Connect;
+using ActorBroker.Connectors.Iceberg.DataFiles;
+using ActorBroker.Connectors.Iceberg.Format;
 using static ActorBroker.Connectors.Tests.Iceberg.TestLake;
 
 namespace ActorBroker.Connectors.Tests.Iceberg;
@@ -28,6 +31,58 @@ public sealed class IcebergReaderTests
         var found = (await ReadAsync(lake.Pointers[Table])).OrderBy(static row => (int)row["id"]!).ToList();
         Assert.Equal(rows.Count, found.Count);
         Assert.All(rows.Zip(found), static pair => Assert.True(JsonNode.DeepEquals(pair.First, pair.Second), $"{pair.Second}"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("ok")]
+    public async Task AMirrorSurvivesCompactionAndWidening(string partitionBy)
+    {
+        using var lake = new TestLake();
+        await using var sink = lake.Sink(
+            Evolve, Upsert, "iceberg.tables.default-id-columns=id", "iceberg.maintenance.min-commits=5",
+            $"iceberg.tables.default-partition-by={partitionBy}");
+        var (random, model) = (new Random(3), new SortedDictionary<long, JsonNode>());
+        foreach (var batch in Enumerable.Range(0, 300).Select(Next).Chunk(20))
+        {
+            await sink.WriteAsync(batch);
+        }
+
+        Assert.NotEmpty(LiveFiles(lake.Metadata(), content: 1));
+        var found = (await ReadAsync(lake.Pointers[Table])).OrderBy(static row => (int)row["id"]!);
+        Assert.Equal(model.Values, found, JsonNode.DeepEquals);
+
+        ConnectRecord Next(int number)
+        {
+            var id = random.NextInt64(80);
+            if (number % 9 == 8)
+            {
+                model.Remove(id);
+                return new() { Topic = "events", Key = new(null, id) };
+            }
+
+            var row = model[id] = RowOf(number);
+            row["id"] = id;
+            row["grid"]?[0]![0] = number < 250 ? number : number + 0.5;
+            return Event(row.ToJsonString());
+        }
+    }
+
+    [Fact]
+    public async Task AnotherWritersDictionariesAndRowGroupsAreRead()
+    {
+        using var lake = new TestLake();
+        var path = $"{lake.Root}/other.parquet";
+        await ReadAsync(path, "sample");
+        var content = await File.ReadAllBytesAsync(path);
+        var schema = IcebergType.StructOf([new(2, "renamed", new(IcebergKind.String), false), new(1, "id", new(IcebergKind.Long), true)]);
+        var reader = new DataFileReader(path, content.Length, schema, (at, count) => Task.FromResult(content[(int)at..][..count]));
+        for (var id = 0L; id < 100_000; id++)
+        {
+            Assert.Equal([id % 11 == 0 ? null : $"n{id / 40}", id], (await reader.ReadAsync())!.Values.ToArray());
+        }
+
+        Assert.Null(await reader.ReadAsync());
     }
 
     [Fact]
@@ -64,10 +119,10 @@ public sealed class IcebergReaderTests
         ["owner"] = id % 6 == 5 ? null : JsonNode.Parse("""{"pets":[{"kind":"cat"},{"kind":null}]}"""),
     };
 
-    private static async Task<IEnumerable<JsonNode>> ReadAsync(string metadata)
+    private static async Task<IEnumerable<JsonNode>> ReadAsync(string metadata, string command = "read")
     {
         var servers = Environment.GetEnvironmentVariable("CONNECTOR_SERVERS") ?? "/var/tmp/actorbroker-servers";
-        string[] arguments = [$"{Checkout.Root}/tests/Harness/iceberg_peer.py", "read", "{}", metadata];
+        string[] arguments = [$"{Checkout.Root}/tests/Harness/iceberg_peer.py", command, "{}", metadata];
         using var python = Process.Start(new ProcessStartInfo($"{servers}/pyiceberg/bin/python", arguments)
         {
             RedirectStandardOutput = true,

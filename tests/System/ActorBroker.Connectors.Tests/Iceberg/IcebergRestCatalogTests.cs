@@ -60,14 +60,36 @@ public sealed class IcebergRestCatalogTests : IAsyncLifetime, IDisposable
 
     [Theory]
     [InlineData("iceberg.catalog.type=hive")]
-    [InlineData("iceberg.tables.upsert-mode-enabled=true")]
-    [InlineData("iceberg.tables.cdc-field=op")]
+    [InlineData("iceberg.tables.default-location=hdfs://lake")]
+    [InlineData("iceberg.table.db.t.location=lake")]
     [InlineData("iceberg.tables.route-field=kind")]
     [InlineData("iceberg.tables=../t")]
     [InlineData("iceberg.tables.auto-create-props.format-version=3")]
     [InlineData("iceberg.tables.default-partition-by=bucket(id,2),bucket(id,4)")]
     public void ASettingThatCannotBeHonoredIsRejected(string setting) =>
         Assert.Equal(setting.Split('=')[0], Assert.Throws<PluginSettingsException>(() => lake.Create(setting)).Errors[0].Setting);
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task EveryKindOfRequestFollowsTheSpecification()
+    {
+        await using var catalog = await TestRestCatalog.StartAsync(lake);
+        await using var sink = lake.Sink(
+        [
+            .. catalog.Settings, TestLake.Evolve, TestLake.Upsert, $"iceberg.tables.default-location={lake.Root}/chosen/",
+            "iceberg.maintenance.min-commits=2", "iceberg.tables.auto-create-props.history.expire.max-snapshot-age-ms=0",
+            "iceberg.tables.default-partition-by=bucket(id,2)",
+        ]);
+        await sink.WriteAsync(IcebergWideningTests.Cell(1, "int 1"), IcebergWideningTests.Cell(1, "text x"));
+        await Eventually.Holds(async () =>
+        {
+            await sink.WriteAsync();
+            return $"{catalog.Requests[^1].Body}".Contains("remove-snapshots", StringComparison.Ordinal);
+        });
+        Assert.All(catalog.Requests, static request => RestSpecification.Check(request.Shape, request.Body));
+        Assert.False((bool)catalog.Requests[1].Body["stage-create"]!);
+        Assert.Equal($"{lake.Root}/chosen/db/t", lake.Metadata()!.Location);
+    }
 
     [Fact]
     public async Task AWritePropertyWithoutEffectIsReported()

@@ -119,18 +119,39 @@ public sealed class IcebergWorkerTests : IAsyncLifetime, IDisposable
         await WaitForRowsAsync(2);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Category", "Slow")]
+    public async Task AFailedTableDoesNotStopAnotherTopic(bool failsToUpload)
+    {
+        var obstacle = Path.Join(Directory.CreateDirectory($"{lake.Root}/db/u").FullName, failsToUpload ? "data" : "unrelated");
+        await File.WriteAllTextAsync(obstacle, "");
+        await ProduceAsync(["""{"id":-1,"n":1}""", failsToUpload ? """{"id":-2}""" : """{"id":-2,"n":"x"}"""], topic: "broken");
+        await ProduceAsync(0, 2);
+        await CreateAsync(
+            100, "topics=events,broken", "iceberg.tables=db.t,db.u", "iceberg.tables.route-field=id",
+            "iceberg.table.db.t.route-regex=[0-9]", "iceberg.table.db.u.route-regex=-.");
+        await Eventually.Holds(async () => await http.GetAsync(Connector + "/status") is var status
+            && (await status.Content.ReadAsStringAsync()).Contains(failsToUpload ? "u/data" : "column n", StringComparison.Ordinal));
+        await ProduceAsync(2, 2);
+        await WaitForRowsAsync(4);
+        File.Delete(obstacle);
+        await WaitForRowsAsync("u", failsToUpload ? ["id=-1 n=1", "id=-2"] : ["id=-1 n=1"]);
+    }
+
     private void LogIn(string user) =>
         http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:pw")));
 
     private Task ProduceAsync(int first, int count) => ProduceAsync(Enumerable.Range(first, count).Select(static id => $"{{\"id\":{id}}}"));
 
-    private async Task ProduceAsync(IEnumerable<string> values, long? timestampMs = null)
+    private async Task ProduceAsync(IEnumerable<string> values, long? timestampMs = null, string topic = "events")
     {
         await using var producer =
             new KafkaProducer(new ProducerOptions { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("admin") });
         foreach (var value in values)
         {
-            await producer.ProduceAsync(new ProducerRecord("events", null, value) { TimestampMs = timestampMs });
+            await producer.ProduceAsync(new ProducerRecord(topic, null, value) { TimestampMs = timestampMs });
         }
     }
 
@@ -141,11 +162,11 @@ public sealed class IcebergWorkerTests : IAsyncLifetime, IDisposable
         await WaitForRowsAsync(count);
     }
 
-    private async Task CreateAsync(int intervalMs)
+    private async Task CreateAsync(int intervalMs, params string[] settings)
     {
         using var response = await http.PutAsJsonAsync(Connector + "/config", lake.Settings(
-            "connector.class=io.tabular.iceberg.connect.IcebergSinkConnector", "topics=events", "value.converter=JsonConverter",
-            "value.converter.schemas.enable=false", $"iceberg.control.commit.interval-ms={intervalMs}"));
+            ["connector.class=io.tabular.iceberg.connect.IcebergSinkConnector", "topics=events", "value.converter=JsonConverter",
+            "value.converter.schemas.enable=false", $"iceberg.control.commit.interval-ms={intervalMs}", .. settings]));
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
@@ -156,10 +177,12 @@ public sealed class IcebergWorkerTests : IAsyncLifetime, IDisposable
             && (string?)status["connector"]!["state"] == state && (state != "STOPPED" || status["tasks"]!.AsArray().Count == 0));
     }
 
-    private Task WaitForRowsAsync(int count) => Eventually.Holds(async () =>
+    private Task WaitForRowsAsync(int count) => WaitForRowsAsync("t", IdRows(count));
+
+    private Task WaitForRowsAsync(string table, List<string> rows) => Eventually.Holds(async () =>
     {
-        using var response = await http.GetAsync("iceberg/v1/namespaces/db/tables/t");
-        return response.IsSuccessStatusCode && IdRows(count).SequenceEqual(
+        using var response = await http.GetAsync("iceberg/v1/namespaces/db/tables/" + table);
+        return response.IsSuccessStatusCode && rows.SequenceEqual(
             await ReadRowsAsync(Parse(JsonNode.Parse(await response.Content.ReadAsStringAsync())!["metadata"]!.ToJsonString())));
     });
 }

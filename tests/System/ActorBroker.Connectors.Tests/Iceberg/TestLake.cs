@@ -15,6 +15,7 @@ internal sealed class TestLake : ITablePointers, IServiceProvider, IDisposable
 {
     public const string Table = "db.t";
     public const string Evolve = "iceberg.tables.evolve-schema-enabled=true";
+    public const string Upsert = "iceberg.tables.upsert-mode-enabled=true";
 
     private readonly DirectoryInfo directory = Scratch.Create("iceberg");
 
@@ -25,7 +26,12 @@ internal sealed class TestLake : ITablePointers, IServiceProvider, IDisposable
 
     public long MemoryBytes { get; init; } = 64 << 20;
 
-    public PluginContext Context => new() { Services = this, BufferLimitBytes = MemoryBytes, OnSettingWarning = static _ => { } };
+    public int ServicesVersion { get; set; } = 1;
+
+    public PluginContext Context => new()
+    {
+        Services = this, BufferLimitBytes = MemoryBytes, OnSettingWarning = static _ => { }, ReadServicesVersion = () => ServicesVersion,
+    };
 
     public string Root => directory.FullName;
 
@@ -44,6 +50,14 @@ internal sealed class TestLake : ITablePointers, IServiceProvider, IDisposable
             [.. fields.Select(static field => field.Value)]),
     };
 
+    /// <summary>Returns a database's row, with its first field as the key.</summary>
+    public static ConnectRecord Change(params (string Name, ConnectSchema Schema, object? Value)[] fields)
+    {
+        var row = (ConnectStruct)Row(fields).Value.Value!;
+        var named = new ConnectStruct(row.Schema with { Name = "db.t.Value" }, row.Values.ToArray());
+        return new() { Topic = "events", Key = Row(fields[0]).Value, Value = named };
+    }
+
     public static IEnumerable<ConnectRecord> Ids(int first, int count) =>
         Enumerable.Range(first, count).Select(static id => Event($$"""{"id":{{id}}}"""));
 
@@ -51,13 +65,15 @@ internal sealed class TestLake : ITablePointers, IServiceProvider, IDisposable
         [.. Enumerable.Range(0, count).Select(static id => $"id={id}").Order(StringComparer.Ordinal)];
 
     /// <summary>Reads a table's live files with Parquet.Net, as sorted lines of the values that are not null.</summary>
-    public static async Task<List<string>> ReadRowsAsync(TableMetadata? table)
+    public static async Task<List<string>> ReadRowsAsync(TableMetadata? table, HashSet<string>? deleted = null, long content = 0)
     {
         var lines = new List<string>();
-        foreach (var file in LiveFiles(table))
+        foreach (var file in LiveFiles(table, content))
         {
             await using var stream = File.OpenRead((string)file[EntryIds.Path]!);
-            lines.AddRange((await ParquetSerializer.DeserializeUntypedAsync(stream)).Data.Select(static row => string.Join(' ', row
+            var rows = (await ParquetSerializer.DeserializeUntypedAsync(stream)).Data
+                .Where((_, position) => deleted?.Contains($"file_path={file[EntryIds.Path]} pos={position}") != true);
+            lines.AddRange(rows.Select(static row => string.Join(' ', row
                 .Where(static cell => cell.Value is not null).OrderBy(static cell => cell.Key, StringComparer.Ordinal)
                 .Select(static cell => $"{cell.Key}={Text(cell.Value)}"))));
         }
@@ -75,9 +91,9 @@ internal sealed class TestLake : ITablePointers, IServiceProvider, IDisposable
     public static List<AvroRow> Manifests(TableMetadata? table) =>
         table?.Head("main") is { } head ? ManifestFiles.ReadList(File.ReadAllBytes(head.ManifestList)) : [];
 
-    public static List<AvroRow> LiveFiles(TableMetadata? table) =>
+    public static List<AvroRow> LiveFiles(TableMetadata? table, long content = 0) =>
     [
-        .. Manifests(table).Where(static manifest => manifest.Number(ManifestIds.Content) == 0)
+        .. Manifests(table).Where(manifest => manifest.Number(ManifestIds.Content) == content)
             .SelectMany(static manifest => ManifestFiles.ReadEntries(manifest, File.ReadAllBytes(ManifestFiles.PathOf(manifest))))
             .Where(static entry => entry.Number(EntryIds.Status) != EntryIds.Deleted).Select(ManifestFiles.FileOf),
     ];
@@ -112,6 +128,10 @@ internal sealed class TestLake : ITablePointers, IServiceProvider, IDisposable
         Pointers.TryGetValue(table, out var path) ? Parse(File.ReadAllText(path)) : null;
 
     public Task<List<string>> RowsAsync(string table = Table) => ReadRowsAsync(Metadata(table));
+
+    /// <summary>Returns the rows that no position delete has removed.</summary>
+    public async Task<List<string>> CurrentRowsAsync(string table = Table) =>
+        await ReadRowsAsync(Metadata(table), [.. await ReadRowsAsync(Metadata(table), content: 1)]);
 
     public string Columns(string table = Table) => Describe(Metadata(table)!.Schema);
 

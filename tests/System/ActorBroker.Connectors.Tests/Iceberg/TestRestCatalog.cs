@@ -18,6 +18,9 @@ internal sealed class TestRestCatalog(TestLake lake) : IAsyncDisposable
     /// <summary>Gets or sets the table whose next commit is acknowledged and undone.</summary>
     public string? LosesCommitTo { get; set; }
 
+    /// <summary>Gets the bodies of the requests, each with its shape in <see cref="RestSpecification"/>.</summary>
+    public List<(string Shape, JsonObject Body)> Requests { get; } = [];
+
     public bool IsDown { get; set; }
 
     public static async Task<TestRestCatalog> StartAsync(TestLake lake)
@@ -42,6 +45,11 @@ internal sealed class TestRestCatalog(TestLake lake) : IAsyncDisposable
 
         using var tables = lake.Connect();
         var body = http.Request.Method == "POST" ? (await JsonNode.ParseAsync(http.Request.Body))!.AsObject() : null;
+        if (body is not null)
+        {
+            Requests.Add((http.Request.Path.Value!.Split('/').Length switch { 3 => "namespace", 5 => "table", _ => "commit" }, body));
+        }
+
         var response = new JsonObject();
         switch (http.Request.Path.Value!.Split('/')[2..])
         {
