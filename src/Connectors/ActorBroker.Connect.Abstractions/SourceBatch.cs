@@ -66,6 +66,12 @@ public sealed class SourceBatch(IReadOnlyList<ConnectRecord> records, params IRe
     /// <summary>Gets whether the topics may have some of the records, which the worker then skips by <see cref="Sequences"/>.</summary>
     internal bool IsReplay { get; init; }
 
+    /// <summary>
+    /// Gets the position at which a snapshot started. It is durable before a record of this batch is, so that a restarted task still
+    /// reads the deletes of the rows that were sent.
+    /// </summary>
+    internal SourcePosition? Start { get; init; }
+
     /// <summary>At the commit it would be too late: the records are sent by then, and every restart would repeat them.</summary>
     private static IReadOnlyList<SourcePosition> Check(IReadOnlyList<SourcePosition> positions)
     {

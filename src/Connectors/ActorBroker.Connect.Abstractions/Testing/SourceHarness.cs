@@ -25,6 +25,12 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
     /// <summary>Acts like <c>transaction.boundary=connector</c>: a commit leaves out open and aborted transactions.</summary>
     public bool UsesConnectorTransactions { get; init; }
 
+    /// <summary>Gets what the task's status would show, by subject.</summary>
+    internal ConcurrentDictionary<string, string> Problems { get; } = [];
+
+    /// <summary>Gets the running instance.</summary>
+    internal SourceConnector? Connector => connector;
+
     /// <summary>Returns the next batch, or null if the stream has ended. The task's exceptions propagate.</summary>
     public async Task<SourceBatch?> ReadBatchAsync()
     {
@@ -37,7 +43,12 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
             return null;
         }
 
-        transaction.Add(batches!.Current);
+        if (batches!.Current.Start is { } start && !IsExactlyOnce)
+        {
+            SetOffset(start);
+        }
+
+        transaction.Add(batches.Current);
         EndTransaction(UsesConnectorTransactions ? batches.Current.Transaction : SourceTransactionAction.Commit);
         return batches.Current;
     }
@@ -101,6 +112,7 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
         await (batches?.DisposeAsync() ?? default);
         await (connector?.DisposeAsync() ?? default);
         (next, batches, connector, stopping) = (null, null, null, new());
+        Problems.Clear();
         uncommitted.Clear();
         transaction.Clear();
     }
@@ -146,6 +158,18 @@ public sealed class SourceHarness(Func<SourceConnector> create) : IAsyncDisposab
 
     private sealed class StoredOffsetContext(SourceHarness harness) : SourceTaskContext
     {
+        public override void SetProblem(string subject, string? problem)
+        {
+            if (problem is null)
+            {
+                harness.Problems.TryRemove(subject, out _);
+            }
+            else
+            {
+                harness.Problems[subject] = problem;
+            }
+        }
+
         public override ValueTask<IReadOnlyDictionary<string, object?>?> GetOffsetAsync(
             IReadOnlyDictionary<string, object?> partition, CancellationToken cancellationToken) => new(harness.GetOffset(partition));
     }

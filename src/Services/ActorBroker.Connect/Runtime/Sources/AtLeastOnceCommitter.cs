@@ -10,6 +10,8 @@ internal sealed class AtLeastOnceCommitter(
 {
     private const int MaxPendingBatches = 4096;
 
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
+
     private readonly Channel<SentBatch> pending = Channel.CreateBounded<SentBatch>(MaxPendingBatches);
     private readonly TaskGate writing = new();
     private readonly TaskGate committing = new();
@@ -17,6 +19,11 @@ internal sealed class AtLeastOnceCommitter(
     public override async Task WriteAsync(SourceBatch batch)
     {
         using var scope = await writing.EnterAsync(run.Stopping);
+        if (batch.Start is { } start)
+        {
+            await StoreAsync(start);
+        }
+
         await pending.Writer.WaitToWriteAsync(run.Stopping);
         if (await writer.WriteAsync(batch) is { } sent)
         {
@@ -53,6 +60,24 @@ internal sealed class AtLeastOnceCommitter(
         await acknowledging;
     }
 
+    /// <summary>Returns when a position is durable. Like any other, it is stored only after the earlier batches are delivered.</summary>
+    private async Task StoreAsync(SourcePosition position)
+    {
+        var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await pending.Writer.WriteAsync(new(Task.FromResult(true), [position], OnReached, 0), run.Stopping);
+        await reached.Task.WaitAsync(run.Stopping);
+        while (!await CommitAsync())
+        {
+            await Task.Delay(RetryDelay, run.Time, run.Stopping);
+        }
+
+        ValueTask OnReached(CancellationToken cancellation)
+        {
+            reached.SetResult();
+            return default;
+        }
+    }
+
     private async Task AcknowledgeAsync()
     {
         await foreach (var batch in pending.Reader.ReadAllAsync(run.Aborting))
@@ -70,7 +95,8 @@ internal sealed class AtLeastOnceCommitter(
         await CommitAsync();
     }
 
-    private async Task CommitAsync()
+    /// <returns>Whether all delivered positions are stored.</returns>
+    private async Task<bool> CommitAsync()
     {
         using var scope = await committing.EnterAsync(run.Aborting);
         var started = run.Time.GetTimestamp();
@@ -85,5 +111,6 @@ internal sealed class AtLeastOnceCommitter(
 
         writer.Ledger.MarkCommitted(Uncommitted.Count == 0 ? LastBatch : 0);
         await run.TryCommitAsync(offsets.CopyAsync);
+        return Uncommitted.Count == 0;
     }
 }
