@@ -26,10 +26,11 @@ internal sealed record EnvelopeField(string? Parent, string Field, string Name)
         return new(parent, path[^1], prefix + (parts is [_, var name] ? name : string.Join('_', path)));
     }
 
-    /// <summary>Returns null if the envelope has no such field. A column can exist in only some of the tables.</summary>
+    /// <summary>Returns null if the envelope has no such field. One that <c>source</c> lacks may be from an earlier transform.</summary>
     public BoundEnvelopeField? Bind(ConnectSchema envelope) =>
         Child(Parent is null ? envelope : Child(envelope, Parent), Field) is { } schema
             ? new(this, schema with { IsOptional = true, Default = null })
+            : Parent == "source" ? (this with { Parent = null }).Bind(envelope)
             : null;
 
     private static ConnectSchema? Child(ConnectSchema? schema, string name) =>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Debezium;
 using MongoDB.Bson;
@@ -37,6 +38,10 @@ internal sealed class DocumentStructs(bool arraysAsDocuments, NameAdjustment fie
             new ConnectStruct(schema, [.. schema.Fields.Select(field => ValueOf(document.GetValue(field.Name, null), field.Schema))]),
         BsonArray items => items.Select(item => ValueOf(item, schema.ValueSchema!)).ToArray(),
         BsonString text => text.Value,
+        BsonInt32 or BsonInt64 when schema.Type == ConnectType.Float64 => value.ToDouble(),
+        BsonInt32 when schema.Type == ConnectType.Int64 => value.ToInt64(),
+        BsonDouble number when schema.Type == ConnectType.String => number.Value.ToString(CultureInfo.InvariantCulture),
+        BsonInt32 or BsonInt64 when schema.Type == ConnectType.String => value.ToString(),
         BsonInt32 number => number.Value,
         BsonInt64 number => number.Value,
         BsonDouble number => number.Value,
@@ -89,11 +94,26 @@ internal sealed class DocumentStructs(bool arraysAsDocuments, NameAdjustment fie
             return schema with { Name = schema.Fields.IsEmpty ? null : $"{parent}.{field}", IsOptional = true };
         }
 
+        if (present.TrueForAll(static value => value.IsNumeric))
+        {
+            return Widen(present);
+        }
+
         var scalar = ScalarSchema(present[0]);
         return present.TrueForAll(value => value is not (BsonArray or BsonDocument) && ReferenceEquals(ScalarSchema(value), scalar))
             ? scalar
             : throw new ConnectDataException($"The field '{field}' in an array has values of the types "
                 + $"{string.Join(" and ", present.Select(static value => value.BsonType).Distinct())}. Set array.encoding=document.");
+    }
+
+    /// <summary>Returns the narrowest schema that holds all numbers exactly. Like a Decimal128, they are text if no other does.</summary>
+    private static ConnectSchema Widen(List<BsonValue> numbers)
+    {
+        const long MaxExact = 1L << 53;
+        var widest = numbers.Find(static one => one.IsDecimal128) ?? numbers.Find(static one => one.IsDouble)
+            ?? numbers.Find(static one => one.IsInt64) ?? numbers[0];
+        var wouldRound = widest.IsDouble && numbers.Exists(static one => one is BsonInt64 { Value: > MaxExact or < -MaxExact });
+        return wouldRound ? Text : ScalarSchema(widest);
     }
 
     /// <summary>Adjusts names, and replaces what becomes a struct with a document.</summary>

@@ -38,10 +38,10 @@ internal sealed class ExtractNewDocumentState : Transform<DocumentStateOptions>
     private const string EnvelopeSuffix = ".Envelope";
 
     private DocumentStructs structs = null!;
-    private ConnectSchemaCache<(BoundEnvelopeField[] Fields, BoundEnvelopeField[] Headers)> layouts = null!;
+    private ConnectSchemaCache<(BoundEnvelopeField[] Fields, BoundEnvelopeField[] Headers, string Name)> layouts = null!;
     private EnvelopeField[] headers = [];
     private FlattenValue? flatten;
-    private (object? Key, string Topic)? lastDelete;
+    private (object? Key, string Topic, IReadOnlyList<ConnectHeader> Headers)? lastDelete;
 
     private string Mode => Options.DeleteMode("tombstone");
 
@@ -59,10 +59,12 @@ internal sealed class ExtractNewDocumentState : Transform<DocumentStateOptions>
         {
             var operation =
                 headers.Where(static header => header.Field == "op").Select(static header => new ConnectHeader(header.Name, "d"));
-            var topic = lastDelete is { } delete && ReferenceEquals(delete.Key, key) ? delete.Topic : record.Topic;
+            var (_, topic, inherited) = lastDelete is { } delete && ReferenceEquals(delete.Key, key)
+                ? delete
+                : (null, record.Topic, record.Headers);
             return Options.KeepsTombstones
                 ? record with { Topic = topic, Key = KeyOf(BsonCodec.ParseValue(json, "The key's id")), Headers =
-                    [.. record.Headers, .. operation] }
+                    [.. inherited, .. operation] }
                 : null;
         }
 
@@ -83,10 +85,12 @@ internal sealed class ExtractNewDocumentState : Transform<DocumentStateOptions>
             throw new PluginSettingsException("drop.fields.header.name", "This transform cannot drop fields. Use ReplaceField after it.");
         }
 
-        structs = new(Options.ArrayEncoding == "document", Options.SanitizesNames ? NameAdjustment.Avro : Options.FieldNames);
+        var names = Options.SanitizesNames ? NameAdjustment.Avro : Options.FieldNames;
+        structs = new(Options.ArrayEncoding == "document", names);
         var fields = Array.ConvertAll(Options.ParseFields(), InUpdate);
         headers = Array.ConvertAll(Options.ParseHeaders(), InUpdate);
-        layouts = new(envelope => (Bind(fields, envelope), Bind(headers, envelope)));
+        layouts = new(envelope =>
+            (Bind(fields, envelope), Bind(headers, envelope), names.AdjustSchema(envelope.Name![..^EnvelopeSuffix.Length])));
         flatten = Options.Flattens ? new() : null;
         flatten?.Initialize(new Dictionary<string, string?> { ["delimiter"] = Options.Delimiter }, Context);
 
@@ -107,7 +111,11 @@ internal sealed class ExtractNewDocumentState : Transform<DocumentStateOptions>
         var route =
             Options.RouteField.Length > 0 && document.GetValue(Options.RouteField, null) is { IsBsonNull: false } value ? $"{value}" : "";
         var topic = route.Length > 0 ? route : record.Topic;
-        lastDelete = isDelete ? (record.Key.Value, topic) : null;
+        var layout = layouts.Get(envelope.Schema);
+        ConnectHeader[] added = [.. record.Headers, .. layout.Headers.Select(one => new ConnectHeader(one.Entry.Name, DataOf(one)))];
+
+        // A tombstone has no envelope, so it takes the topic and the headers of the delete that it follows.
+        lastDelete = isDelete ? (record.Key.Value, topic, added) : null;
         if (isDelete && Mode == "drop")
         {
             return null;
@@ -127,15 +135,15 @@ internal sealed class ExtractNewDocumentState : Transform<DocumentStateOptions>
             }
         }
 
-        var layout = layouts.Get(envelope.Schema);
         var unwrapped = record with
         {
             Topic = topic,
             Key = KeyOf(id),
-            Headers = [.. record.Headers, .. layout.Headers.Select(header => new ConnectHeader(header.Entry.Name, DataOf(header)))],
+            Headers = added,
+            IsWholeRow = !isDelete && envelope["after"] is not null,
             Value = isDelete && !Rewrites
                 ? null
-                : structs.Convert(document, envelope.Schema.Name![..^EnvelopeSuffix.Length],
+                : structs.Convert(document, layout.Name,
                     [.. layout.Fields.Select(field => (field.Entry.Name, DataOf(field)))]),
         };
         return flatten?.Apply(unwrapped) ?? unwrapped;
