@@ -4,6 +4,9 @@ using ActorBroker.Connect.Data;
 
 namespace ActorBroker.Connectors.Debezium;
 
+/// <summary>Tests a column's qualified name, which is followed by its names in the tables that it was copied from.</summary>
+internal delegate bool ColumnTest(params string[] names);
+
 /// <summary>A comma-separated list of Java patterns that match whole names in any case.</summary>
 internal sealed partial class NamePatterns(string setting, string? list)
 {
@@ -27,6 +30,13 @@ internal sealed partial class NamePatterns(string setting, string? list)
         return excluded.IsEmpty
             ? included.Matches
             : throw new PluginSettingsException($"{kind}.exclude.list", $"Set {kind}.include.list or {kind}.exclude.list, but not both.");
+    }
+
+    /// <summary>Combines the two lists of columns. An exclusion of any of a column's names applies.</summary>
+    public static ColumnTest ColumnFilter(string? include, string? exclude)
+    {
+        var includes = Filter("column", include, exclude);
+        return Split(include).Any() ? names => includes(names[0]) : names => names.All(includes);
     }
 
     public bool Matches(string name) => IndexOf(name) >= 0;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MongoDb.Client;
 using ActorBroker.Connectors.MongoDb.Source;
 using ActorBroker.Model;
@@ -10,7 +11,7 @@ namespace ActorBroker.Connectors.MongoDb;
 
 /// <summary>Captures the changes of a replica set or a sharded cluster, with Debezium's settings, records and offsets.</summary>
 [Plugin("io.debezium.connector.mongodb.MongoDbConnector")]
-internal sealed class MongoCdcConnector : SourceConnector<MongoSourceOptions>
+internal sealed class MongoCdcConnector : SourceConnector<MongoSourceOptions>, IVerifiableSource
 {
     private const int FirstBackoffMs = 100;
     private const string ConnectionProblem = "the connection to MongoDB";
@@ -116,6 +117,16 @@ internal sealed class MongoCdcConnector : SourceConnector<MongoSourceOptions>
         return Task.FromResult(false);
     }
 
+    public Task<ISourceTables> OpenTablesAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<ISourceTables>(new MongoSourceTables(settings));
+
+    public Task<long> CatchUpAsync(CancellationToken cancellationToken) => settings.Requests.CatchUpAsync(cancellationToken);
+
+    public Task RecaptureAsync(string table, IReadOnlyList<string?[]> keys, CancellationToken cancellationToken) =>
+        settings.Requests.RecaptureAsync(table, keys, cancellationToken);
+
+    public void OnVerified(string? table, long mark) => settings.Requests.OnVerified(table, mark);
+
     protected override void Configure() => settings = new(Options, Context);
 
     private async Task<MongoOffset> FindStartAsync(MongoCapture capture, CancellationToken cancellationToken)
@@ -135,6 +146,7 @@ internal sealed class MongoCdcConnector : SourceConnector<MongoSourceOptions>
     private async IAsyncEnumerable<SourceBatch> CaptureAsync(
         MongoCapture capture, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        await capture.History.CheckAsync(capture.Offset, cancellationToken);
         if (capture.Offset.InSnapshot)
         {
             await foreach (var batch in new MongoSnapshot(capture).ReadAsync(cancellationToken))
@@ -147,6 +159,7 @@ internal sealed class MongoCdcConnector : SourceConnector<MongoSourceOptions>
             // Without a stored position, a restart before the first change would skip the changes in between.
             capture.Offset.MoveTo(
                 await new ChangeCursorFactory(settings, capture.Connection.Client).GetCurrentTokenAsync(cancellationToken));
+            capture.MarkStart();
             yield return capture.TakeBatch();
         }
 
@@ -173,6 +186,7 @@ internal sealed class MongoCdcConnector : SourceConnector<MongoSourceOptions>
             }
 
             Context.Logger.OplogPositionLost();
+            settings.Gaps.Add(CaptureGaps.AllTables, CaptureGaps.PositionLost);
             capture.Offset = new() { InSnapshot = true, SignalPosition = capture.Offset.SignalPosition };
             capture.IsMidCollection = false;
             return;

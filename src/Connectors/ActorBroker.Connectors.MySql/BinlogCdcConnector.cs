@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MySql.Binlog;
 using ActorBroker.Connectors.MySql.Capture;
 using ActorBroker.Connectors.MySql.Settings;
@@ -20,7 +21,7 @@ internal sealed class MariaDbCdcConnector() : BinlogCdcConnector("mariadb");
 /// <summary>
 /// Captures a binlog with Debezium's settings, records and offsets. The class only names the records; both work with both servers.
 /// </summary>
-internal abstract class BinlogCdcConnector(string name) : SourceConnector<MySqlCdcOptions>
+internal abstract class BinlogCdcConnector(string name) : SourceConnector<MySqlCdcOptions>, IVerifiableSource
 {
     private static readonly Backoff Reconnection = new(100, 2000);
 
@@ -59,9 +60,13 @@ internal abstract class BinlogCdcConnector(string name) : SourceConnector<MySqlC
     public override async IAsyncEnumerable<SourceBatch> ReadAsync(
         SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var offset = Options.SnapshotMode == "always" && !hasStarted
-            ? null
-            : await task.GetOffsetAsync(CaptureScope.PartitionOf(Options), cancellationToken);
+        var offset = await task.GetOffsetAsync(CaptureScope.PartitionOf(Options), cancellationToken);
+        settings.Gaps.Load(task, offset);
+        if (Options.SnapshotMode == "always" && !hasStarted && offset is not null && !BinlogOffset.Parse(offset).IsInSnapshot)
+        {
+            offset = null;
+        }
+
         var (isPartial, hasConnected) = (false, false);
         for (var retries = 0; ; retries++)
         {
@@ -78,7 +83,9 @@ internal abstract class BinlogCdcConnector(string name) : SourceConnector<MySqlC
                 }
                 catch (BinlogException error)
                 {
-                    offset = error.IsPositionLost && Options.SnapshotMode == "when_needed" ? null : throw Permanent(error);
+                    var mayStartAgain = Options.SnapshotMode == "when_needed" || (Options.SnapshotMode == "always" && !hasStarted);
+                    offset = error.IsPositionLost && mayStartAgain ? null : throw Permanent(error);
+                    settings.Gaps.Add(CaptureGaps.AllTables, CaptureGaps.PositionLost);
                     Context.Logger.SnapshotNeeded(error.Message);
                     await Task.Delay(TimeSpan.FromMilliseconds(Reconnection.DelayMs(retries + 1)), Context.Time, cancellationToken);
                     break;
@@ -112,6 +119,16 @@ internal abstract class BinlogCdcConnector(string name) : SourceConnector<MySqlC
 
         return Task.FromResult(false);
     }
+
+    public Task<ISourceTables> OpenTablesAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<ISourceTables>(new MySqlSourceTables(settings));
+
+    public Task<long> CatchUpAsync(CancellationToken cancellationToken) => settings.Requests.CatchUpAsync(cancellationToken);
+
+    public Task RecaptureAsync(string table, IReadOnlyList<string?[]> keys, CancellationToken cancellationToken) =>
+        settings.Requests.RecaptureAsync(table, keys, cancellationToken);
+
+    public void OnVerified(string? table, long mark) => settings.Requests.OnVerified(table, mark);
 
     protected override void Configure() => settings = new(Options, Context, name);
 

@@ -13,7 +13,7 @@ namespace ActorBroker.Connectors.Postgres;
 
 /// <summary>Captures the changes of a PostgreSQL database, with Debezium's settings, records and offsets.</summary>
 [Plugin("io.debezium.connector.postgresql.PostgresConnector")]
-internal sealed class PostgresCdcConnector : SourceConnector<CdcOptions>
+internal sealed class PostgresCdcConnector : SourceConnector<CdcOptions>, IVerifiableSource
 {
     private const int MinServerVersion = 13;
     private const int FirstBackoffMs = 100;
@@ -134,6 +134,16 @@ internal sealed class PostgresCdcConnector : SourceConnector<CdcOptions>
 
         await base.DisposeAsync();
     }
+
+    public Task<ISourceTables> OpenTablesAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<ISourceTables>(new PgSourceTables(settings));
+
+    public Task<long> CatchUpAsync(CancellationToken cancellationToken) => settings.Requests.CatchUpAsync(cancellationToken);
+
+    public Task RecaptureAsync(string table, IReadOnlyList<string?[]> keys, CancellationToken cancellationToken) =>
+        settings.Requests.RecaptureAsync(table, keys, cancellationToken);
+
+    public void OnVerified(string? table, long mark) => settings.Requests.OnVerified(table, mark);
 
     protected override void Configure() => settings = new(Options, Context);
 

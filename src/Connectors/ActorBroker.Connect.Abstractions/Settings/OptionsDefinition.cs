@@ -71,6 +71,11 @@ internal sealed class OptionsDefinition
 
         foreach (var (name, value) in given[null])
         {
+            if (options is IAliasedSettings aliased && aliased.TryAccept(name, value!))
+            {
+                continue;
+            }
+
             var rule = undeclared.FindRule(name);
             var (message, isError) = rule is null
                 ? undeclared.CheckUnknown(name, byName, settings, toleratesUnknown)

@@ -23,7 +23,13 @@ internal interface IVerifiableSource
     /// Waits until Kafka has every change that a query could see before the call. The worker calls it on the running task's instance,
     /// from any thread, and again on the next instance if the task restarts.
     /// </summary>
-    Task CatchUpAsync(CancellationToken cancellationToken);
+    /// <returns>A mark for <see cref="OnVerified"/>.</returns>
+    Task<long> CatchUpAsync(CancellationToken cancellationToken);
+
+    /// <summary>Removes a table's unlogged changes from the status, because its topic was found equal.</summary>
+    /// <param name="table">The table, or null for the entries that concern all tables.</param>
+    /// <param name="mark">A mark from before the table was read. Later changes stay, and all do if the task has restarted since.</param>
+    void OnVerified(string? table, long mark);
 
     /// <summary>
     /// Emits a read event for each key that has a row, and a delete for each other key, and waits until Kafka has them. A concurrent

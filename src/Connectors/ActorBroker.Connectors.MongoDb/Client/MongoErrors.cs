@@ -5,6 +5,9 @@ using MongoDB.Driver;
 
 namespace ActorBroker.Connectors.MongoDb.Client;
 
+/// <summary>The server would accept the position, but it belongs to another history.</summary>
+internal sealed class OplogMismatchException(string message) : Exception(message);
+
 /// <summary>Classifies the driver's exceptions and the server's error codes.</summary>
 internal static partial class MongoErrors
 {
@@ -39,7 +42,7 @@ internal static partial class MongoErrors
         !IsTransient(code) && code is not (Unauthorized or 371 or 8000 or 12501 or 14031 or 16500);
 
     /// <summary>ChangeStreamFatalError and ChangeStreamHistoryLost: the oplog does not have the position.</summary>
-    public static bool IsHistoryLost(Exception error) => error is MongoCommandException { Code: 280 or 286 };
+    public static bool IsHistoryLost(Exception error) => error is MongoCommandException { Code: 280 or 286 } or OplogMismatchException;
 
     /// <summary>
     /// Returns whether the server cannot read at a past time: it no longer has that state or its routing, or it is older than 5.0,

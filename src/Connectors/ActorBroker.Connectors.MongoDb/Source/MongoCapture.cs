@@ -16,6 +16,7 @@ internal sealed class MongoCapture(MongoSourceSettings settings, MongoConnection
 
     private readonly Dictionary<string, object?> partition = new() { ["server_id"] = settings.Options.TopicPrefix };
     private readonly Dictionary<MongoName, CapturedCollection?> collections = [];
+    private SourcePosition? start;
     private (byte[] Namespace, CapturedCollection? Collection) last = ([], null);
 
     public MongoSourceSettings Settings => settings;
@@ -29,6 +30,8 @@ internal sealed class MongoCapture(MongoSourceSettings settings, MongoConnection
     public MongoRecordBuffer Records { get; } = new(settings);
 
     public SignalTopic Signals { get; } = new(settings.Options, settings.Options.TopicPrefix, task, settings.Context.Time);
+
+    public OplogCheck History { get; } = new(connection);
 
     public MongoOffset Offset { get; set; } = new();
 
@@ -66,11 +69,16 @@ internal sealed class MongoCapture(MongoSourceSettings settings, MongoConnection
     /// <summary>Gets or sets whether the records end inside a collection that a restart reads from its start.</summary>
     public bool IsMidCollection { get; set; }
 
-    public SourceBatch TakeBatch() => new(Records.Take(), new SourcePosition(partition, Offset.ToStored()))
+    public SourceBatch TakeBatch() => new(Records.Take(), CurrentPosition())
     {
         IsPartial = IsMidCollection,
+        Start = Interlocked.Exchange(ref start, null),
+        OnDelivered = settings.Requests.TakeCallback(),
         Transaction = Offset.Transaction is null && !IsMidCollection ? SourceTransactionAction.Commit : SourceTransactionAction.Continue,
     };
+
+    /// <summary>Has the current offset stored before the next batch is sent.</summary>
+    public void MarkStart() => start = CurrentPosition();
 
     public void AddRead(CapturedCollection collection, RawDocument document, RawElement id, ConnectStruct source)
     {
@@ -91,7 +99,10 @@ internal sealed class MongoCapture(MongoSourceSettings settings, MongoConnection
     /// <summary>Returns the stored offset, also from the partitions of older Debezium versions, or null.</summary>
     public async Task<MongoOffset?> LoadOffsetAsync(CancellationToken cancellationToken)
     {
-        if (await task.GetOffsetAsync(partition, cancellationToken) is { } stored)
+        var stored = await task.GetOffsetAsync(partition, cancellationToken);
+        settings.Gaps.Load(task, stored);
+        settings.Requests.Rewind();
+        if (stored is not null)
         {
             return MongoOffset.Parse(stored);
         }
@@ -124,6 +135,8 @@ internal sealed class MongoCapture(MongoSourceSettings settings, MongoConnection
                 ? MongoOffset.Parse(found)
                 : null;
     }
+
+    private SourcePosition CurrentPosition() => new(partition, settings.Gaps.Store(Offset.ToStored()));
 
     private async Task<string[]> ListShardsAsync(CancellationToken cancellationToken)
     {

@@ -8,6 +8,7 @@ internal struct MongoChange
     public RawDocument Token;
     public RawElement Operation;
     public RawDocument Namespace;
+    public RawDocument RenamedTo;
     public RawDocument Key;
     public RawElement Id;
     public long ClusterTime;
@@ -43,6 +44,9 @@ internal struct MongoChange
             {
                 case 2 when name.SequenceEqual("ns"u8):
                     Namespace = field.Children;
+                    break;
+                case 2 when name.SequenceEqual("to"u8):
+                    RenamedTo = field.Children;
                     break;
                 case 3 when name.SequenceEqual("_id"u8):
                     Token = field.Children;

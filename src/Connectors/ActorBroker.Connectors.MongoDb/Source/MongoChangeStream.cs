@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MongoDb.Bson;
 using ActorBroker.Connectors.MongoDb.Client;
 using MongoDB.Driver;
@@ -18,6 +19,7 @@ internal sealed class MongoChangeStream(MongoCapture capture)
     private readonly TimeProvider time = capture.Settings.Context.Time;
     private readonly ChangeCursorFactory cursors = new(capture.Settings, capture.Connection.Client);
     private readonly MongoIncrementalSnapshot incremental = new(capture);
+    private readonly MongoRecapture recapture = new(capture);
     private readonly string skipped = string.Concat(capture.Options.SkippedOperations.Except(["none"]));
     private MongoChange incomplete;
     private RawDocument session;
@@ -41,6 +43,11 @@ internal sealed class MongoChangeStream(MongoCapture capture)
                 incomplete = default;
                 for (var isFirst = true; await next; isFirst = false)
                 {
+                    if (capture.History.IsDue)
+                    {
+                        await capture.History.CheckAsync(offset, cancellationToken);
+                    }
+
                     // The next events are fetched while these are converted and delivered, unless these fill the buffer.
                     var (events, token) = (cursor.Current, ChangeCursorFactory.TokenOf(cursor));
                     var isLarge = events.Sum(static each => (long)each.Bytes.Length) > capture.Settings.MaxBatchBytes;
@@ -70,7 +77,12 @@ internal sealed class MongoChangeStream(MongoCapture capture)
                     }
 
                     var isDue = FinishResponse(token, isDrained: !isFirst && !events.Any());
-                    if (await incremental.ReadSignalTopicAsync(cancellationToken) || isDue)
+                    if (await incremental.ReadSignalTopicAsync(cancellationToken) || isDue || capture.Settings.Gaps.HasChanged)
+                    {
+                        yield return TakeBatch();
+                    }
+
+                    while (incomplete.Bytes == 0 && await recapture.TryServeAsync(token, !isFirst && !events.Any(), cancellationToken))
                     {
                         yield return TakeBatch();
                     }
@@ -206,14 +218,21 @@ internal sealed class MongoChangeStream(MongoCapture capture)
             throw new PluginSettingsException("cursor.pipeline", "A change event has no operationType. The pipeline must keep it.");
         }
 
+        if (change.RenamedTo.Exists && capture.Find(change.RenamedTo) is { } target)
+        {
+            capture.Settings.Gaps.Add(target.FullName, CaptureGaps.Replaced);
+        }
+
         if (change.Namespace.Exists && capture.Find(change.Namespace) is { } collection)
         {
             if (operation == ChangeCursorFactory.Oversized)
             {
+                capture.Settings.Gaps.Add(collection.FullName, "An oversized change was skipped, as configured.");
                 capture.Logger.OversizedChangeSkipped(change.Id.Exists ? records.KeyOf(change.Id) : "", collection.FullName);
             }
             else
             {
+                capture.Settings.Gaps.Add(collection.FullName, CaptureGaps.Removed);
                 capture.Logger.NamespaceChanged(operation, collection.FullName);
             }
         }

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MongoDb.Bson;
 
 namespace ActorBroker.Connectors.MongoDb.Source;
@@ -15,7 +16,12 @@ internal sealed class CapturedCollection
         Topic = settings.Topic(settings.Options.TopicPrefix, name.Database, name.Collection);
         var schemaName = settings.Options.SchemaNames.AdjustSchema(Topic);
         (Key, Envelope) = (MongoSchemas.Key(schemaName + ".Key"), MongoSchemas.Value(schemaName + ".Envelope"));
-        Rules = [.. settings.Fields.Select(rule => rule.Bind(name)).OfType<FieldRule>()];
+        var exclusions = settings.Fields.Where(static rule => rule.NewName is null);
+        var origins = ShadowTables.NamesOf(name.Database, name.Collection).Skip(1).Select(MongoName.Parse);
+        var inherited = ShadowTables.IsAnonymous(FullName)
+            ? exclusions.SelectMany(static rule => rule.BindToAnyCollection())
+            : exclusions.SelectMany(rule => origins.Select(rule.Bind));
+        Rules = [.. inherited.Concat(settings.Fields.Select(rule => rule.Bind(name))).OfType<FieldRule>()];
     }
 
     public MongoName Name { get; }

@@ -44,6 +44,12 @@ internal sealed class MongoSnapshot(MongoCapture capture)
 
             offset.MoveTo(token);
             offset.SnapshotCollection = "";
+
+            // Buffered records precede the new token, so it must not be stored before them.
+            if (records.Count == 0)
+            {
+                capture.MarkStart();
+            }
         }
         else
         {

@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 
 namespace ActorBroker.Connectors.MongoDb.Source;
 
@@ -22,7 +23,7 @@ namespace ActorBroker.Connectors.MongoDb.Source;
 [IgnoredSettings("A sharded cluster is always read through mongos.", "mongodb.connection.mode")]
 [IgnoredSettings("Incremental snapshots need no watermarks.", "incremental.snapshot.watermarking.strategy")]
 [IgnoredSettings("Set errors.max.retries and retriable.restart.connector.wait.ms instead.", "connect.max.attempts", "connect.backoff.*")]
-internal sealed class MongoSourceOptions : SignalChannelOptions
+internal sealed class MongoSourceOptions : CaptureOptions
 {
     private const string Connection = "Connection";
     private const string Filters = "Filters";

@@ -1,5 +1,6 @@
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MongoDb.Bson;
 using ActorBroker.Connectors.MongoDb.Client;
 using MongoDB.Bson;
@@ -24,6 +25,8 @@ internal sealed class MongoSourceSettings
         Require(options is not { OversizeMode: "skip", SkipThreshold: 0 }, "cursor.oversize.skip.threshold",
             "Set the size in bytes above which changes are skipped.");
         options.CheckSignalChannels(context);
+        Gaps = new(options, context);
+        Requests = new(Gaps, streams: options.SnapshotMode != "initial_only");
         if (options is { Scope: "deployment", Target.Length: > 0 })
         {
             context.WarnAboutSetting("capture.target", "It has no effect unless capture.scope is database or collection.");
@@ -48,6 +51,10 @@ internal sealed class MongoSourceSettings
     public MongoSourceOptions Options { get; }
 
     public PluginContext Context { get; }
+
+    public CaptureGaps Gaps { get; }
+
+    public CaptureRequests Requests { get; }
 
     public MongoEndpoint Endpoint { get; }
 

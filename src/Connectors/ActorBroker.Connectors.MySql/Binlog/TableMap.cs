@@ -52,6 +52,9 @@ internal sealed record TableMap(StoredColumn[] Columns, string[]? Names)
 {
     public const int IdBytes = 6;
 
+    /// <summary>Gets the encoded labels of each ENUM and SET column by its index, with <c>binlog_row_metadata=FULL</c>.</summary>
+    public Dictionary<int, List<byte[]>> Labels { get; private init; } = [];
+
     public static (string Database, string Table) ReadName(ref PacketCursor body)
     {
         body.Take(IdBytes + 2);
@@ -61,7 +64,7 @@ internal sealed record TableMap(StoredColumn[] Columns, string[]? Names)
     /// <summary>Reads what follows the name.</summary>
     public static TableMap Read(ref PacketCursor body)
     {
-        const int NamesField = 4;
+        const int NamesField = 4, SetsField = 5, EnumsField = 6;
         var types = body.PackedBytes();
         var metadata = new PacketCursor(body.PackedBytes());
         body.Take((types.Length + 7) / 8);
@@ -72,16 +75,35 @@ internal sealed record TableMap(StoredColumn[] Columns, string[]? Names)
         }
 
         List<string> names = [];
+        Dictionary<int, List<byte[]>> labels = [];
         while (!body.IsEmpty)
         {
             var field = body.Byte();
-            for (var value = new PacketCursor(body.PackedBytes()); field == NamesField && !value.IsEmpty;)
+            var value = new PacketCursor(body.PackedBytes());
+            if (field is SetsField or EnumsField)
+            {
+                ReadLabels(ref value, columns, field == SetsField ? StoredType.Set : StoredType.Enum, labels);
+            }
+
+            while (field == NamesField && !value.IsEmpty)
             {
                 names.Add(Encoding.UTF8.GetString(value.PackedBytes()));
             }
         }
 
-        return new(columns, names.Count == columns.Length ? [.. names] : null);
+        return new(columns, names.Count == columns.Length ? [.. names] : null) { Labels = labels };
+    }
+
+    private static void ReadLabels(ref PacketCursor field, StoredColumn[] columns, StoredType type, Dictionary<int, List<byte[]>> labels)
+    {
+        foreach (var index in Enumerable.Range(0, columns.Length).Where(index => columns[index].Type == type))
+        {
+            labels[index] = [];
+            for (var count = field.Packed(); count > 0; count--)
+            {
+                labels[index].Add(field.PackedBytes().ToArray());
+            }
+        }
     }
 
     private static StoredColumn ReadColumn(StoredType type, ref PacketCursor metadata) => type switch

@@ -37,6 +37,11 @@ internal sealed class BinlogConnection : IDisposable
         var connection = new BinlogConnection(session, settings.Options.SilenceTimeout, cancellation);
         try
         {
+            if (await session.ScalarAsync($"SELECT @@global.{server.IdentityVariable}") != server.Identity)
+            {
+                throw new IOException("Another server has taken the address.");
+            }
+
             var heartbeatNs = (long)Math.Min(500, settings.Options.SilenceTimeout.TotalMilliseconds / 4) * 1_000_000;
             await session.QueryAsync(
                 "SET @master_binlog_checksum = @@global.binlog_checksum, @source_binlog_checksum = @@global.binlog_checksum, "
@@ -83,6 +88,23 @@ internal sealed class BinlogConnection : IDisposable
         hasFoundFile |= next.Type != BinlogEventType.Rotate;
         isFlowing |= !next.IsControl || next.Type is BinlogEventType.Heartbeat or BinlogEventType.HeartbeatV2;
         return true;
+    }
+
+    /// <summary>Returns the next event, or null at the end of the binlog.</summary>
+    public async ValueTask<BinlogEvent?> ReadAsync()
+    {
+        BinlogEvent next;
+        while (!TryRead(out next))
+        {
+            if (IsAtEnd)
+            {
+                return null;
+            }
+
+            await FillAsync();
+        }
+
+        return next;
     }
 
     /// <summary>Waits for more data. There is no timeout while the server searches for the position, which can take minutes.</summary>

@@ -9,6 +9,8 @@ namespace ActorBroker.Connectors.MySql.Capture;
 /// <summary>The connector's offset. Within a transaction, it names the transaction's start and what to skip, as Debezium's does.</summary>
 internal sealed class BinlogOffset(BinlogPosition start)
 {
+    private const string ServerName = "binlog_server";
+    private const string CreatedName = "binlog_created";
     private const string CursorName = "snapshot_cursor";
     private const string PartialGtidName = "partial_gtid";
     private const string StatementsName = "statements_counted";
@@ -18,6 +20,12 @@ internal sealed class BinlogOffset(BinlogPosition start)
     public long Position { get; set; } = start.Offset;
 
     public GtidSet? Gtids { get; set; } = start.Set;
+
+    /// <summary>Gets or sets the identity of the server that has the file; null if it is unknown.</summary>
+    public string? Server { get; set; }
+
+    /// <summary>Gets or sets a file's name and creation time, which differs after a reset or a restore of the server.</summary>
+    public string? Created { get; set; }
 
     public long Seconds { get; set; }
 
@@ -61,6 +69,8 @@ internal sealed class BinlogOffset(BinlogPosition start)
             var position = Number("pos") ?? throw new FormatException("It needs a \"pos\".");
             var offset = new BinlogOffset(new(file, position, stored.GetValueOrDefault("gtids") as string))
             {
+                Server = stored.GetValueOrDefault(ServerName) as string,
+                Created = stored.GetValueOrDefault(CreatedName) as string,
                 Seconds = Number("ts_sec") ?? 0,
                 ServerId = Number("server_id") ?? 0,
                 Events = checked((int)(Number("event") ?? 0)),
@@ -103,6 +113,8 @@ internal sealed class BinlogOffset(BinlogPosition start)
     public Dictionary<string, object?> Store()
     {
         var stored = StorePlace();
+        Put(stored, ServerName, Server);
+        Put(stored, CreatedName, Created);
         Put(stored, CursorName, IsInSnapshot && Cursor is not null ? JsonSerializer.Serialize(Cursor) : null);
         if (IsInTransaction)
         {

@@ -18,11 +18,14 @@ internal sealed class BinlogStream : IDisposable
     private readonly PreparedTransactions prepared;
     private readonly ChunkedSnapshot chunks;
     private readonly SignalTopic signals;
+    private readonly DefinitionReconciler definitions;
+    private readonly GtidAdoption gtids;
     private BinlogConnection connection = null!;
     private BinlogConnection? rereading;
     private BinlogTransaction? current;
     private BinlogTransaction? xaCommit;
     private int applied;
+    private bool isHistoryComplete;
     private (string File, long Position, bool IsInTransaction) yielded;
     private long yieldedAt;
     private long heartbeatAt;
@@ -31,7 +34,9 @@ internal sealed class BinlogStream : IDisposable
     {
         (this.scope, this.io, time) = (scope, io, scope.Settings.Context.Time);
         assembler = new(() => scope.Settings.MaxTransactionBytes);
-        decoder = new(scope);
+        decoder = new(scope) { ChecksDefinitions = true };
+        definitions = new(scope, io);
+        gtids = new(scope, io);
         prepared = new(scope, io);
         chunks = new(scope, io, decoder);
         signals = new(scope.Settings.Options, scope.Settings.Options.TopicPrefix, io.Task, time);
@@ -46,6 +51,9 @@ internal sealed class BinlogStream : IDisposable
         PreparedRows,
         Rereading,
         Chunk,
+        Definition,
+        History,
+        GtidMode,
     }
 
     public async IAsyncEnumerable<SourceBatch> ReadAsync()
@@ -60,6 +68,12 @@ internal sealed class BinlogStream : IDisposable
         while (true)
         {
             var need = TryAdvance(out var failure);
+            if (need is Need.Definition or Need.History or Need.GtidMode)
+            {
+                await SatisfyAsync(need);
+                continue;
+            }
+
             var receiving = need == Need.Data ? (rereading ?? connection).FillAsync() : Task.CompletedTask;
             await SendHeartbeatAsync();
             if (need == Need.Flush || (!receiving.IsCompletedSuccessfully && scope.Records.Count > 0) || HasProgressToStore())
@@ -88,7 +102,8 @@ internal sealed class BinlogStream : IDisposable
 
     // The offset also advances while only other tables change, so that the server can purge its binlog.
     private bool HasProgressToStore() => time.GetElapsedTime(yieldedAt) > ProgressInterval
-        && (scope.Records.Count > 0 || (yielded.File, yielded.Position) != (scope.Offset.File, scope.Offset.Position));
+        && (scope.Records.Count > 0 || scope.Settings.Gaps.HasChanged
+            || (yielded.File, yielded.Position) != (scope.Offset.File, scope.Offset.Position));
 
     private async ValueTask SatisfyAsync(Need need)
     {
@@ -99,6 +114,17 @@ internal sealed class BinlogStream : IDisposable
                 break;
             case Need.Rereading:
                 rereading = await BinlogConnection.OpenAsync(scope, new(current!.File, current.Start), follows: false, io.Cancellation);
+                break;
+            case Need.Definition:
+                var (_, name, map) = decoder.Unchecked!.Value;
+                await definitions.ReconcileAsync(name, map, decoder.EndOfTransaction);
+                break;
+            case Need.History:
+                await definitions.CompleteHistoryAsync(new(current!.File, current.Start));
+                isHistoryComplete = true;
+                break;
+            case Need.GtidMode:
+                await gtids.CheckAsync(connection.Framer.File);
                 break;
             case Need.Chunk:
                 await chunks.ReadAsync();
@@ -160,6 +186,16 @@ internal sealed class BinlogStream : IDisposable
                 return Need.Flush;
             }
 
+            if (gtids.NeedsCheck(connection.Framer.File))
+            {
+                return Need.GtidMode;
+            }
+
+            if (!assembler.IsOpen && !scope.Offset.IsInTransaction && gtids.TryAdopt(connection.Framer))
+            {
+                return Need.Flush;
+            }
+
             if (chunks.IsWorking && !assembler.IsOpen && !scope.Offset.IsInTransaction)
             {
                 if (chunks.Deliver(connection.Framer))
@@ -183,17 +219,43 @@ internal sealed class BinlogStream : IDisposable
                 return Need.PreparedRows;
             }
 
-            if (next.Type == BinlogEventType.Heartbeat && !assembler.IsOpen && scope.Offset is { HasBegun: false } offset
-                && offset.File != connection.Framer.File)
+            if (next.IsControl && Follow(next))
+            {
+                return Need.Flush;
+            }
+        }
+    }
+
+    /// <summary>Moves an idle offset to the server's current file. Returns whether it now belongs to another server.</summary>
+    private bool Follow(in BinlogEvent control)
+    {
+        var offset = scope.Offset;
+        var previous = offset.Server;
+        if (control.Type == BinlogEventType.Format)
+        {
+            scope.FileStamp = PositionCheck.StampOf(connection.Framer.File, control);
+        }
+        else if (control.Type == BinlogEventType.Heartbeat && !assembler.IsOpen && !offset.HasBegun)
+        {
+            // Debezium's offset after DDL is recognized by its position, so it does not move within its file.
+            if (offset.File != connection.Framer.File || (previous is not null && previous != scope.Server.Identity))
             {
                 (offset.File, offset.Position) = (connection.Framer.File, connection.Framer.Position);
             }
+
+            if (offset.Position <= connection.Framer.Position)
+            {
+                scope.StampOffset();
+            }
         }
+
+        return offset.Server != previous;
     }
 
     /// <returns>False if the transaction commits prepared rows, which must be found first.</returns>
     private bool Accept(BinlogTransaction complete)
     {
+        gtids.Observe(complete);
         switch (complete.Outcome)
         {
             case BinlogOutcome.CommitsPrepared:
@@ -224,6 +286,17 @@ internal sealed class BinlogStream : IDisposable
     /// <returns>Null when the transaction is finished.</returns>
     private Need? Decode()
     {
+        // Only the first transaction shows where the offset is in this server's files.
+        if (!isHistoryComplete)
+        {
+            return Need.History;
+        }
+
+        if (decoder.Unchecked is not null)
+        {
+            decoder.BindChecked();
+        }
+
         while (decoder.Continue())
         {
             if (applied == current!.EventCount)
@@ -251,6 +324,6 @@ internal sealed class BinlogStream : IDisposable
             }
         }
 
-        return Need.Flush;
+        return decoder.Unchecked is null ? Need.Flush : Need.Definition;
     }
 }

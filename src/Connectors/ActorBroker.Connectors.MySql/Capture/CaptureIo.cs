@@ -10,6 +10,8 @@ internal sealed class CaptureIo(MySqlCdcSettings settings, SourceTaskContext tas
     // A table's query lasts as long as its rows are delivered. Each server runs only its own comment.
     private const string NoQueryTimeout = " /*!50708 , max_execution_time = 0 */ /*M!100101 , max_statement_time = 0 */";
 
+    private const string ShowsGeneratedKeys = " /*!80030 , show_gipk_in_create_table_and_information_schema = ON */";
+
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(5);
 
     private MySqlSession? shared;
@@ -22,14 +24,14 @@ internal sealed class CaptureIo(MySqlCdcSettings settings, SourceTaskContext tas
     public SourceJournal Journal { get; } = task.OpenJournal!(settings.Options.HistoryTopic);
 
     /// <summary>Opens a connection whose results do not depend on the server's defaults.</summary>
-    public async Task<MySqlSession> OpenAsync()
+    public static async Task<MySqlSession> OpenAsync(MySqlCdcSettings settings, CancellationToken cancellation)
     {
-        var session = await MySqlSession.OpenAsync(settings.CreateEndpoint(), Cancellation);
+        var session = await MySqlSession.OpenAsync(settings.CreateEndpoint(), cancellation);
         try
         {
             await session.QueryAsync("SET NAMES utf8mb4, time_zone = '+00:00', sql_mode = '', sql_quote_show_create = 1, autocommit = 1, "
                 + "sql_select_limit = 18446744073709551615, net_write_timeout = 600, "
-                + $"lock_wait_timeout = {Math.Max(1, settings.Options.LockTimeoutMs / 1000)}{NoQueryTimeout}");
+                + $"lock_wait_timeout = {Math.Max(1, settings.Options.LockTimeoutMs / 1000)}{NoQueryTimeout}{ShowsGeneratedKeys}");
             var statements = (settings.Options.InitialStatements ?? "").Replace(";;", "\0").Split(';', StringSplitOptions.TrimEntries);
             foreach (var statement in statements.Where(static text => text != ""))
             {
@@ -44,6 +46,8 @@ internal sealed class CaptureIo(MySqlCdcSettings settings, SourceTaskContext tas
             throw;
         }
     }
+
+    public Task<MySqlSession> OpenAsync() => OpenAsync(settings, Cancellation);
 
     /// <summary>Returns the shared connection. An idle one is replaced, because the server may have closed it.</summary>
     public async Task<MySqlSession> SharedAsync()

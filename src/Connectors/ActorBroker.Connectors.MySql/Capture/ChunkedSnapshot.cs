@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MySql.Binlog;
 using ActorBroker.Connectors.MySql.Ddl;
 using ActorBroker.Connectors.MySql.Events;
@@ -17,9 +18,9 @@ namespace ActorBroker.Connectors.MySql.Capture;
 internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, TransactionDecoder decoder)
 {
     private readonly MySqlCdcSettings settings = scope.Settings;
-    private Chunk? chunk;
+    private BinlogChunk? chunk;
 
-    public bool IsWorking => Queue.Active is not null;
+    public bool IsWorking => chunk is not null || Queue.Active is not null || settings.Requests.Current is not null;
 
     public bool NeedsChunk => IsWorking && chunk is null;
 
@@ -34,7 +35,7 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
         }
 
         // A change that the settings skip has no record that could replace the chunk's row.
-        if (hasRecord && chunk is not null && chunk.Request.Table == table.Id && chunk.CatalogVersion == decoder.Statements.Version)
+        if (hasRecord && chunk is not null && chunk.Table?.Id == table.Id && chunk.CatalogVersion == decoder.DefinitionsVersion)
         {
             foreach (var row in new[] { before, after }.OfType<object?[]>())
             {
@@ -85,11 +86,20 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
 
     public async Task ReadAsync()
     {
-        var request = Queue.Active!;
-        var table =
-            scope.History.Catalog.Tables.FirstOrDefault(table => table.Name.ToString() == request.Table && settings.Captures(table.Name));
+        if (settings.Requests.Current is { } verification)
+        {
+            await ReadAsync(verification);
+            return;
+        }
+
+        if (Queue.Active is not { } request)
+        {
+            return;
+        }
+
+        var table = Find(request.Table);
         IReadOnlyList<string> key = request.SurrogateKey is { Length: > 0 } surrogate ? [surrogate] : table?.Key ?? [];
-        chunk = new Chunk(request, decoder.Statements.Version);
+        chunk = new BinlogChunk(request, decoder.DefinitionsVersion);
         var session = await io.SharedAsync();
         if (table is null || key.Count == 0 || key.Any(name => table.IndexOf(name) < 0))
         {
@@ -102,7 +112,8 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
             try
             {
                 await AwaitVisibilityAsync(session);
-                var select = new TableSelect(scope.ConverterOf(table, request.SurrogateKey), key);
+                var order = table.AreRequired(key) ? await KeyOrder.FindAsync(session, table, key) : null;
+                var select = new TableSelect(scope.ConverterOf(table, request.SurrogateKey), key, order);
                 await FillAsync(chunk, session, select, table.Key.Count > 0 ? table.Key : key);
             }
             catch (Exception error) when (error is MySqlServerException { IsTransient: false } or PluginSettingsException)
@@ -124,7 +135,7 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
 
         // After DDL, the chunk may have the wrong definition, or rows that were truncated.
         chunk = null;
-        if (ready.CatalogVersion != decoder.Statements.Version)
+        if (ready.CatalogVersion != decoder.DefinitionsVersion && ready.Verification is not { Table: null })
         {
             return false;
         }
@@ -138,10 +149,23 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
                 Thread = decoder.Origin.Thread,
             };
             var source = scope.Records.Source(origin, name.Database, name.Table, 0, "incremental");
-            foreach (var row in ready.Rows.OfType<object?[]>())
+
+            // Deletes come first, because a copy may compare keys without case.
+            foreach (var row in ready.Rows.Skip(ready.Existing).OfType<object?[]>())
+            {
+                scope.Records.AddChange(table, row, null, origin, 0);
+            }
+
+            foreach (var row in ready.Rows.Take(ready.Existing).OfType<object?[]>())
             {
                 scope.Records.AddSnapshotRow(table, row, source);
             }
+        }
+
+        if (ready.Verification is { } served)
+        {
+            settings.Requests.MarkServed(served);
+            return true;
         }
 
         Queue.LastKey = ready.LastKey;
@@ -153,7 +177,64 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
         return true;
     }
 
-    private void Finish(Chunk last)
+    private MySqlTable? Find(string name) =>
+        scope.History.Catalog.Tables.FirstOrDefault(table => table.Name.ToString() == name && settings.Captures(table.Name));
+
+    /// <summary>Reads the requested keys. A request to catch up is a chunk without rows.</summary>
+    private async Task ReadAsync(CaptureRequest request)
+    {
+        var next = new BinlogChunk(new(request.Table ?? "", null, null), decoder.DefinitionsVersion) { Verification = request };
+        try
+        {
+            if (request.Table is null || await TryReadKeysAsync(next, request))
+            {
+                next.End = await scope.Server.ReadPositionAsync(await io.SharedAsync());
+                chunk = next;
+                return;
+            }
+
+            request.Shrink();
+        }
+        catch (Exception error) when (error is MySqlServerException { IsTransient: false } or NotSupportedException or FormatException
+            or ConnectDataException or BinlogException)
+        {
+            request.Fail(error);
+        }
+
+        // The rest of the result is unread.
+        io.CloseShared();
+    }
+
+    /// <returns>False if the rows exceed a batch.</returns>
+    private async Task<bool> TryReadKeysAsync(BinlogChunk target, CaptureRequest request)
+    {
+        var session = await io.SharedAsync();
+        target.Table = scope.ConverterOf(Find(request.Table!) ?? throw new NotSupportedException("The table is not captured."));
+        var lookup = new KeyLookup(settings, target.Table, request.Keys);
+        var select = new TableSelect(target.Table, []);
+        target.Identity = lookup.Columns;
+
+        // Without GTIDs, only a row's lock shows that a streamed transaction is still committing.
+        var locks = !scope.Server.HasGtids;
+        await (locks ? session.QueryAsync("SET TRANSACTION ISOLATION LEVEL READ COMMITTED") : AwaitVisibilityAsync(session));
+        await session.StartQueryAsync(select.Build(null, lookup.Condition()) + (locks ? " LOCK IN SHARE MODE" : ""));
+        for (var bytes = 0L; await session.Channel.ReadAsync(io.Cancellation) is var packet && !select.IsEnd(packet.Span);)
+        {
+            if (bytes > settings.MaxBatchBytes && request.CanShrink)
+            {
+                return false;
+            }
+
+            bytes += packet.Length;
+            var row = select.Read(packet.Span, out var failure);
+            target.Add(failure is null ? row : throw failure, null);
+        }
+
+        target.AddMissing(lookup.EmptyRows());
+        return true;
+    }
+
+    private void Finish(BinlogChunk last)
     {
         Queue.Remove(request => ReferenceEquals(request, last.Request));
         io.Task.SetProblem($"incremental snapshot of {last.Request.Table}", last.Problem);
@@ -200,7 +281,7 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
             || new BinlogPosition(status[0][1]!, MySqlServerInfo.Number(status[1][1])).CompareByFile(scope.Offset.Place) >= 0;
     }
 
-    private async Task FillAsync(Chunk target, MySqlSession session, TableSelect select, IReadOnlyList<string> identity)
+    private async Task FillAsync(BinlogChunk target, MySqlSession session, TableSelect select, IReadOnlyList<string> identity)
     {
         var (limit, bytes) = (settings.Options.ChunkSize, 0L);
         (target.Table, target.LastKey) = (select.Table, Queue.LastKey);
@@ -217,57 +298,5 @@ internal sealed class ChunkedSnapshot(CaptureScope scope, CaptureIo io, Transact
                 target.LastKey = select.KeyOf(select.KeyPart(packet.Span));
             }
         }
-    }
-
-    private sealed class Chunk(IncrementalRequest request, int catalogVersion)
-    {
-        private readonly Dictionary<object, int> indexes = new(ConnectValueComparer.Instance);
-
-        public IncrementalRequest Request { get; } = request;
-
-        public int CatalogVersion { get; } = catalogVersion;
-
-        public TableConverter? Table { get; set; }
-
-        public int[] Identity { get; set; } = [];
-
-        public List<object?[]?> Rows { get; } = [];
-
-        public List<(string Place, Exception Cause)> Rejected { get; } = [];
-
-        public string[]? LastKey { get; set; }
-
-        public bool HasMore { get; set; }
-
-        public string? Problem { get; set; }
-
-        public BinlogPosition? End { get; set; }
-
-        public void Add(object?[] row, Exception? failure)
-        {
-            if (failure is null)
-            {
-                indexes[IdentityOf(row)] = Rows.Count;
-                Rows.Add(row);
-            }
-            else
-            {
-                Rejected.Add((Table!.Describe(row), failure));
-            }
-        }
-
-        public void Changed(object?[] row)
-        {
-            if (indexes.Remove(IdentityOf(row), out var index))
-            {
-                Rows[index] = null;
-            }
-        }
-
-        // The stream pads the fraction of a TIMESTAMP, and a query does not.
-        private object?[] IdentityOf(object?[] row) => Array.ConvertAll(Identity, index =>
-            Table!.Definition.Columns[index].Type.Kind == MySqlTypeKind.Timestamp && row[index] is string text
-                ? DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture).UtcTicks
-                : row[index]);
     }
 }

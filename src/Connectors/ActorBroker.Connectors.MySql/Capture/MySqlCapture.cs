@@ -20,6 +20,7 @@ internal sealed class MySqlCapture(MySqlCdcSettings settings, SourceTaskContext 
         var scope = new CaptureScope(settings, await MySqlServerInfo.ReadAsync(await io.SharedAsync()));
         scope.Server.CheckBinlog();
         HasConnected = true;
+        settings.Requests.Rewind();
 
         // Debezium's unfinished snapshot has no cursor, and may not have a complete history.
         var offset = stored is null ? null : BinlogOffset.Parse(stored);
@@ -27,6 +28,7 @@ internal sealed class MySqlCapture(MySqlCdcSettings settings, SourceTaskContext 
         if (offset is not null)
         {
             scope.Offset = offset;
+            await (options.SnapshotMode == "initial_only" ? Task.CompletedTask : new PositionCheck(scope, io).RunAsync());
             await RecoverAsync(scope, io);
         }
         else if (options.SnapshotMode is "recovery" or "schema_only_recovery")

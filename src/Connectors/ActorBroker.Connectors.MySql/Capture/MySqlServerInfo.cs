@@ -16,13 +16,23 @@ internal sealed record MySqlServerInfo(bool IsMariaDb, Version Version, IReadOnl
     /// <summary>Gets the current offset of the operating system's time zone.</summary>
     public TimeSpan SystemOffset { get; init; }
 
+    public string IdentityVariable => IsMariaDb ? "server_id" : "server_uuid";
+
+    /// <summary>Gets what distinguishes the server from its replicas.</summary>
+    public string Identity => field ??= Variables.GetValueOrDefault(IdentityVariable, "");
+
+    /// <summary>Gets whether the binlog has the rows that foreign keys change.</summary>
+    public bool LogsCascades =>
+        !IsMariaDb && Version >= new Version(9, 6) && Variables.GetValueOrDefault("innodb_native_foreign_keys") != "ON";
+
     public bool HasGtids => IsMariaDb || Variables.GetValueOrDefault("gtid_mode") == "ON";
 
     public static async Task<MySqlServerInfo> ReadAsync(MySqlSession session)
     {
         var variables = (await session.QueryAsync(
             "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'log_bin', 'binlog_format', 'binlog_row_image', 'gtid_mode', "
-            + "'lower_case_table_names', 'character_set_server', 'collation_server')"))
+            + "'lower_case_table_names', 'character_set_server', 'collation_server', 'server_uuid', 'server_id', 'read_only', "
+            + "'innodb_native_foreign_keys')"))
                 .ToDictionary(static row => row[0]!, static row => row[1] ?? "");
         var collations = await session.QueryAsync("SELECT id, character_set_name FROM information_schema.collations WHERE id IS NOT NULL");
         var offset =

@@ -45,14 +45,16 @@ internal sealed class MySqlSnapshot(CaptureScope scope, CaptureIo io)
         var now = records.NowMicros;
         if (!resumes)
         {
-            scope.Offset = new(position) { IsInSnapshot = true, Seconds = now / 1_000_000 };
+            scope.Offset = new(position) { IsInSnapshot = true, Seconds = now / 1_000_000, Cursor = TableScanCursor.Start };
             scope.History.Reset(start.Catalog, scope.Offset.StorePlace(), start.Statements);
+            await (mode == "initial_only" ? Task.CompletedTask : new PositionCheck(scope, io).StampAsync());
+            scope.MarkStart();
         }
 
         origin = new(now, 0, null, scope.Offset.File) { Position = scope.Offset.Position };
         plan = new(settings, scope.History.Catalog, start.Catalog);
         cursor = plan.Resume(scope.Offset.Cursor);
-        foreach (var statement in start.Statements.Where(_ => !resumes && mode != "never"))
+        foreach (var statement in start.Statements.Where(_ => scope.Offset.Cursor == TableScanCursor.Start && mode != "never"))
         {
             records.AddSchemaChange(statement, records.Source(origin, statement.Database, statement.Table, 0, "true"));
             if (records.IsFull)
@@ -87,6 +89,8 @@ internal sealed class MySqlSnapshot(CaptureScope scope, CaptureIo io)
                 }
             }
 
+            // This releases the table's metadata lock. DDL that waited for it would block the table's writes.
+            await session.QueryAsync("ROLLBACK TO SAVEPOINT unlocked");
             settings.Logger.SnapshotProgress(select.Table.Id, index + 1, plan.Tables.Count, rowCount);
         }
 
@@ -100,11 +104,16 @@ internal sealed class MySqlSnapshot(CaptureScope scope, CaptureIo io)
     private async Task<TableSelect> StartAsync(MySqlSession session, MySqlTable table, string[]? after)
     {
         var custom = settings.Options.SelectOverrides.GetValueOrDefault(table.Name.ToString());
-        var isOrdered = custom is null && table.Key.All(name => !table.Columns[table.IndexOf(name)].IsOptional);
-        var select = new TableSelect(scope.ConverterOf(table), isOrdered ? table.Key : []);
+        var select = new TableSelect(scope.ConverterOf(table), []);
         rowCount = 0;
         try
         {
+            await session.QueryAsync("SAVEPOINT unlocked");
+            if (custom is null && await KeyOrder.FindAsync(session, table, table.Key) is { } order)
+            {
+                select = new(select.Table, table.Key, order);
+            }
+
             await (custom is null ? session.StartQueryAsync(select.Build(after)) : select.StartCustomAsync(session, custom));
             return select;
         }
@@ -121,7 +130,7 @@ internal sealed class MySqlSnapshot(CaptureScope scope, CaptureIo io)
         rejected = null;
         while (!records.IsFull && channel.TryRead(out var packet))
         {
-            if (MySqlSession.IsEnd(packet.Span))
+            if (select.IsEnd(packet.Span))
             {
                 return true;
             }

@@ -10,7 +10,11 @@ namespace ActorBroker.Connectors.MySql.Capture;
 /// <param name="Table">The number of finished tables.</param>
 /// <param name="LastKey">The last delivered key of the next table.</param>
 /// <param name="Next">The name and the key columns of the next table.</param>
-internal sealed record TableScanCursor(string Tables, int Table, string[]? LastKey, string? Next);
+internal sealed record TableScanCursor(string Tables, int Table, string[]? LastKey, string? Next)
+{
+    /// <summary>Gets the cursor before the first record, which matches no plan.</summary>
+    public static TableScanCursor Start { get; } = new("", 0, null, null);
+}
 
 /// <summary>
 /// The tables of a snapshot, in an order that DDL during an interruption does not change: first those at the snapshot's position,

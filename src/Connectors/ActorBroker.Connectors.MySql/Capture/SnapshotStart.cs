@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MySql.Binlog;
 using ActorBroker.Connectors.MySql.Ddl;
 using ActorBroker.Connectors.MySql.History;
@@ -12,8 +13,12 @@ internal sealed class SnapshotStart(CaptureScope scope, CaptureIo io, MySqlSessi
 {
     private const string BeginView = "START TRANSACTION WITH CONSISTENT SNAPSHOT";
 
+    private const string LongQueries = "SELECT 1 FROM information_schema.processlist "
+        + "WHERE command IN ('Query', 'Execute') AND info IS NOT NULL AND time > 1 AND user <> 'system user' LIMIT 1";
+
     private readonly MySqlCdcSettings settings = scope.Settings;
     private MySqlSession? locker;
+    private bool isLockGlobal;
 
     public MySqlCatalog Catalog { get; } = scope.Server.CreateCatalog();
 
@@ -25,7 +30,8 @@ internal sealed class SnapshotStart(CaptureScope scope, CaptureIo io, MySqlSessi
         await session.QueryAsync("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
         if (mayLock && settings.Options.LockingMode != "none")
         {
-            await LockAsync();
+            await new BoundedLock(io.Task, settings.Context.Time, settings.Options.LockTimeoutMs)
+                .AcquireAsync("the snapshot", "set snapshot.locking.mode=none", TryLockAsync, io.Cancellation);
         }
 
         var position = await BeginAsync();
@@ -52,26 +58,50 @@ internal sealed class SnapshotStart(CaptureScope scope, CaptureIo io, MySqlSessi
 
     public void Dispose() => locker?.Dispose();
 
-    private async Task LockAsync()
+    private async Task<bool> TryLockAsync(int waitMs)
     {
         locker = await io.OpenAsync();
+        await locker.QueryAsync($"SET lock_wait_timeout = {Math.Max(1, waitMs / 1000)}");
+
+        // The global lock waits for every running query. Even after a timeout, that query's tables stay blocked until it ends.
+        var isBusy = await locker.ScalarAsync(LongQueries) is not null;
+        var global = isBusy ? null : await AttemptAsync("FLUSH TABLES WITH READ LOCK");
+        isLockGlobal = !isBusy && global is null;
+        if (isLockGlobal)
+        {
+            return true;
+        }
+
+        var tables = (await ListTablesAsync()).Where(settings.Captures).Select(static name => name.Quoted + " READ").ToList();
+        if (await AttemptAsync(tables.Count > 0 ? "LOCK TABLES " + string.Join(", ", tables) : "DO 0") is not { } error)
+        {
+            return true;
+        }
+
+        locker.Dispose();
+        locker = null;
+        if (error.IsDenied && global is { IsDenied: true })
+        {
+            throw new PluginSettingsException(
+                "snapshot.locking.mode",
+                $"{error.Message}. Grant RELOAD or LOCK TABLES, or set the mode to none and run no DDL meanwhile.");
+        }
+
+        return false;
+    }
+
+    /// <returns>Why the lock was not granted, or null.</returns>
+    private async Task<MySqlServerException?> AttemptAsync(string statement)
+    {
         try
         {
-            await locker.QueryAsync("FLUSH TABLES WITH READ LOCK");
+            await locker!.QueryAsync(statement);
+            return null;
         }
-        catch (MySqlServerException denied) when (denied.IsDenied)
+        catch (MySqlServerException error) when (error.IsDenied
+            || error.Number is MySqlErrorNumber.LockTimeout or MySqlErrorNumber.Deadlock or MySqlErrorNumber.UnknownTable)
         {
-            var tables = (await ListTablesAsync()).Where(settings.Captures).Select(static name => name.Quoted + " READ").ToList();
-            try
-            {
-                await locker.QueryAsync(tables.Count > 0 ? "LOCK TABLES " + string.Join(", ", tables) : "DO 0");
-            }
-            catch (MySqlServerException error) when (error.IsDenied)
-            {
-                throw new PluginSettingsException(
-                    "snapshot.locking.mode",
-                        $"{error.Message}. Grant RELOAD or LOCK TABLES, or set the mode to none and run no DDL meanwhile.");
-            }
+            return error;
         }
     }
 
@@ -87,7 +117,7 @@ internal sealed class SnapshotStart(CaptureScope scope, CaptureIo io, MySqlSessi
 
         var status = await session.QueryAsync("SHOW STATUS LIKE 'binlog\\_snapshot\\_%'");
         var (file, offset) = (status[0][1]!, MySqlServerInfo.Number(status[1][1]));
-        return (file, offset) == (position.File, position.Offset) && locker is not null
+        return (file, offset) == (position.File, position.Offset) && isLockGlobal
             ? position
             : new(file, offset, await session.ScalarAsync($"SELECT BINLOG_GTID_POS({MySqlSession.Literal(file)}, {offset})"));
     }

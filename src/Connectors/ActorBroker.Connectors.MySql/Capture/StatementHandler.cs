@@ -1,3 +1,4 @@
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MySql.Binlog;
 using ActorBroker.Connectors.MySql.Ddl;
 using ActorBroker.Connectors.MySql.Events;
@@ -30,6 +31,11 @@ internal sealed class StatementHandler(CaptureScope scope)
                 break;
             case DdlStatement.Truncate truncate when catalog.Find(truncate.Name) is { } table && settings.Captures(table.Name):
                 scope.Records.AddChange(scope.ConverterOf(table), null, null, origin, row);
+                if (settings.Options.SkippedOperations.Contains("t"))
+                {
+                    Report(table.Name, CaptureGaps.Truncated);
+                }
+
                 Version++;
                 break;
             case DdlStatement.Truncate or DdlStatement.Irrelevant:
@@ -51,16 +57,22 @@ internal sealed class StatementHandler(CaptureScope scope)
             Fail(settings.Options.EventFailures, origin,
                 $"A change of {affected?.Name.ToString() ?? "unknown tables"} was logged as a statement, so its rows are unknown. "
                 + "Use binlog_format=ROW in all sessions. To skip it, set event.processing.failure.handling.mode=warn, "
-                + "and then take a snapshot of the table.");
+                + "and then take a snapshot of the table.",
+                affected?.Name);
         }
     }
 
     /// <summary>Fails, warns or does nothing, as a setting specifies.</summary>
-    public void Fail(string mode, EventOrigin origin, string reason)
+    public void Fail(string mode, EventOrigin origin, string reason, MySqlTableName? table = null)
     {
         if (mode == "fail" && !scope.Records.IsReplaying)
         {
             throw new BinlogException(reason);
+        }
+
+        if (table is { } name && mode != "fail")
+        {
+            Report(name, "A change could not be read, and was skipped as configured.");
         }
 
         if (mode == "warn")
@@ -72,7 +84,20 @@ internal sealed class StatementHandler(CaptureScope scope)
     private void Define(DdlStatement statement, DdlSession session, BinlogTransaction transaction, EventOrigin origin, int row)
     {
         var catalog = scope.History.Catalog;
+        var before = statement switch
+        {
+            DdlStatement.AlterTable altered => catalog.Find(altered.Name),
+            DdlStatement.ChangeIndex index => catalog.Find(index.Name),
+            _ => null,
+        };
+        ReportMovedRows(statement);
         var changes = catalog.ApplyOrForget(statement, session, out var failure);
+        if (before is not null && catalog.Find(before.Name) is { } after
+            && TableComparison.RewritesRows(before, after, column => settings.IncludesColumn(after.NamesOf(column))))
+        {
+            Report(before.Name, CaptureGaps.Rewritten);
+        }
+
         Version++;
         if (failure is not null)
         {
@@ -95,6 +120,57 @@ internal sealed class StatementHandler(CaptureScope scope)
         }
 
         changes.ForEach(change => scope.Records.AddSchemaChange(change, scope.Records.Source(origin, change.Database, change.Table, row)));
+    }
+
+    private void Report(MySqlTableName name, string reason)
+    {
+        name = scope.History.Catalog.Normalize(name);
+        if (settings.Includes(name))
+        {
+            settings.Gaps.Add(name.ToString(), reason);
+        }
+    }
+
+    /// <summary>Reports the tables that a statement is about to remove rows from, or to add rows to.</summary>
+    private void ReportMovedRows(DdlStatement statement)
+    {
+        var catalog = scope.History.Catalog;
+        var edits = (statement as DdlStatement.AlterTable)?.Edits ?? [];
+        List<(MySqlTableName From, MySqlTableName To)> renames = statement switch
+        {
+            DdlStatement.RenameTables rename => [.. rename.Steps.Select(static step => (step.From, step.To))],
+            DdlStatement.AlterTable alter => [.. edits.OfType<TableEdit.Rename>().Select(edit => (alter.Name, edit.To))],
+            _ => [],
+        };
+        renames.RemoveAll(static step => step.From == step.To);
+
+        // A swap passes through a name that exists neither before nor after it.
+        var targets = renames.Select(static step => step.To).Where((to, at) => !renames.Skip(at).Any(later => later.From == to)).ToList();
+        var removed = statement switch
+        {
+            DdlStatement.DropTables drop => drop.Names,
+            DdlStatement.CreateTable { IfNotExists: false } replace => [replace.Name],
+            DdlStatement.DropDatabase drop => TablesOf(drop.Name),
+            DdlStatement.CreateDatabase { Replaces: true } replace => TablesOf(replace.Name),
+            _ => renames.Select(static step => step.From).Except(targets),
+        };
+        targets.ForEach(name => Report(name, CaptureGaps.Replaced));
+        foreach (var name in removed.Where(name => catalog.Find(name) is not null))
+        {
+            Report(name, CaptureGaps.Removed);
+        }
+
+        foreach (var move in edits.OfType<TableEdit.MoveRows>())
+        {
+            Report(((DdlStatement.AlterTable)statement).Name, CaptureGaps.PartitionChanged);
+            if (move.Other is { } other)
+            {
+                Report(other, CaptureGaps.Replaced);
+            }
+        }
+
+        IEnumerable<MySqlTableName> TablesOf(string database) =>
+            catalog.Tables.Select(static table => table.Name).Where(name => name == catalog.Normalize(name with { Database = database }));
     }
 
     private void Record(DdlStatement statement, DdlSession session, BinlogTransaction transaction, List<SchemaChange> changes)

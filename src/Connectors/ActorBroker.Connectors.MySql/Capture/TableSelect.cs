@@ -8,8 +8,14 @@ namespace ActorBroker.Connectors.MySql.Capture;
 
 /// <summary>Builds the query for a table's rows after a key, and converts its result.</summary>
 /// <param name="keyNames">The unique columns to order by; none for any order.</param>
-internal sealed class TableSelect(TableConverter table, IEnumerable<string> keyNames)
+/// <param name="order">The index of those columns; null for their ascending order.</param>
+internal sealed class TableSelect(TableConverter table, IEnumerable<string> keyNames, KeyOrder? order = null)
 {
+    // A stored key ends with the directions unless all ascend, so that a scan in another order does not continue after it.
+    private readonly string[] directions = order?.IsDescending.Contains(true) == true
+        ? [string.Concat(order.IsDescending.Select(static descends => descends ? 'D' : 'A'))]
+        : [];
+
     private readonly MySqlColumn[] key = [.. keyNames.Select(name => table.Definition.Columns[table.Definition.IndexOf(name)])];
 
     // For each column of the result, its index in the definition or -1. The key follows them.
@@ -23,13 +29,16 @@ internal sealed class TableSelect(TableConverter table, IEnumerable<string> keyN
     public string Build(string[]? after, string? filter = null)
     {
         var columns = targets.Select(index => Exact(table.Definition.Columns[index])).Concat(key.Select(Comparable)).DefaultIfEmpty("1");
-        string?[] conditions = [filter, after?.Length == key.Length && IsOrdered ? After(after) : null];
+        var continues = IsOrdered && after?.Length >= key.Length && after.Skip(key.Length).SequenceEqual(directions);
+        string?[] conditions = [filter, continues ? After(after!) : null];
         var where =
             string.Join(" AND ", conditions.Where(static text => !string.IsNullOrWhiteSpace(text)).Select(static text => $"({text})"));
-        return $"SELECT {string.Join(", ", columns)} FROM {table.Definition.Name.Quoted}" + (where == "" ? "" : " WHERE " + where)
-            + (IsOrdered
-                ? " ORDER BY " + string.Join(", ", key.Select(column => $"{table.Definition.Name.Quoted}.{Quote(column.Name)}"))
-                : "");
+        var name = table.Definition.Name.Quoted;
+        var sort = key.Select((column, index) => $"{name}.{Quote(column.Name)}{(Descends(index) ? " DESC" : "")}");
+        return $"SELECT {string.Join(", ", columns)} FROM {name}"
+            + (order is null || filter is not null ? "" : $" FORCE INDEX ({Quote(order.Index)})")
+            + (where == "" ? "" : " WHERE " + where)
+            + (IsOrdered ? " ORDER BY " + string.Join(", ", sort) : "");
     }
 
     /// <summary>Starts a custom query, whose columns are matched by name.</summary>
@@ -50,6 +59,13 @@ internal sealed class TableSelect(TableConverter table, IEnumerable<string> keyN
         targets = names.Length > 0
             ? [.. names.Select(definition.IndexOf).Select(index => index >= 0 && table.Columns[index] is not null ? index : -1)]
             : throw new Connect.PluginSettingsException($"snapshot.select.statement.overrides.{table.Id}", "The statement is not a query.");
+    }
+
+    /// <summary>Returns whether a packet ends the result. An error names the table.</summary>
+    public bool IsEnd(ReadOnlySpan<byte> packet)
+    {
+        MySqlServerException.ThrowIfError(packet, table.Id);
+        return MySqlSession.IsEnd(packet);
     }
 
     public object?[] Read(ReadOnlySpan<byte> packet, out Exception? failure)
@@ -90,7 +106,7 @@ internal sealed class TableSelect(TableConverter table, IEnumerable<string> keyN
             cells[index] = cursor.TryCell(out var text) ? Convert.ToHexString(text) : "NULL";
         }
 
-        return cells;
+        return [.. cells, .. directions];
     }
 
     // The text of a FLOAT has only six digits.
@@ -101,7 +117,8 @@ internal sealed class TableSelect(TableConverter table, IEnumerable<string> keyN
     private static string Comparable(MySqlColumn column) =>
         column.Type.Kind is MySqlTypeKind.Enum or MySqlTypeKind.Set or MySqlTypeKind.Bit ? Quote(column.Name) + " + 0" : Exact(column);
 
-    private static string LiteralOf(MySqlColumn column, string cell)
+    /// <summary>Returns the literal for a value whose text is given in hexadecimal digits.</summary>
+    public static string LiteralOf(MySqlColumn column, string cell)
     {
         var bytes = Convert.FromHexString(cell);
         var isNumber = column.Type.Kind is <= MySqlTypeKind.Bit or MySqlTypeKind.Year or MySqlTypeKind.Enum or MySqlTypeKind.Set;
@@ -109,9 +126,11 @@ internal sealed class TableSelect(TableConverter table, IEnumerable<string> keyN
             : $"{(column.Type.Kind == MySqlTypeKind.Binary || column.Charset == "binary" ? "_binary" : "_utf8mb4")} X'{cell}'";
     }
 
+    private bool Descends(int part) => order?.IsDescending[part] == true;
+
     private string After(string[] cells) =>
         string.Join(" OR ", key.Select((_, last) => string.Join(" AND ", key.Take(last + 1).Select((column, index) =>
         Quote(column.Name) + (cells[index] == "NULL"
             ? index < last ? " IS NULL" : " IS NOT NULL"
-            : $" {(index < last ? '=' : '>')} {LiteralOf(column, cells[index])}")))));
+            : $" {(index < last ? '=' : Descends(index) ? '<' : '>')} {LiteralOf(column, cells[index])}")))));
 }

@@ -13,7 +13,8 @@ internal sealed class TransactionDecoder(CaptureScope scope)
     private const int MaxCachedTables = 4096;
 
     private readonly MySqlRecordBuffer records = scope.Records;
-    private readonly Dictionary<long, (byte[] Map, RowImageReader? Reader)> tables = [];
+    private readonly Dictionary<long, (byte[] Map, RowImageReader? Reader, MySqlTableName Name)> tables = [];
+    private (int Version, CascadeWatch Watch)? cascades;
     private int catalogVersion;
     private BinlogTransaction transaction = new();
     private BinlogTransaction commit = new();
@@ -26,6 +27,18 @@ internal sealed class TransactionDecoder(CaptureScope scope)
     private (RowImageReader Reader, BinlogEventType Type, ReadOnlyMemory<byte> Unread, int Row)? rows;
 
     public StatementHandler Statements { get; } = new(scope);
+
+    /// <summary>Gets a number that changes with each definition or truncation.</summary>
+    public int DefinitionsVersion => Statements.Version + scope.Corrections;
+
+    /// <summary>Gets whether the decoder stops at each new table map, until the caller has called <see cref="BindChecked"/>.</summary>
+    public bool ChecksDefinitions { get; init; }
+
+    /// <summary>Gets the table map at which the decoder has stopped.</summary>
+    public (long Id, MySqlTableName Name, Binlog.TableMap Map)? Unchecked { get; private set; }
+
+    /// <summary>Gets the position after the current transaction.</summary>
+    public History.BinlogPosition EndOfTransaction => new(commit.File, commit.End);
 
     public EventOrigin Origin { get; private set; } = new(0, 0, null, "");
 
@@ -62,6 +75,7 @@ internal sealed class TransactionDecoder(CaptureScope scope)
         (offset.File, offset.Position, offset.PartialGtid) = (decision.File, decision.Begin, Origin.Gtid);
         (offset.Events, offset.Rows) = delivered != (0, 0) || !changes.HasBegun ? delivered : (1, 0);
         (offset.Seconds, offset.ServerId) = (decision.Seconds, decision.ServerId);
+        scope.StampOffset();
         offset.CountsStatements = scope.Server.IsMariaDb ? countsStatements : null;
     }
 
@@ -143,7 +157,14 @@ internal sealed class TransactionDecoder(CaptureScope scope)
         }
 
         rows = null;
-        return Rejected is null;
+        return Rejected is null && Unchecked is null;
+    }
+
+    public void BindChecked()
+    {
+        var (id, name, map) = Unchecked!.Value;
+        Unchecked = null;
+        tables[id] = (tables[id].Map, Bind(name, map), name);
     }
 
     public void End()
@@ -160,6 +181,7 @@ internal sealed class TransactionDecoder(CaptureScope scope)
     {
         var offset = scope.Offset;
         (offset.File, offset.Position, offset.Seconds) = (passed.File, passed.End, passed.Seconds);
+        scope.StampOffset();
         (offset.Events, offset.Rows, offset.PartialGtid, offset.CountsStatements, offset.HasBegun) = (0, 0, null, null, false);
         if (passed.Header.Id is { } id)
         {
@@ -199,7 +221,16 @@ internal sealed class TransactionDecoder(CaptureScope scope)
         var (database, table) = Binlog.TableMap.ReadName(ref cursor);
         var name = new MySqlTableName(database, table);
         Origin.Position = next.Start;
-        tables[id] = (next.Body.ToArray(), scope.Settings.Captures(name) ? Bind(name, Binlog.TableMap.Read(ref cursor)) : null);
+        tables[id] = (next.Body.ToArray(), null, name);
+        if (scope.Settings.Captures(name))
+        {
+            var map = Binlog.TableMap.Read(ref cursor);
+            Unchecked = (id, name, map);
+            if (!ChecksDefinitions || (scope.History.Catalog.Find(name) is null && IsSequence(map)))
+            {
+                BindChecked();
+            }
+        }
     }
 
     private RowImageReader? Bind(MySqlTableName name, Binlog.TableMap map)
@@ -215,7 +246,8 @@ internal sealed class TransactionDecoder(CaptureScope scope)
             records.IsReplaying = false;
             Statements.Fail(scope.Settings.Options.SchemaFailures, Origin,
                 $"The rows of {name} do not fit its known definition: {error.Message}. If the table has not changed since this position, "
-                + "delete the schema history topic and set snapshot.mode=recovery. Otherwise, take a new snapshot.");
+                + "delete the schema history topic and set snapshot.mode=recovery. Otherwise, take a new snapshot.",
+                name);
             return null;
         }
     }
@@ -229,6 +261,12 @@ internal sealed class TransactionDecoder(CaptureScope scope)
         if (!isMapped && cursor.Rest.Length > 8)
         {
             throw new InvalidDataException("A row event has no table map.");
+        }
+
+        if (isMapped && !isSkipped)
+        {
+            cascades = cascades?.Version == DefinitionsVersion ? cascades : (DefinitionsVersion, new(scope));
+            cascades!.Value.Watch.Observe(known.Name, known.Map, next);
         }
 
         // Delivered rows are read again only to number the transaction's later records.
@@ -256,6 +294,7 @@ internal sealed class TransactionDecoder(CaptureScope scope)
 
         Statements.Fail(scope.Settings.Options.EventFailures, Origin,
             $"A change of {reader.Table.Id} does not have all columns. Use binlog_row_image=FULL in all sessions. To skip it, "
-            + "set event.processing.failure.handling.mode=warn, and then take a snapshot of the table.");
+            + "set event.processing.failure.handling.mode=warn, and then take a snapshot of the table.",
+            reader.Table.Definition.Name);
     }
 }

@@ -66,8 +66,10 @@ internal static class DdlParser
         As(Phrase("TRUNCATE TABLE|TRUNCATE").SkipAnd(TableName).AndSkip(Rest), static name => new Truncate(name)),
         As(
             Phrase("CREATE OR REPLACE|CREATE").SkipAnd(Flag("UNIQUE")).AndSkip(Flag("FULLTEXT|SPATIAL|VECTOR")).AndSkip(Phrase("INDEX"))
+                .And(IfNotExists).And(Name)
                 .AndSkip(ZeroOrMany(Unless("ON").SkipAnd(Filler))).AndSkip(Phrase("ON")).And(TableName).And(TableGrammar.KeyColumns),
-            static parts => new ChangeIndex(parts.Item2, parts.Item1 ? new TableEdit.AddKey(false, parts.Item3) : new TableEdit.Ignored())),
+            static parts => new ChangeIndex(
+                parts.Item4, parts.Item1 ? new TableEdit.AddKey(false, parts.Item5, parts.Item3, parts.Item2) : new TableEdit.Ignored())),
         As(
             Phrase("DROP INDEX").SkipAnd(IfExists).SkipAnd(Name).AndSkip(Phrase("ON")).And(TableName).AndSkip(Rest),
             static parts => new ChangeIndex(parts.Item2, TableGrammar.DropIndex(parts.Item1))));

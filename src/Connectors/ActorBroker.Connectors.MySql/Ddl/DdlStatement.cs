@@ -69,7 +69,14 @@ internal abstract record TableEdit
     internal sealed record SetDefault(string Name, DdlLiteral Value) : TableEdit;
 
     /// <param name="Columns">An empty name stands for an expression.</param>
-    internal sealed record AddKey(bool IsPrimary, IReadOnlyList<string> Columns) : TableEdit;
+    internal sealed record AddKey(bool IsPrimary, IReadOnlyList<string> Columns, string Name = "", bool IfNotExists = false) : TableEdit;
+
+    internal sealed record AddForeignKey(MySqlForeignKey Key) : TableEdit;
+
+    /// <summary>Drops an index, a foreign key, or with DROP CONSTRAINT either.</summary>
+    internal sealed record DropKey(string Name, bool IsIndex, bool IsForeign) : TableEdit;
+
+    internal sealed record RenameKey(string From, string To) : TableEdit;
 
     internal sealed record DropPrimaryKey : TableEdit;
 
@@ -83,7 +90,8 @@ internal abstract record TableEdit
     internal sealed record Rename(MySqlTableName To) : TableEdit;
 
     /// <summary>Adds or removes rows without row events, as DROP PARTITION does.</summary>
-    internal sealed record MoveRows : TableEdit;
+    /// <param name="Other">The table that the rows are exchanged with.</param>
+    internal sealed record MoveRows(MySqlTableName? Other) : TableEdit;
 
     internal sealed record Ignored : TableEdit;
 }

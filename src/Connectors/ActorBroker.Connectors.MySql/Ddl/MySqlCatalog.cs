@@ -1,3 +1,4 @@
+using ActorBroker.Connectors.Debezium.Integrity;
 using static ActorBroker.Connectors.MySql.Ddl.DdlStatement;
 
 namespace ActorBroker.Connectors.MySql.Ddl;
@@ -10,6 +11,8 @@ internal sealed record SchemaChange(string Database, string? Table, string Ddl, 
 /// <param name="lowerCaseNames">The server's <c>lower_case_table_names</c>.</param>
 internal sealed class MySqlCatalog(int lowerCaseNames, string serverCharset)
 {
+    private const int MaxOrigins = 16;
+
     private readonly Dictionary<MySqlTableName, MySqlTable> tables = [];
     private readonly Dictionary<string,
         string> charsets = new(lowerCaseNames == 0 ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase);
@@ -25,6 +28,11 @@ internal sealed class MySqlCatalog(int lowerCaseNames, string serverCharset)
 
     public void Apply(MySqlTableChange change)
     {
+        if (change.Previous is { } previous)
+        {
+            RenameParent(previous, change.Name);
+        }
+
         tables.Remove(KeyOf(change.Previous ?? change.Name));
         tables.Remove(KeyOf(change.Name));
         if (change.Table is { } table)
@@ -58,9 +66,10 @@ internal sealed class MySqlCatalog(int lowerCaseNames, string serverCharset)
                 return [new(existing.Name.Database, existing.Name.Table, create.Text, new("CREATE", existing.Name, existing))];
             case CreateTable create:
                 var empty = new MySqlTable(create.Name, CharsetOf(create.Name.Database), []);
-                return [Store("CREATE", create.Name, create.Like is { } like
-                    ? Find(like)
-                    : Edit(empty, create.Edits, session), create.Text)];
+                var created = create.Like is not { } like ? Edit(empty, create.Edits, session)
+                    : Find(like) is { } template ? template with { ForeignKeys = [] }
+                    : null;
+                return [Store("CREATE", create.Name, created, create.Text)];
             case AlterTable { IfExists: true } alter when Find(alter.Name) is null:
                 return [];
             case AlterTable alter:
@@ -68,6 +77,10 @@ internal sealed class MySqlCatalog(int lowerCaseNames, string serverCharset)
                 return [Store("ALTER", target ?? alter.Name, Edit(Find(alter.Name), alter.Edits, session), alter.Text, target is null
                     ? null
                     : alter.Name)];
+            case ChangeIndex { Edit: TableEdit.DropKey } index when Find(index.Name) is { } indexed:
+                // Debezium publishes no table for this statement. The history then replays its text.
+                Store("ALTER", index.Name, Edit(indexed, [index.Edit], session), index.Text);
+                return [new(index.Name.Database, "", index.Text)];
             case ChangeIndex index when index.Edit is not TableEdit.Ignored && Find(index.Name) is { } indexed:
                 return [Store("ALTER", index.Name, Edit(indexed, [index.Edit], session), index.Text)];
             case ChangeIndex index:
@@ -117,6 +130,17 @@ internal sealed class MySqlCatalog(int lowerCaseNames, string serverCharset)
         }
     }
 
+    private void RenameParent(MySqlTableName from, MySqlTableName to)
+    {
+        foreach (var child in tables.Values.Where(table => table.ForeignKeys.Any(Refers)).ToList())
+        {
+            var keys = child.ForeignKeys.Select(key => Refers(key) ? key with { ParentDatabase = to.Database, ParentTable = to.Table } : key);
+            tables[KeyOf(child.Name)] = child with { ForeignKeys = [.. keys] };
+        }
+
+        bool Refers(MySqlForeignKey key) => KeyOf(new(key.ParentDatabase, key.ParentTable)) == KeyOf(from);
+    }
+
     private void Drop(string database)
     {
         charsets.Remove(database);
@@ -132,6 +156,12 @@ internal sealed class MySqlCatalog(int lowerCaseNames, string serverCharset)
     private SchemaChange Store(string type, MySqlTableName name, MySqlTable? table, string ddl, MySqlTableName? previous = null)
     {
         name = Normalize(name);
+        if (table is not null && KeyOf(table.Name) != KeyOf(name) && !ShadowTables.IsTemporary($"{table.Name}"))
+        {
+            // The oldest names are those that rules mention. A table that is copied from its own copy each day must not grow.
+            table = table with { Origins = [.. table.Origins.Take(MaxOrigins).Append($"{table.Name}").Except([$"{name}"])] };
+        }
+
         var change = new MySqlTableChange(type, name, table is null ? null : table with { Name = name }, previous is { } old
             ? Normalize(old)
             : null);

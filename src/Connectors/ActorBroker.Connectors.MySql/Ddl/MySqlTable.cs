@@ -1,3 +1,4 @@
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MySql.Wire;
 
 namespace ActorBroker.Connectors.MySql.Ddl;
@@ -39,13 +40,23 @@ internal sealed record MySqlColumn(string Name, string TypeName)
     /// <summary>Gets whether the column ends a row's validity in a system-versioned table.</summary>
     public bool IsRowEnd { get; init; }
 
+    /// <summary>Gets the names before a rename. Rules that hide the column apply to them too.</summary>
+    public IReadOnlyList<string> FormerNames { get; init; } = [];
+
     public bool HasName(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 }
+
+/// <summary>A unique index on columns.</summary>
+internal sealed record MySqlUniqueKey(string Name, IReadOnlyList<string> Columns);
+
+/// <summary>A foreign key. Its actions are CASCADE or SET NULL, or null if they change no row.</summary>
+internal sealed record MySqlForeignKey(
+    string Name, string ParentDatabase, string ParentTable, IReadOnlyList<string> ParentColumns, string? OnDelete, string? OnUpdate);
 
 /// <summary>One version of a table's definition.</summary>
 internal sealed record MySqlTable(MySqlTableName Name, string Charset, IReadOnlyList<MySqlColumn> Columns)
 {
-    /// <summary>Gets the primary key; or as in Debezium, the first unique key of a table that has none.</summary>
+    /// <summary>Gets the primary key; or as in Debezium, the first unique key without NULLs of a table that has none.</summary>
     public IReadOnlyList<string> Key { get; init; } = [];
 
     /// <summary>Gets whether <see cref="Key"/> is known to be a unique key, whose columns may become optional.</summary>
@@ -58,6 +69,24 @@ internal sealed record MySqlTable(MySqlTableName Name, string Charset, IReadOnly
 
     /// <summary>Gets whether MariaDB keeps the old versions of the rows in the table.</summary>
     public bool IsVersioned { get; init; }
+
+    /// <summary>Gets the unique keys. It is null if the history does not have them or the foreign keys.</summary>
+    public IReadOnlyList<MySqlUniqueKey>? UniqueKeys { get; init; } = [];
+
+    public IReadOnlyList<MySqlForeignKey> ForeignKeys { get; init; } = [];
+
+    /// <summary>Gets the tables that this one was copied or renamed from. Rules that hide their columns apply here too.</summary>
+    public IReadOnlyList<string> Origins { get; init; } = [];
+
+    /// <summary>Returns a column's qualified name, followed by the other names that rules may use for it.</summary>
+    public string[] NamesOf(MySqlColumn column) =>
+    [
+        .. ShadowTables.NamesOf(Name.Database, Name.Table).Concat(Origins)
+            .SelectMany(table => column.FormerNames.Prepend(column.Name).Select(name => $"{table}.{name}")),
+    ];
+
+    /// <summary>Returns whether all of these columns exist, and are NOT NULL.</summary>
+    public bool AreRequired(IEnumerable<string> names) => names.All(name => IndexOf(name) is >= 0 and var at && !Columns[at].IsOptional);
 
     public int IndexOf(string column) => Enumerable.Range(0, Columns.Count).FirstOrDefault(index => Columns[index].HasName(column), -1);
 }

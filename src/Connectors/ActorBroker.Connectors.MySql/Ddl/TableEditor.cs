@@ -42,19 +42,21 @@ internal sealed class TableEditor
             throw new InvalidDataException("it adds a column that the table already has");
         }
 
-        var (key, isPrimary) = ChooseKey(definitions);
-        return original with
+        KeepGeneratedKeyFirst();
+        var keys = new KeyEditor(original, [.. edits.Where(edit => edit is not DefineColumn column || Applies(column))], NameOf, NewNameOf);
+        var primary = keys.PrimaryKey();
+        var edited = original with
         {
             Charset = charset,
-            Columns = [.. columns.Select(entry => Finish(entry.Column, isPrimary && key.Contains(entry.Column.Name)))],
-            Key = key,
-            IsKeySubstitute = key.Length > 0 && !isPrimary,
+            Columns = [.. columns.Select(entry => Finish(WithFormerNames(entry), primary.Contains(entry.Column.Name)))],
+            Key = primary,
             Comment = edits.OfType<SetComment>().LastOrDefault()?.Comment ?? original.Comment,
             HasUniqueKeys = original.HasUniqueKeys || definitions.Any(static column => column.IsUnique)
                 || edits.Any(static edit => edit is AddKey { IsPrimary: false }),
             IsVersioned = edits.OfType<SetVersioning>().LastOrDefault()?.IsOn
                 ?? (original.IsVersioned || definitions.Any(static column => column.IsVersioned)),
         };
+        return keys.Apply(edited);
     }
 
     private bool Applies(DefineColumn definition) => !definition.IsConditional
@@ -106,39 +108,35 @@ internal sealed class TableEditor
         columns.Insert(index, (origin, definition.Column));
     }
 
-    private (string[] Names, bool IsPrimary) ChooseKey(DefineColumn[] definitions)
+    private string? NameOf(string name) => Find(name) is >= 0 and var index ? columns[index].Column.Name : null;
+
+    // A column that is dropped and added again in one statement stays in its keys.
+    private string? NewNameOf(string old) => FindOrigin(old) is >= 0 and var index ? columns[index].Column.Name : NameOf(old);
+
+    // MySQL ignores FIRST where it would displace the primary key that sql_generate_invisible_primary_key has added.
+    private void KeepGeneratedKeyFirst()
     {
-        var declared = edits.Select(edit => edit switch
+        const string Generated = "my_row_id";
+        if (!session.IsMariaDb && original is { Key: [Generated], Columns: [{ Name: Generated, IsAutoIncrement: true } key, ..] }
+            && !edits.Any(static edit => edit is DropPrimaryKey) && columns.Contains((Generated, key)))
         {
-            DefineColumn column when (column.IsPrimary || column.IsUnique) && definitions.Contains(column) =>
-                new AddKey(column.IsPrimary, [column.Column.Name]),
-            _ => edit as AddKey,
-        }).OfType<AddKey>().Where(key => key.Columns.All(name => Find(name) >= 0)).ToArray();
-        if (Array.Find(declared, static key => key.IsPrimary) is { } primary)
-        {
-            return (NamesOf(primary.Columns.Select(Find)), true);
+            columns.Remove((Generated, key));
+            columns.Insert(0, (Generated, key));
         }
+    }
 
-        // A column that is dropped and added again in one statement stays in the key.
-        var kept = edits.Any(static edit => edit is DropPrimaryKey)
-            ? []
-            : NamesOf(original.Key.Select(name => FindOrigin(name) is >= 0 and var index ? index : Find(name)));
-        if (kept.Length == 0)
-        {
-            return (declared is [var unique, ..] ? NamesOf(unique.Columns.Select(Find)) : [], false);
-        }
-
-        // MODIFY without NOT NULL leaves a column of the primary key required. That of a unique key becomes optional.
-        // Debezium's history does not distinguish them, but only a unique key can have an optional column.
-        return (kept, !original.IsKeySubstitute && original.Key.All(name => !original.Columns[original.IndexOf(name)].IsOptional));
-
-        string[] NamesOf(IEnumerable<int> indexes) =>
-            [.. indexes.Where(static index => index >= 0).Distinct().Select(index => columns[index].Column.Name)];
+    private MySqlColumn WithFormerNames((string? Origin, MySqlColumn Column) entry)
+    {
+        var names = entry.Origin is { } origin ? original.Columns[original.IndexOf(origin)].FormerNames.Append(origin) : [];
+        return entry.Column with { FormerNames = [.. names.Except([entry.Column.Name])] };
     }
 
     private MySqlColumn Finish(MySqlColumn column, bool isInPrimaryKey) => column with
     {
         IsOptional = column.IsOptional && !isInPrimaryKey,
-        Charset = !column.Type.HasCharset ? null : column.Charset == "binary" ? "binary" : ConvertsTo ?? column.Charset ?? charset,
+        Charset = session.IsMariaDb && column.Type.Kind == MySqlTypeKind.Json ? ConvertsTo ?? column.Charset
+            : !column.Type.HasCharset ? null
+            : column.Charset == "binary" ? "binary"
+            : ConvertsTo ?? column.Charset ?? charset,
     };
 }

@@ -13,6 +13,8 @@ internal static class TableGrammar
 
     private static readonly Parser<bool> Condition = Flag("IF NOT EXISTS|IF EXISTS");
 
+    private static readonly Parser<string> KeyName = Unless("USING").SkipAnd(Name).Else("");
+
     /// <summary>Gets the rule for the list of an index's columns, and what precedes and follows it.</summary>
     public static Parser<IReadOnlyList<string>> KeyColumns { get; } = ZeroOrMany(Unless("(").SkipAnd(Filler))
         .SkipAnd(Enclosed(ListOf(Name.Or(Group.Then(static _ => "")).AndSkip(RestOfItem))))
@@ -21,10 +23,12 @@ internal static class TableGrammar
     /// <summary>Gets the rule for a column or a constraint.</summary>
     public static Parser<TableEdit> Element { get; } = OneOf(
         Phrase("CONSTRAINT").SkipAnd(Condition).SkipAnd(Unless("PRIMARY|UNIQUE|FOREIGN|CHECK").SkipAnd(Name).Else("")).Else("")
-            .SkipAnd(OneOf(
-            Edit(Phrase("PRIMARY KEY").SkipAnd(KeyColumns), static columns => new AddKey(true, columns)),
-            Edit(Phrase("UNIQUE").SkipAnd(KeyColumns), static columns => new AddKey(false, columns)),
-            Ignore(Phrase(OtherKeys).SkipAnd(RestOfItem)))),
+            .And(Constraint()).Then(static parts => parts.Item2 switch
+            {
+                AddKey { Name: "" } key => key with { Name = parts.Item1 },
+                AddForeignKey foreign => new AddForeignKey(foreign.Key with { Name = parts.Item1 }),
+                var other => other,
+            }),
         Edit(Unless("CONSTRAINT|PRIMARY|UNIQUE|SELECT|LIKE").SkipAnd(Column), static definition => definition));
 
     /// <summary>Gets the rule for one table option. A query, which would add columns, does not match.</summary>
@@ -40,13 +44,41 @@ internal static class TableGrammar
         Clause().Then(static IReadOnlyList<TableEdit> (edit) => [edit]),
         Unless("ADD|CHANGE|MODIFY|DROP|RENAME|CONVERT").SkipAnd(OneOrMany(Option.Or(Ignore(Filler)))));
 
-    public static TableEdit DropIndex(string name) =>
-        name.Equals("PRIMARY", StringComparison.OrdinalIgnoreCase) ? new DropPrimaryKey() : new Ignored();
+    public static TableEdit DropIndex(string name, bool mayBeForeign = false) =>
+        name.Equals("PRIMARY", StringComparison.OrdinalIgnoreCase) ? new DropPrimaryKey() : new DropKey(name, IsIndex: true, mayBeForeign);
+
+    private static Parser<TableEdit> Constraint() => OneOf(
+        Edit(Phrase("PRIMARY KEY").SkipAnd(Condition).And(KeyColumns), static parts => new AddKey(true, parts.Item2, "", parts.Item1)),
+        Edit(
+            Phrase("UNIQUE KEY|UNIQUE INDEX|UNIQUE").SkipAnd(Condition).And(KeyName).And(KeyColumns),
+            static parts => new AddKey(false, parts.Item3, parts.Item2, parts.Item1)),
+        ForeignKey(),
+        Ignore(Phrase(OtherKeys).SkipAnd(RestOfItem)));
+
+    private static Parser<TableEdit> ForeignKey()
+    {
+        // Without a database, the parent is in that of the child, which need not be the session's.
+        var parent = Separated(Phrase("."), Name);
+        var action = Phrase("CASCADE").Then(static _ => "CASCADE").Or(Phrase("SET NULL").Then(static _ => "SET NULL"));
+        var rule = Phrase("ON").SkipAnd(Name).And(action).Or(Filler.Then(static _ => ("", "")));
+        return Edit(
+            Phrase("FOREIGN KEY").SkipAnd(ZeroOrMany(Unless("REFERENCES").SkipAnd(Filler))).SkipAnd(Phrase("REFERENCES")).SkipAnd(parent)
+                .And(Enclosed(ListOf(Name)).Else((IReadOnlyList<string>)[])).And(ZeroOrMany(rule)),
+            static parts =>
+            {
+                var (names, columns, rules) = parts;
+                return new AddForeignKey(new("", names.Count > 1 ? names[0] : "", names[^1], columns, On("DELETE"), On("UPDATE")));
+
+                string? On(string change) => rules.FirstOrDefault(one => change.Equals(one.Item1, StringComparison.OrdinalIgnoreCase)).Item2;
+            });
+    }
 
     private static Parser<TableEdit> Clause() => OneOf(
         Edit(
-            Phrase("DROP PARTITION|TRUNCATE PARTITION|EXCHANGE PARTITION|CONVERT PARTITION|CONVERT TABLE|IMPORT|DISCARD").SkipAnd(Rest),
-            static _ => new MoveRows()),
+            Phrase("EXCHANGE PARTITION|CONVERT PARTITION").SkipAnd(Name).SkipAnd(Phrase("WITH TABLE|TO TABLE"))
+                .Or(Phrase("CONVERT TABLE")).SkipAnd(TableName).AndSkip(Rest),
+            static other => new MoveRows(other)),
+        Edit(Phrase("DROP PARTITION|TRUNCATE PARTITION|IMPORT|DISCARD").SkipAnd(Rest), static _ => new MoveRows(Other: null)),
         Ignore(Phrase("ADD PARTITION|ORDER BY|ANALYZE|CHECK PARTITION|OPTIMIZE|REBUILD|REPAIR|REORGANIZE").SkipAnd(Rest)),
         Edit(Phrase("ADD SYSTEM VERSIONING"), static _ => new SetVersioning(true)),
         Phrase("ADD").SkipAnd(Flag("COLUMN")).SkipAnd(Condition)
@@ -60,6 +92,9 @@ internal static class TableGrammar
             Phrase("MODIFY COLUMN|MODIFY").SkipAnd(Condition).And(Column),
             static parts => parts.Item2 with { Replaces = parts.Item2.Column.Name, IsConditional = parts.Item1 }),
         Phrase("DROP").SkipAnd(Removal()).AndSkip(RestOfItem),
+        Edit(
+            Phrase("RENAME INDEX|RENAME KEY").SkipAnd(Condition).SkipAnd(Name).AndSkip(Phrase("TO")).And(Name),
+            static names => new RenameKey(names.Item1, names.Item2)),
         Ignore(Phrase("RENAME INDEX|RENAME KEY").SkipAnd(RestOfItem)),
         Edit(
             Phrase("RENAME COLUMN").SkipAnd(Condition).SkipAnd(Name).AndSkip(Phrase("TO")).And(Name),
@@ -79,7 +114,9 @@ internal static class TableGrammar
     private static Parser<TableEdit> Removal() => OneOf(
         Edit(Phrase("PRIMARY KEY"), static _ => new DropPrimaryKey()),
         Edit(Phrase("SYSTEM VERSIONING"), static _ => new SetVersioning(false)),
-        Phrase("INDEX|KEY|CONSTRAINT").SkipAnd(Condition).SkipAnd(Name).Then(DropIndex),
+        Edit(Phrase("INDEX|KEY").SkipAnd(Condition).SkipAnd(Name), static name => DropIndex(name)),
+        Edit(Phrase("CONSTRAINT").SkipAnd(Condition).SkipAnd(Name), static name => DropIndex(name, mayBeForeign: true)),
+        Edit(Phrase("FOREIGN KEY").SkipAnd(Condition).SkipAnd(Name), static name => new DropKey(name, IsIndex: false, IsForeign: true)),
         Ignore(Phrase("FOREIGN KEY|CHECK|PERIOD FOR|PERIOD IF")),
         Edit(Flag("COLUMN").SkipAnd(Condition).SkipAnd(ColumnName), static name => new DropColumn(name)));
 

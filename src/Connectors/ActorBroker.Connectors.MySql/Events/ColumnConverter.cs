@@ -13,15 +13,19 @@ internal sealed class ColumnConverter
 {
     private readonly MySqlCdcSettings settings;
     private readonly string id;
+    private readonly string tableId;
     private readonly ColumnMask? mask;
     private readonly int maskedLength;
     private readonly object? zeroDate;
     private bool hasWarned;
 
-    public ColumnConverter(MySqlCdcSettings settings, MySqlTableName table, MySqlColumn column)
+    public ColumnConverter(MySqlCdcSettings settings, MySqlTable definition, MySqlColumn column)
     {
+        var table = definition.Name;
+        var names = definition.NamesOf(column);
+        tableId = table.ToString();
         (this.settings, id, maskedLength) = (settings, $"{table}.{column.Name}", column.Length ?? int.MaxValue);
-        Mapping = MySqlMapping.Of(column, settings.Modes)
+        Mapping = MySqlMapping.Of(settings.Booleans.Apply(column, id), settings.Modes)
             ?? throw new BinlogException($"The column {id} has the unsupported type {column.TypeName}. Add it to column.exclude.list.");
         var schema = column.IsOptional ? Mapping.Schema.Optional() : Mapping.Schema;
         schema = DefaultOf(column) is { } value ? schema with { Default = value } : schema;
@@ -39,7 +43,7 @@ internal sealed class ColumnConverter
 
         var isText = schema.Type == ConnectType.String;
         mask = Array.Find(settings.Masks, rule =>
-            (isText || (rule.Truncates && schema is { Type: ConnectType.Bytes, Name: null })) && rule.Columns.Matches(id));
+            (isText || (rule.Truncates && schema is { Type: ConnectType.Bytes, Name: null })) && names.Any(rule.Columns.Matches));
         if (!isText && Array.Exists(settings.Masks, rule => !rule.Truncates && rule.Columns.Matches(id)))
         {
             settings.Logger.ColumnNotMasked(id);
@@ -63,7 +67,14 @@ internal sealed class ColumnConverter
     {
         try
         {
-            return decode(bytes) ?? zeroDate;
+            var value = decode(bytes);
+            if (value != MySqlMapping.PartialDate)
+            {
+                return value ?? zeroDate;
+            }
+
+            settings.Gaps.Add(tableId, $"A date in {id} has a zero month or day, and was delivered like 0000-00-00. Correct the date.");
+            return zeroDate;
         }
         catch (Exception error) when (IsConversionError(error))
         {
@@ -76,6 +87,7 @@ internal sealed class ColumnConverter
             {
                 hasWarned = true;
                 settings.Logger.ValueNotConverted(id, reason);
+                settings.Gaps.Add(tableId, $"A value of {id} was delivered as null. {reason}");
             }
 
             return null;
@@ -89,9 +101,13 @@ internal sealed class ColumnConverter
     {
         try
         {
-            return column.Default is null ? null
-                : (Mapping.FromDefault ?? Mapping.FromText)(Encoding.UTF8.GetBytes(column.Default))
-                    ?? (column.IsOptional ? null : Mapping.Epoch);
+            if (column.Default is null)
+            {
+                return null;
+            }
+
+            var value = (Mapping.FromDefault ?? Mapping.FromText)(Encoding.UTF8.GetBytes(column.Default));
+            return (value == MySqlMapping.PartialDate ? null : value) ?? (column.IsOptional ? null : Mapping.Epoch);
         }
         catch (Exception error) when (IsConversionError(error))
         {

@@ -55,7 +55,7 @@ internal sealed class MySqlRecordBuffer(MySqlCdcSettings settings)
     private string? transaction;
     private long total;
 
-    public MySqlEventSchemas Schemas { get; } = new(settings.ConnectorName);
+    public MySqlEventSchemas Schemas { get; init; } = new(settings.ConnectorName);
 
     public int Count => records.Count;
 

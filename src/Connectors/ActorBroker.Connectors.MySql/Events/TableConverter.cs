@@ -22,10 +22,10 @@ internal sealed class TableConverter
         IsSignalTable = Id == settings.Options.SignalTable;
         keyColumns = [.. settings.KeyOf(table).Select(table.IndexOf)];
         valueColumns = [.. Enumerable.Range(0, table.Columns.Count)
-            .Where(index => IsSignalTable || settings.IncludesColumn($"{Id}.{table.Columns[index].Name}"))];
+            .Where(index => IsSignalTable || settings.IncludesColumn(table.NamesOf(table.Columns[index])))];
         HashSet<int> needed = [.. keyColumns, .. valueColumns, .. table.Key.Select(table.IndexOf), table.IndexOf(alsoNeeded ?? "")];
         Columns =
-            [.. table.Columns.Select((column, index) => needed.Contains(index) ? new ColumnConverter(settings, table.Name, column) : null)];
+            [.. table.Columns.Select((column, index) => needed.Contains(index) ? new ColumnConverter(settings, table, column) : null)];
         rowIsValue = valueColumns.Length == Columns.Length && !Columns.Any(static column => column!.IsMasked);
 
         var name = settings.Options.SchemaNames.AdjustSchema(Topic);
@@ -47,6 +47,8 @@ internal sealed class TableConverter
     public ColumnConverter?[] Columns { get; }
 
     public ConnectSchema Envelope { get; }
+
+    public ConnectSchema? KeySchema => keyColumns.Length == 0 ? null : keySchema;
 
     public ConnectStruct? Key(object?[]? row) =>
         row is null || keyColumns.Length == 0 ? null : new(keySchema, Pick(row, keyColumns, masks: false));

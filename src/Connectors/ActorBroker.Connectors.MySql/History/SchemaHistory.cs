@@ -24,6 +24,9 @@ internal sealed class SchemaHistory(string topicPrefix, bool isMariaDb, Func<MyS
     /// <summary>Gets whether any entry applied to the offset.</summary>
     public bool IsRecovered { get; private set; }
 
+    /// <summary>Gets whether the server has GTIDs, so that an entry without them precedes any offset with them.</summary>
+    public bool HasGtids { get; init; }
+
     /// <summary>Applies a stored entry if it is before the offset. Each position is applied once.</summary>
     /// <exception cref="JsonException">The entry is not in Debezium's format.</exception>
     public void Recover(ReadOnlyMemory<byte> entry, BinlogPosition offset)
@@ -99,13 +102,19 @@ internal sealed class SchemaHistory(string topicPrefix, bool isMariaDb, Func<MyS
     // A fenced task can write an entry after its successor has taken a new snapshot.
     private bool IsStale(BinlogPosition position) => baseline is not null && (baseline.Set is { } first && position.Set is { } own
         ? first.Contains(own) && !own.Contains(first)
-        : position.BaseName == baseline.BaseName && position.CompareByFile(baseline) < 0);
+        : position.Gtids is null && position.BaseName == baseline.BaseName && position.CompareByFile(baseline) < 0);
 
     private bool IsBefore(BinlogPosition position, bool isSnapshot, bool isInTransaction, BinlogPosition offset)
     {
         if (offset.Set is { } done && position.Set is { } preceding)
         {
             return done.Contains(preceding) && (isSnapshot || !preceding.Contains(done));
+        }
+
+        if (HasGtids && offset.Gtids is not null)
+        {
+            // The entry's file may be another server's.
+            return true;
         }
 
         // Files with another base name do not compare, but the entries are in order.

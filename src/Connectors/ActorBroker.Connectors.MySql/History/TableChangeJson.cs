@@ -26,6 +26,9 @@ internal static class TableChangeJson
             ["hasUniqueKeys"] = table.HasUniqueKeys,
             ["keyIsSubstitute"] = table.IsKeySubstitute ? true : null,
             ["systemVersioned"] = table.IsVersioned ? true : null,
+            ["uniqueKeys"] = JsonSerializer.SerializeToNode(table.UniqueKeys, JsonSerializerOptions.Web),
+            ["foreignKeys"] = WriteList(table.ForeignKeys),
+            ["origins"] = WriteList(table.Origins),
         }),
     });
 
@@ -47,10 +50,18 @@ internal static class TableChangeJson
             HasUniqueKeys = Member(table, "hasUniqueKeys")?.GetBoolean() ?? true,
             IsKeySubstitute = Member(table, "keyIsSubstitute")?.GetBoolean() ?? false,
             IsVersioned = Member(table, "systemVersioned")?.GetBoolean() ?? false,
+            UniqueKeys = ReadList<MySqlUniqueKey>(table, "uniqueKeys"),
+            ForeignKeys = ReadList<MySqlForeignKey>(table, "foreignKeys") ?? [],
+            Origins = ReadList<string>(table, "origins") ?? [],
         };
-        return definition.Key.All(key => definition.IndexOf(key) >= 0)
-            ? new(type, name, definition, previous)
-            : throw new JsonException($"The key of {name} names an unknown column.");
+        if (definition.Key.Any(key => definition.IndexOf(key) < 0))
+        {
+            throw new JsonException($"The key of {name} names an unknown column.");
+        }
+
+        // An older history can have a unique key with NULLs, which does not identify a row.
+        var isKeyed = definition.Key.Count > 0 && definition.AreRequired(definition.Key);
+        return new(type, name, isKeyed ? definition : definition with { Key = [], IsKeySubstitute = false }, previous);
     }
 
     public static JsonElement? Member(JsonElement json, string name) =>
@@ -60,6 +71,11 @@ internal static class TableChangeJson
 
     public static IEnumerable<JsonElement> Items(JsonElement json, string name) =>
         Member(json, name) is { } array ? [.. array.EnumerateArray()] : [];
+
+    private static JsonNode? WriteList<T>(IReadOnlyList<T> items) =>
+        items.Count == 0 ? null : JsonSerializer.SerializeToNode(items, JsonSerializerOptions.Web);
+
+    private static T[]? ReadList<T>(JsonElement json, string name) => Member(json, name)?.Deserialize<T[]>(JsonSerializerOptions.Web);
 
     private static JsonArray Texts(IEnumerable<string> texts) => new(texts.Select(static JsonNode? (text) => text).ToArray());
 
@@ -81,6 +97,7 @@ internal static class TableChangeJson
         ["defaultValueExpression"] = column.Default,
         ["enumValues"] = Texts(column.Labels.Select(QuoteLabel)),
         ["rowEnd"] = column.IsRowEnd ? true : null,
+        ["formerNames"] = WriteList(column.FormerNames),
     });
 
     private static MySqlColumn ReadColumn(JsonElement json) =>
@@ -96,6 +113,7 @@ internal static class TableChangeJson
         Labels = [.. Items(json, "enumValues")
             .Select(static label => string.Concat(Tokens(label.GetString(), 0).Select(static token => token.Value)))],
         IsRowEnd = Member(json, "rowEnd")?.GetBoolean() ?? false,
+        FormerNames = ReadList<string>(json, "formerNames") ?? [],
     };
 
     private static DdlToken[] Tokens(string? text, long sqlMode) => [.. DdlLexer.Split(text ?? "", new("", SqlMode: sqlMode))];

@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 
 namespace ActorBroker.Connectors.MySql.Settings;
 
@@ -17,7 +18,7 @@ namespace ActorBroker.Connectors.MySql.Settings;
     "database.server.id.offset", "use.nongraceful.disconnect", "custom.metric.tags", "topic.cache.size", "connector.adapter",
     "incremental.snapshot.allow.schema.changes", "incremental.snapshot.watermarking.strategy", "retriable.restart.connector.wait.ms",
     "schema.history.internal.ddl.filter", "database.history.ddl.filter", "ddl.parser.*", "gtid.new.channel.position")]
-[RejectedSettings("Use a transform, such as Cast or TimestampConverter.", "converters", "post.processors")]
+[RejectedSettings("Use a transform, such as Cast or TimestampConverter.", "post.processors")]
 [RejectedSettings("Use database.ssl.mode, database.ssl.truststore and database.ssl.keystore.",
     "database.sslMode", "database.sslmode", "database.serverSslCert", "database.trustCertificateKeyStoreUrl",
     "database.clientCertificateKeyStoreUrl")]
@@ -35,7 +36,7 @@ namespace ActorBroker.Connectors.MySql.Settings;
     "io.debezium.connector.mysql.MySqlSourceInfoStructMaker", "io.debezium.connector.mariadb.MariaDbSourceInfoStructMaker")]
 [FixedSetting("transaction.metadata.factory", "io.debezium.pipeline.txmetadata.DefaultTransactionMetadataFactory")]
 [FixedSetting("openlineage.integration.enabled", "false")]
-internal sealed class MySqlCdcOptions : SignalChannelOptions
+internal sealed class MySqlCdcOptions : CaptureOptions, IAliasedSettings
 {
     private const string HistoryIsTopic = "Remove it, and set schema.history.internal.kafka.topic.";
     private const string Connection = "Connection", Tls = "TLS", Topics = "Topics", Filters = "Filters", Snapshots = "Snapshots";
@@ -286,4 +287,14 @@ internal sealed class MySqlCdcOptions : SignalChannelOptions
 
     [Setting("column.mask.hash.", "Followed by [v2.]ALGORITHM.with.salt.SALT: patterns of the columns to hash.", Group = Records)]
     public IReadOnlyDictionary<string, string> Hashes { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    [Setting("converters", "Aliases of TinyIntOneToBooleanConverter, each with ALIAS.type, and optionally .selector and .length.checker.",
+        Group = Records)]
+    public IReadOnlyList<string> Converters { get; init; } = [];
+
+    public Dictionary<string, string> ConverterSettings { get; } = [];
+
+    public bool TryAccept(string name, string value) =>
+        Converters.Any(alias => name == $"{alias}.type" || name == $"{alias}.selector" || name == $"{alias}.length.checker")
+        && ConverterSettings.TryAdd(name, value.Trim());
 }

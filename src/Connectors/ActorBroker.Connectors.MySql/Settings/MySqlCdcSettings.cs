@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MySql.Ddl;
 using ActorBroker.Connectors.MySql.Values;
 using ActorBroker.Connectors.MySql.Wire;
@@ -26,6 +27,8 @@ internal sealed partial class MySqlCdcSettings
         (Options, Context, ConnectorName) = (options, context, connectorName);
         Check(options);
         options.CheckSignalChannels(context);
+        Gaps = new(options, context);
+        Requests = new(Gaps, streams: options.SnapshotMode != "initial_only");
         if (options.LockingMode.StartsWith("minimal_percona", StringComparison.Ordinal))
         {
             context.WarnAboutSetting(
@@ -38,12 +41,13 @@ internal sealed partial class MySqlCdcSettings
         excludedSources = new("gtid.source.excludes", options.ExcludedSources);
         customKeys = [.. (options.KeyColumns ?? "").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Select(ParseKey)];
-        IncludesColumn = NamePatterns.Filter("column", options.IncludedColumns, options.ExcludedColumns);
+        IncludesColumn = NamePatterns.ColumnFilter(options.IncludedColumns, options.ExcludedColumns);
         TableOrder = new("table.include.list", options.IncludedTables);
         SnapshotTables = new("snapshot.include.collection.list", options.SnapshotTables);
         DescribedColumns = new("column.propagate.source.type", options.DescribedColumns);
         DescribedTypes = new("datatype.propagate.source.type", options.DescribedTypes);
         Masks = ColumnMask.From(options.Masks, options.Hashes, options.Truncations);
+        Booleans = new(options);
         Modes = new(options.Decimals, options.Times, options.BigInts == "precise", options.Binaries);
         ServerId = options.ServerId ?? Random.Shared.NextInt64(1 << 20, int.MaxValue);
     }
@@ -52,13 +56,17 @@ internal sealed partial class MySqlCdcSettings
 
     public PluginContext Context { get; }
 
+    public CaptureGaps Gaps { get; }
+
+    public CaptureRequests Requests { get; }
+
     public ILogger Logger => Context.Logger;
 
     public string ConnectorName { get; }
 
     public long ServerId { get; }
 
-    public Func<string, bool> IncludesColumn { get; }
+    public ColumnTest IncludesColumn { get; }
 
     public NamePatterns TableOrder { get; }
 
@@ -69,6 +77,8 @@ internal sealed partial class MySqlCdcSettings
     public NamePatterns DescribedTypes { get; }
 
     public ColumnMask[] Masks { get; }
+
+    public BooleanColumns Booleans { get; }
 
     public MySqlValueModes Modes { get; }
 

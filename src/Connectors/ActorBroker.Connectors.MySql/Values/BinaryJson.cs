@@ -109,7 +109,7 @@ internal sealed class BinaryJson
         var (whole, micros) = Math.DivRem(packed < 0 ? -packed : packed, 1L << 24);
         var isTime = type == StoredType.OldTime;
         var date = $"{(whole >> 22) / 13:0000}-{(whole >> 22) % 13:00}-{(whole >> 17) & 31:00}";
-        var fraction = micros == 0 ? "" : micros % 1000 == 0 ? $".{micros / 1000:000}" : $".{micros:000000}";
+        var fraction = micros == 0 ? "" : $".{micros:000000}".TrimEnd('0');
         var clock = $"{(whole >> 12) & (isTime ? 1023 : 31):00}:{(whole >> 6) & 63:00}:{whole & 63:00}{fraction}";
         return isTime ? (packed < 0 ? "-" : "") + clock : type == StoredType.Date ? date : $"{date} {clock}";
     }

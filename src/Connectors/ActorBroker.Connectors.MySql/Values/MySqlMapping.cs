@@ -16,6 +16,9 @@ internal sealed record MySqlValueModes(DecimalHandling Decimals, TemporalPrecisi
 /// <param name="Bind">Returns the decoder for the binlog, or null if the table map has a different type.</param>
 internal sealed record MySqlMapping(ConnectSchema Schema, CellDecoder FromText, Func<StoredColumn, CellDecoder?> Bind)
 {
+    /// <summary>Marks a date such as 1985-06-00, which no field can hold.</summary>
+    public static readonly object PartialDate = new();
+
     /// <summary>Gets the conversion of <see cref="MySqlColumn.Default"/>, if it differs from <see cref="FromText"/>.</summary>
     public CellDecoder? FromDefault { get; init; }
 

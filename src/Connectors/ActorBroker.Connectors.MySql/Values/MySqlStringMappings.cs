@@ -40,8 +40,8 @@ internal static class MySqlStringMappings
         MySqlTypeKind.Set => Set([.. column.Labels]),
 
         // MariaDB's JSON is text.
-        MySqlTypeKind.Json => new(Named(ConnectSchema.String, "data.Json"), Utf8, static stored =>
-            stored.Type == StoredType.Json ? BinaryJson.ToText : BindString(stored, Utf8, isPadded: false)),
+        MySqlTypeKind.Json => new(Named(ConnectSchema.String, "data.Json"), Utf8, stored =>
+            stored.Type == StoredType.Json ? BinaryJson.ToText : BindString(stored, DecoderOf(column.Charset).Invoke, isPadded: false)),
         MySqlTypeKind.Point or MySqlTypeKind.Geometry => Shape(column.Type.Kind == MySqlTypeKind.Point, column.IsOptional),
         MySqlTypeKind.Uuid =>
             Fixed(Named(ConnectSchema.String, "data.Uuid"), 16, Utf8, static bytes => new Guid(bytes, bigEndian: true).ToString()),

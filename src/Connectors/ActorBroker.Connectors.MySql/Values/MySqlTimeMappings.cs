@@ -40,12 +40,17 @@ internal static class MySqlTimeMappings
 
     private static MySqlMapping Calendar(Representation form, StoredType type, StoredType oldType, int digits) => new(
         form.Schema,
-        text => ParseDateTime(text) is { } micros ? form.Box(micros) : null,
-        column => Fits(column, type, oldType, digits) ? stored =>
-            ReadDateTime(column.Type, stored) is { } micros ? form.Box(micros) : null : null)
+        text => ParseDateTime(text) is { } micros ? form.Box(micros) : text.ContainsAnyInRange((byte)'1', (byte)'9') ? PartialDate : null,
+        column => Fits(column, type, oldType, digits)
+            ? stored => ReadDateTime(column.Type, stored) is { } micros ? form.Box(micros) : IsZero(column, stored) ? null : PartialDate
+            : null)
     {
         Epoch = form.Box(0),
     };
+
+    // The first bit of a DATETIME is its sign.
+    private static bool IsZero(StoredColumn column, ReadOnlySpan<byte> stored) =>
+        stored[0] == (column.Type == StoredType.DateTime ? 0x80 : 0) && !stored[1..].ContainsAnyExcept((byte)0);
 
     private static MySqlMapping Clock(Representation form, int digits) => new(
         form.Schema,

@@ -39,11 +39,12 @@ internal sealed class MySqlServerException(MySqlErrorNumber number, string messa
     public bool IsDenied => Number is MySqlErrorNumber.AccessDenied or MySqlErrorNumber.DatabaseAccessDenied
         or MySqlErrorNumber.TableAccessDenied or MySqlErrorNumber.PrivilegeMissing;
 
-    public static void ThrowIfError(ReadOnlySpan<byte> packet)
+    public static void ThrowIfError(ReadOnlySpan<byte> packet, string? table = null)
     {
         if (packet is [0xFF, var low, var high, .. var text])
         {
             var message = Encoding.UTF8.GetString(text is [(byte)'#', _, _, _, _, _, .. var afterState] ? afterState : text);
+            message = table is null ? message : $"Failed to read {table}: {message}";
             throw new MySqlServerException((MySqlErrorNumber)(low | (high << 8)), message);
         }
     }

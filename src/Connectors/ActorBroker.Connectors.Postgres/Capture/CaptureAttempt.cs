@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.Postgres.Catalog;
 using ActorBroker.Connectors.Postgres.Settings;
 
@@ -26,6 +27,7 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
     {
         // The records that a failed attempt left behind are after the offset, and are read again.
         state.Records.Take();
+        settings.Requests.Rewind();
         await using var session = await PgSession.OpenAsync(settings, cancellationToken);
         var catalog = await PgCatalog.LoadAsync(session, settings);
         var mode = await PrepareAsync(session);
@@ -56,11 +58,14 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
 
     private async Task<StartMode> PrepareAsync(PgSession session)
     {
-        var isNewPublication = settings.Streams && !isReconnection && await new PgPublication(session, settings).EnsureAsync();
+        var locks = new BoundedLock(task, settings.Context.Time, options.LockTimeoutMs);
+        var isNewPublication = settings.Streams && !isReconnection
+            && await new PgPublication(session, settings).EnsureAsync(locks, cancellationToken);
         slot = settings.Streams ? await PgSlot.WaitUntilFreeAsync(session, settings, cancellationToken) : null;
 
         // The offset is read after the slot, which a previous task can advance until it stops.
         var stored = state.Yielded ?? await task.GetOffsetAsync(state.Partition, cancellationToken);
+        settings.Gaps.Load(task, stored);
         var offset = state.Offset = stored is null ? new() : CaptureOffset.Parse(stored);
         var needsSnapshot = stored is null || offset.Snapshot is not null || (options.SnapshotMode == "always" && !isReconnection);
         if (!settings.Streams)
@@ -69,7 +74,9 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
         }
 
         var endOfWal = await session.CurrentLsnAsync();
-        if (FindGap(endOfWal) is { } gap)
+        var (history, divergence) = await PgHistory.CompareAsync(settings, offset.History, offset.Furthest, cancellationToken);
+        offset.History = history;
+        if ((FindGap(endOfWal) ?? divergence) is { } gap)
         {
             needsSnapshot |= options.SnapshotMode is "when_needed" or "always";
             if (stored is not null)
@@ -85,6 +92,7 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
 
             state.Offset = new() { Commit = slot?.Confirmed ?? 0, Snapshot = stored is null ? null : SnapshotCursor.Unknown };
             state.Offset.SignalPosition = offset.SignalPosition;
+            state.Offset.History = history;
             return needsSnapshot ? StartMode.Snapshot : StartMode.Stream;
         }
 
@@ -134,6 +142,10 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
         }
 
         settings.Logger.ChangesSkipped(reason);
+        if (!options.DropSlotOnStop)
+        {
+            settings.Gaps.Add(CaptureGaps.AllTables, CaptureGaps.PositionLost);
+        }
     }
 
     private async IAsyncEnumerable<SourceBatch> SnapshotAsync(PgCatalog catalog, StartMode mode)
@@ -142,6 +154,7 @@ internal sealed class CaptureAttempt(CaptureState state, SourceTaskContext task,
         await using var reader = await PgSession.OpenAsync(settings, cancellationToken);
         var snapshot = new InitialSnapshot(state, reader, await BeginSnapshotAsync(reader));
         await snapshot.PlanAsync();
+        await (settings.Streams ? state.Watch.CheckAsync(reader, state.Offset) : Task.CompletedTask);
         var batches = snapshot.ReadAsync();
         await foreach (var batch in mode == StartMode.CatchUpThenSnapshot ? StreamAsync(catalog, snapshot).Concat(batches) : batches)
         {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Postgres.Catalog;
 
 namespace ActorBroker.Connectors.Postgres.Capture;
 
@@ -33,6 +34,12 @@ internal sealed class CaptureOffset
 
     public long TimeMicros { get; set; }
 
+    /// <summary>Gets or sets the server whose WAL the LSNs refer to; null if it is unknown.</summary>
+    public PgHistory? History { get; set; }
+
+    /// <summary>Gets or sets the state of <see cref="CatalogWatch"/>.</summary>
+    public string? Tables { get; set; }
+
     public SnapshotCursor? Snapshot { get; set; }
 
     public IncrementalQueue Incremental { get; } = new();
@@ -58,6 +65,8 @@ internal sealed class CaptureOffset
         (offset.TopicId, offset.ReplayUntil) = (Get("offset_topic_id") as string, Number("replay_until") ?? 0);
         offset.SignalPosition = Number(SignalTopic.OffsetMember);
         offset.Incremental.Load(stored);
+        offset.Tables = Get("captured_tables") as string;
+        offset.History = Get("system_id") is string system ? new(system, Number("timeline") ?? 1, Number("server_version") ?? 0) : null;
         if (Get("snapshot") is true or "true" or "INITIAL"
             && Get("snapshot_completed") is not true && Get("last_snapshot_record") is not true)
         {
@@ -112,6 +121,18 @@ internal sealed class CaptureOffset
             stored["snapshot_tables_done"] = (long)cursor.Table;
             stored["snapshot_last_key"] = JsonSerializer.Serialize(cursor.LastKey);
             stored["snapshot_exact"] = cursor.IsExact;
+        }
+
+        if (History is not null)
+        {
+            stored["system_id"] = History.SystemId;
+            stored["timeline"] = History.Timeline;
+            stored["server_version"] = History.Version;
+        }
+
+        if (Tables is not null)
+        {
+            stored["captured_tables"] = Tables;
         }
 
         if (TopicId is not null)

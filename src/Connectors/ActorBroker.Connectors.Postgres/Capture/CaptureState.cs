@@ -12,6 +12,7 @@ internal sealed class CaptureState(CdcSettings settings, SourceTaskContext task)
     private readonly long createdAt = settings.Context.Time.GetTimestamp();
     private WalStream? stream;
     private long confirmed;
+    private SourcePosition? start;
 
     public CdcSettings Settings => settings;
 
@@ -34,9 +35,14 @@ internal sealed class CaptureState(CdcSettings settings, SourceTaskContext task)
     /// <summary>Gets whether the last batch ended inside a database transaction, or inside a table that cannot be resumed.</summary>
     public bool IsMidTransaction { get; private set; }
 
+    public CatalogWatch Watch { get; } = new(settings, task);
+
+    /// <summary>Has the current offset stored before the next batch is sent.</summary>
+    public void MarkStart() => start = new(Partition, settings.Gaps.Store(Offset.ToStored()));
+
     public SourceBatch TakeBatch(bool isMidTable = false)
     {
-        Yielded = Offset.ToStored();
+        Yielded = settings.Gaps.Store(Offset.ToStored());
         IsMidTransaction = isMidTable || Offset.Partial is not null;
         var (sequences, isReplay) = (Records.CopySequences(), Offset.ReplayUntil > 0);
         Offset.ReplayUntil = Offset.ReplayUntil > Offset.Commit ? Offset.ReplayUntil : 0;
@@ -45,6 +51,8 @@ internal sealed class CaptureState(CdcSettings settings, SourceTaskContext task)
             Sequences = sequences,
             IsReplay = isReplay,
             IsPartial = isMidTable,
+            Start = Interlocked.Exchange(ref start, null),
+            OnDelivered = settings.Requests.TakeCallback(),
             Transaction = IsMidTransaction ? SourceTransactionAction.Continue : SourceTransactionAction.Commit,
         };
     }

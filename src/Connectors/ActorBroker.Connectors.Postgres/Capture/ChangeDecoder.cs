@@ -1,3 +1,4 @@
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.Postgres.Events;
 
 namespace ActorBroker.Connectors.Postgres.Capture;
@@ -173,6 +174,15 @@ internal sealed class ChangeDecoder(CaptureState state, StreamedTables tables, I
         if (records.AddChange(Transaction, progress.Lsn, table, change))
         {
             chunk?.Supersede(table, change);
+        }
+
+        if (change.Operation == "t" && !table.IsSignalTable && state.Settings.Options.SkippedOperations.Contains("t"))
+        {
+            state.Settings.Gaps.Add(table.Name.Id, CaptureGaps.Truncated);
+        }
+        else if (change is { Operation: "d", Before: { } old } && table.LacksKey(old))
+        {
+            state.Settings.Gaps.Add(table.Name.Id, "A delete has a wrong key, which is not in the replica identity. Set it to FULL.");
         }
 
         if (table.IsSignalTable && change.Operation == "c" && !records.IsReplaying

@@ -59,7 +59,7 @@ internal sealed class ChangeStream : IAsyncDisposable
             }
 
             var isAtBoundary = !decoder.InTransaction && state.Offset.Partial is null;
-            var snapshotAdvanced = isAtBoundary && (await ReadSignalsAsync() | await incremental.AdvanceAsync());
+            var snapshotAdvanced = isAtBoundary && (await ReadSignalsAsync() | await incremental.AdvanceAsync() | await WatchAsync());
             await HeartbeatAsync();
             var positionIsDue = state.Offset.Commit != reportedCommit
                 && (state.IsMidTransaction || time.GetElapsedTime(lastBatchAt) >= IdleInterval);
@@ -130,6 +130,10 @@ internal sealed class ChangeStream : IAsyncDisposable
         return state.Offset.SignalPosition != before;
     }
 
+    /// <summary>Checks the catalog if that is due. Returns whether the offset changed.</summary>
+    private async ValueTask<bool> WatchAsync() =>
+        state.Watch.IsDue ? await state.Watch.CheckAsync(session, state.Offset) : state.Settings.Gaps.HasChanged;
+
     // Keepalives move the position while the published tables are quiet.
     private async Task WaitAsync()
     {
@@ -141,7 +145,7 @@ internal sealed class ChangeStream : IAsyncDisposable
         }
 
         var heartbeat = state.Settings.Options.HeartbeatInterval;
-        var timeout = endLsn != long.MaxValue || state.Offset.Incremental.Active is not null ? Linger : IdleInterval;
+        var timeout = endLsn != long.MaxValue || incremental.IsWorking ? Linger : IdleInterval;
         if (await wal.WaitAsync(heartbeat > TimeSpan.Zero ? Min(heartbeat, timeout) : timeout) is { } idleAt && !decoder.InTransaction)
         {
             state.Offset.Commit = Math.Clamp(idleAt, state.Offset.Commit, endLsn);

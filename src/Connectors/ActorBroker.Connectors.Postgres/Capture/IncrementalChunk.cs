@@ -10,6 +10,7 @@ internal sealed class IncrementalChunk(CapturedTable table, string[] identity, P
 {
     private readonly List<object?[]?> rows = [];
     private readonly Dictionary<object, int> positions = new(ConnectValueComparer.Instance);
+    private int existing = int.MaxValue;
 
     public CapturedTable Table => table;
 
@@ -20,7 +21,20 @@ internal sealed class IncrementalChunk(CapturedTable table, string[] identity, P
     /// <summary>Gets or sets the key after which the next chunk starts, or null if this chunk is the last.</summary>
     public string[]? LastKey { get; set; }
 
-    public IEnumerable<object?[]> Rows => rows.OfType<object?[]>();
+    public IEnumerable<object?[]> Rows => rows.Take(existing).OfType<object?[]>();
+
+    /// <summary>Gets the requested keys that have no row.</summary>
+    public IEnumerable<object?[]> Missing => rows.Skip(existing).OfType<object?[]>();
+
+    /// <summary>Adds the keys that were requested, after all rows that were found.</summary>
+    public void AddMissing(IEnumerable<object?[]> requested)
+    {
+        existing = rows.Count;
+        foreach (var row in requested.Where(row => !positions.ContainsKey(KeyOf(table, row))))
+        {
+            Add(row);
+        }
+    }
 
     public void Add(object?[] row)
     {

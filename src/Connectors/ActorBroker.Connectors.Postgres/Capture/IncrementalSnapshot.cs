@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.Postgres.Catalog;
 using ActorBroker.Connectors.Postgres.Events;
 using ActorBroker.Connectors.Postgres.Settings;
@@ -27,12 +28,15 @@ internal sealed class IncrementalSnapshot(CaptureState state, PgCatalog catalog)
     private CapturedTable? table;
     private string[]? maxKey;
     private IncrementalChunk? chunk;
+    private (CaptureRequest Request, long Lsn)? verification;
 
     /// <summary>Gets or sets a row of the signal table for <see cref="HandleSignalAsync"/>.</summary>
     public object?[]? Signal { get; set; }
 
     /// <summary>Gets whether a chunk can be read or delivered.</summary>
-    public bool IsDue => queue.Active is not null && state.Offset.Snapshot is null && (chunk is null || state.Offset.Commit >= chunk.Lsn);
+    public bool IsDue => IsWorking && state.Offset.Snapshot is null && state.Offset.Commit >= (verification?.Lsn ?? chunk?.Lsn ?? 0);
+
+    public bool IsWorking => queue.Active is not null || verification is not null || settings.Requests.Current is not null;
 
     public void OnBegin(uint transactionId)
     {
@@ -67,12 +71,26 @@ internal sealed class IncrementalSnapshot(CaptureState state, PgCatalog catalog)
         if (!ReferenceEquals(active, queue.Active))
         {
             (table, maxKey, chunk) = (null, null, null);
+            verification = null;
         }
     }
 
     /// <summary>Reads or delivers a chunk, and returns whether the offset changed.</summary>
     public async Task<bool> AdvanceAsync()
     {
+        if (IsDue && chunk is null && verification is null && settings.Requests.Current is { } next)
+        {
+            await StartAsync(next);
+        }
+
+        if (IsDue && verification is { Request: var served })
+        {
+            AddRecords();
+            (chunk, verification) = (null, null);
+            settings.Requests.MarkServed(served);
+            return true;
+        }
+
         if (!IsDue || queue.Active is not { } request)
         {
             return false;
@@ -96,12 +114,7 @@ internal sealed class IncrementalSnapshot(CaptureState state, PgCatalog catalog)
             return false;
         }
 
-        var (records, commit) = (state.Records, state.Offset.Commit);
-        var source = records.Source(new(null, records.NowMicros, commit), chunk.Table, commit, "incremental");
-        foreach (var row in chunk.Rows)
-        {
-            records.AddSnapshotRow(chunk.Table, row, source);
-        }
+        AddRecords();
 
         (queue.LastKey, chunk) = (chunk.LastKey, null);
         if (queue.LastKey is null)
@@ -115,6 +128,55 @@ internal sealed class IncrementalSnapshot(CaptureState state, PgCatalog catalog)
     }
 
     private static string SubjectOf(IncrementalRequest request) => $"the incremental snapshot of {request.Table}";
+
+    private void AddRecords()
+    {
+        if (chunk is null)
+        {
+            return;
+        }
+
+        var (records, commit) = (state.Records, state.Offset.Commit);
+        var source = records.Source(new(null, records.NowMicros, commit), chunk.Table, commit, "incremental");
+        foreach (var row in chunk.Missing)
+        {
+            records.AddMissingRow(chunk.Table, row, source);
+        }
+
+        foreach (var row in chunk.Rows)
+        {
+            records.AddSnapshotRow(chunk.Table, row, source);
+        }
+    }
+
+    /// <summary>Reads the requested keys, if any, and finds the LSN that the stream must reach.</summary>
+    private async Task StartAsync(CaptureRequest request)
+    {
+        try
+        {
+            if (request.Table is null)
+            {
+                await state.Watch.CheckAsync(session, state.Offset);
+            }
+            else
+            {
+                chunk = await ReadAsync(await FindAsync(request.Table), (definition, visibility) =>
+                    new PgKeyLookup(settings, new(settings, catalog.Mapper, definition)).ReadAsync(session, request, visibility));
+            }
+
+            if (request.Table is null || chunk is not null)
+            {
+                verification = (request, await session.VisibleLsnAsync(settings.Context.Time));
+            }
+        }
+        catch (Exception error) when (error is PostgresException { IsTransient: false } or NotSupportedException or FormatException
+            or ConnectDataException)
+        {
+            await session.ExecuteAsync("ROLLBACK");
+            chunk = null;
+            request.Fail(error);
+        }
+    }
 
     private void Finish(IncrementalRequest request)
     {
@@ -151,13 +213,16 @@ internal sealed class IncrementalSnapshot(CaptureState state, PgCatalog catalog)
         }
     }
 
-    /// <summary>Returns null if the rows would be older than changes that are already delivered.</summary>
-    private async Task<IncrementalChunk?> ReadChunkAsync(IncrementalRequest request)
-    {
-        var name = table?.Name
-            ?? (await PgCatalog.ListAsync(session)).Find(found => found.Id == request.Table && settings.Includes(found.Schema, found.Name))
-            ?? throw new NotSupportedException("The table no longer exists or is no longer captured.");
+    private async Task<PgTableName> FindAsync(string id) =>
+        (await PgCatalog.ListAsync(session)).Find(found => found.Id == id && settings.Includes(found.Schema, found.Name))
+        ?? throw new NotSupportedException("The table no longer exists or is no longer captured.");
 
+    private async Task<IncrementalChunk?> ReadChunkAsync(IncrementalRequest request) =>
+        await ReadAsync(table?.Name ?? await FindAsync(request.Table), (found, visibility) => ScanAsync(request, found, visibility));
+
+    /// <summary>Returns null if the rows would be older than changes that are already delivered.</summary>
+    private async Task<IncrementalChunk?> ReadAsync(PgTableName name, Func<PgTable, PgVisibility, Task<IncrementalChunk>> scan)
+    {
         // Locking before the first query keeps the table from being rewritten after the transaction's snapshot.
         await session.ExecuteAsync($"BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; LOCK {name.Quoted} IN ACCESS SHARE MODE");
         var visibility = await session.VisibilityAsync();
@@ -165,7 +230,7 @@ internal sealed class IncrementalSnapshot(CaptureState state, PgCatalog catalog)
         if (recent.All(visibility.Sees))
         {
             recent.Clear();
-            next = await ScanAsync(request, await catalog.DescribeAsync(name), visibility);
+            next = await scan(await catalog.DescribeAsync(name), visibility);
         }
 
         await session.ExecuteAsync("ROLLBACK");

@@ -62,6 +62,7 @@ internal sealed class InitialSnapshot(CaptureState state, PgSession session, lon
     {
         var (records, offset) = (state.Records, state.Offset);
         (offset.Commit, offset.Partial, offset.TimeMicros) = (lsn, null, records.NowMicros);
+        state.MarkStart();
         var transaction = new CapturedTransaction((await session.VisibilityAsync()).NextTransactionId, offset.TimeMicros, null);
         var sources = new Dictionary<(int, string), ConnectStruct>();
 
@@ -119,6 +120,7 @@ internal sealed class InitialSnapshot(CaptureState state, PgSession session, lon
     private async IAsyncEnumerable<ScannedRow> ScanAsync(int index, string[]? after)
     {
         var (table, order) = tables[index];
+        await session.ExecuteAsync("SAVEPOINT unlocked");
         await LockAsync(table.Name);
         await PgCatalog.WarnAboutRowSecurityAsync(session, settings, table.Name);
         var query = settings.Options.SelectOverrides.GetValueOrDefault(table.Name.Id);
@@ -133,6 +135,8 @@ internal sealed class InitialSnapshot(CaptureState state, PgSession session, lon
             }
         }
 
+        // This releases the table's lock. DDL that waited for it would block the table's reads and writes.
+        await session.ExecuteAsync("ROLLBACK TO unlocked; RELEASE unlocked");
         settings.Logger.SnapshotProgress(table.Name.Id, index + 1, tables.Count, rows);
     }
 

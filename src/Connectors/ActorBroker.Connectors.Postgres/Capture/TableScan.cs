@@ -22,6 +22,9 @@ internal sealed class TableScan(PgSession session, CapturedTable table, string[]
 
     public string? Filter { get; init; }
 
+    /// <summary>Gets the values of the filter's placeholders.</summary>
+    public IEnumerable<string?> Parameters { get; init; } = [];
+
     /// <summary>Gets a query that replaces the generated one. Its columns are matched by name.</summary>
     public string? Query { get; init; }
 
@@ -35,7 +38,7 @@ internal sealed class TableScan(PgSession session, CapturedTable table, string[]
 
     public async IAsyncEnumerable<ScannedRow> ReadAsync(int fetchSize)
     {
-        var parameters = new List<object?>();
+        var parameters = new List<object?>(Parameters);
         await session.ExecuteAsync($"DECLARE scan NO SCROLL CURSOR FOR {Query ?? BuildQuery(parameters)}", [.. parameters]);
         (int Column, int KeyPart)[]? layout = null;
         for (var fetched = fetchSize; fetched == fetchSize;)
@@ -50,6 +53,18 @@ internal sealed class TableScan(PgSession session, CapturedTable table, string[]
         }
 
         await session.ExecuteAsync("CLOSE scan");
+    }
+
+    /// <summary>Reads with a single query, which needs no transaction.</summary>
+    public async IAsyncEnumerable<ScannedRow> ReadFirstAsync(long count)
+    {
+        var parameters = new List<object?>(Parameters);
+        var query = $"{BuildQuery(parameters)} LIMIT {count}";
+        (int Column, int KeyPart)[]? layout = null;
+        await foreach (var reader in session.ReadTextAsync(query, [.. parameters]))
+        {
+            yield return Convert(reader, layout ??= Layout(reader));
+        }
     }
 
     private (int Column, int KeyPart)[] Layout(NpgsqlDataReader reader) =>

@@ -18,6 +18,8 @@ internal sealed class PgCatalog(PgSession session, PgTypeMapper mapper)
                      JOIN pg_attribute ON attrelid = indrelid AND attnum = number WHERE place <= indnkeyatts ORDER BY place)
         FROM pg_index JOIN pg_class c ON c.oid = indexrelid
         WHERE indrelid = $1 AND indisunique AND indisvalid AND indexprs IS NULL AND indpred IS NULL
+            AND ((to_jsonb(pg_index) ->> 'indnullsnotdistinct')::bool OR NOT EXISTS (SELECT FROM pg_attribute
+                WHERE attrelid = indrelid AND attnum = ANY (indkey[0:indnkeyatts - 1]) AND NOT attnotnull))
         ORDER BY indisprimary DESC, indisreplident DESC, relname LIMIT 1
         """;
 

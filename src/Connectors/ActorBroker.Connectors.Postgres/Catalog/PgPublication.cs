@@ -1,5 +1,6 @@
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.Postgres.Settings;
 using Npgsql;
 
@@ -38,9 +39,9 @@ internal sealed class PgPublication(PgSession session, CdcSettings settings)
     }
 
     /// <returns>Whether the publication was created.</returns>
-    public async Task<bool> EnsureAsync()
+    public async Task<bool> EnsureAsync(BoundedLock locks, CancellationToken cancellationToken)
     {
-        await SetIdentitiesAsync();
+        await SetIdentitiesAsync(locks, cancellationToken);
         await CheckAsync();
         await WarnAboutUnmatchedNamesAsync();
         var isForAllTables = await FindAsync();
@@ -66,7 +67,7 @@ internal sealed class PgPublication(PgSession session, CdcSettings settings)
             when (isForAllTables is null && error.SqlState is PostgresErrorCodes.DuplicateObject or PostgresErrorCodes.UniqueViolation)
         {
             // Another connector has just created it.
-            return await EnsureAsync();
+            return await EnsureAsync(locks, cancellationToken);
         }
         catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
@@ -157,7 +158,21 @@ internal sealed class PgPublication(PgSession session, CdcSettings settings)
     private async Task<List<PgTableName>> CapturedAsync(string condition, params object?[] parameters) =>
         (await PgCatalog.ListAsync(session, condition, parameters)).FindAll(table => settings.Captures(table.Schema, table.Name));
 
-    private async Task SetIdentitiesAsync()
+    private async Task<bool> TryAlterAsync(string statement, int waitMs)
+    {
+        try
+        {
+            await session.ExecuteAsync($"BEGIN; SET LOCAL lock_timeout = {waitMs}; {statement}; COMMIT");
+            return true;
+        }
+        catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.LockNotAvailable)
+        {
+            await session.ExecuteAsync("ROLLBACK");
+            return false;
+        }
+    }
+
+    private async Task SetIdentitiesAsync(BoundedLock locks, CancellationToken cancellationToken)
     {
         // ALTER TABLE takes an exclusive lock, so it runs only where the identity differs.
         const string Differs = """
@@ -170,7 +185,11 @@ internal sealed class PgPublication(PgSession session, CdcSettings settings)
             var different = await CapturedAsync(Differs, char.ToLowerInvariant(kind[0]), index);
             foreach (var table in different.Where(table => tables.Matches(table.Id)))
             {
-                await session.ExecuteAsync($"ALTER TABLE {table.Quoted} REPLICA IDENTITY {identity}");
+                await locks.AcquireAsync(
+                    $"the replica identity of {table.Id}",
+                    "remove the table from replica.identity.autoset.values",
+                    waitMs => TryAlterAsync($"ALTER TABLE {table.Quoted} REPLICA IDENTITY {identity}", waitMs),
+                    cancellationToken);
             }
         }
     }

@@ -58,9 +58,9 @@ internal sealed class PgSession(NpgsqlConnection connection, CancellationToken c
     }
 
     /// <summary>Yields the reader at each row, with every column in its text form.</summary>
-    public async IAsyncEnumerable<NpgsqlDataReader> ReadTextAsync(string sql)
+    public async IAsyncEnumerable<NpgsqlDataReader> ReadTextAsync(string sql, params object?[] parameters)
     {
-        await using var command = Command(sql, []);
+        await using var command = Command(sql, parameters);
         command.AllResultTypesAreUnknown = true;
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         while (await reader.ReadAsync(cancellationToken))
@@ -72,6 +72,20 @@ internal sealed class PgSession(NpgsqlConnection connection, CancellationToken c
     /// <summary>Returns the end of the WAL that can be decoded.</summary>
     public Task<long> CurrentLsnAsync() => ScalarAsync<long>(
         "SELECT (CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0')::int8");
+
+    /// <summary>Returns an LSN after all visible commits. An asynchronous commit is flushed within three cycles of the WAL writer.</summary>
+    public async Task<long> VisibleLsnAsync(TimeProvider time)
+    {
+        var inserted = await ScalarAsync<long>("SELECT (pg_current_wal_insert_lsn() - '0/0')::int8 WHERE NOT pg_is_in_recovery()");
+        var maxWaitMs = await ScalarAsync<int>("SELECT 3 * setting::int FROM pg_settings WHERE name = 'wal_writer_delay'");
+        var started = time.GetTimestamp();
+        while (await CurrentLsnAsync() < inserted && time.GetElapsedTime(started).TotalMilliseconds < maxWaitMs)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(20), time, cancellationToken);
+        }
+
+        return await CurrentLsnAsync();
+    }
 
     public async Task<PgVisibility> VisibilityAsync() => new((await ScalarAsync<string>("SELECT pg_current_snapshot()::text"))!);
 

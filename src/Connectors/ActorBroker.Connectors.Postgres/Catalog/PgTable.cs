@@ -1,3 +1,4 @@
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.Postgres.Types;
 
 namespace ActorBroker.Connectors.Postgres.Catalog;
@@ -5,6 +6,9 @@ namespace ActorBroker.Connectors.Postgres.Catalog;
 internal sealed record PgTableName(uint Oid, string Schema, string Name)
 {
     public string Id { get; } = $"{Schema}.{Name}";
+
+    /// <summary>Returns a column's qualified name, followed by its names in the tables that this one may be a copy of.</summary>
+    public string[] NamesOf(string column) => [.. ShadowTables.NamesOf(Schema, Name).Select(table => $"{table}.{column}")];
 
     public string Quoted => $"{PgSession.Quote(Schema)}.{PgSession.Quote(Name)}";
 }

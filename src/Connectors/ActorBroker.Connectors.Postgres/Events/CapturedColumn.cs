@@ -21,6 +21,7 @@ internal sealed class CapturedColumn
     private readonly PgMapping mapping;
     private readonly ColumnMask? mask;
     private readonly string id;
+    private readonly string tableId;
     private readonly int length;
     private readonly object? absentValue;
     private bool hasWarned;
@@ -28,6 +29,7 @@ internal sealed class CapturedColumn
     public CapturedColumn(CdcSettings settings, PgTable table, PgColumn column, PgMapping mapping)
     {
         (this.settings, this.mapping, id) = (settings, mapping, $"{table.Name.Id}.{column.Name}");
+        tableId = table.Name.Id;
         (length, var scale) = column.Type.Dimensions(column.Modifier);
         var schema = (column.IsNullable ? mapping.Schema.Optional() : mapping.Schema) with { Default = mapping.DefaultOf(column.Default) };
         absentValue = column.IsNullable ? null : schema.Default ?? mapping.Fallback;
@@ -44,8 +46,9 @@ internal sealed class CapturedColumn
             schema = schema.WithParameter(TypeParameter + "name", column.Name);
         }
 
+        var names = table.Name.NamesOf(column.Name);
         mask = Array.Find(settings.Masks, candidate =>
-            (mapping.Fallback is string || (mapping.Fallback is byte[] && candidate.Truncates)) && candidate.Columns.Matches(id));
+            (mapping.Fallback is string || (mapping.Fallback is byte[] && candidate.Truncates)) && names.Any(candidate.Columns.Matches));
         if (mask is null or { Truncates: true } && Array.Exists(settings.Masks, other => !other.Truncates && other.Columns.Matches(id)))
         {
             settings.Logger.ColumnNotMasked(id, column.Type.Name);
@@ -82,6 +85,7 @@ internal sealed class CapturedColumn
             {
                 hasWarned = true;
                 settings.Logger.ValueNotConverted(id, reason);
+                settings.Gaps.Add(tableId, $"A value of {id} was delivered as null. {reason}");
             }
 
             return null;

@@ -27,7 +27,7 @@ internal sealed class CapturedTable
         foreach (var (index, column) in table.Columns.Index())
         {
             var id = $"{Name.Id}.{column.Name}";
-            var isIncluded = IsSignalTable || settings.IncludesColumn(id);
+            var isIncluded = IsSignalTable || settings.IncludesColumn(Name.NamesOf(column.Name));
             var isKey = KeyColumns.Contains(index) || table.UniqueKey.Contains(column.Name);
             if ((isIncluded || isKey) && mapper.Map(column.Type, column.Modifier, isKey) is { } mapping)
             {
@@ -56,6 +56,8 @@ internal sealed class CapturedTable
     public CapturedColumn?[] Columns { get; }
 
     public int[] KeyColumns { get; }
+
+    public ConnectSchema? KeySchema => KeyColumns.Length == 0 ? null : keySchema;
 
     public ConnectSchema Envelope { get; private set; }
 
@@ -115,7 +117,9 @@ internal sealed class CapturedTable
 
     /// <summary>Returns whether the old key is known and differs from the new key.</summary>
     public bool KeyChanged(object?[] before, object?[] after) =>
-        Differ(KeyColumns, before, after) && Array.TrueForAll(KeyColumns, column => before[column] != CapturedColumn.Absent);
+        Differ(KeyColumns, before, after) && !LacksKey(before);
+
+    public bool LacksKey(object?[] before) => Array.Exists(KeyColumns, column => before[column] == CapturedColumn.Absent);
 
     public bool ValueChanged(object?[] before, object?[] after) => Differ(valueColumns, before, after);
 

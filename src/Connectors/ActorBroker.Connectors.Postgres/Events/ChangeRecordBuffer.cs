@@ -30,6 +30,8 @@ internal sealed class ChangeRecordBuffer(CdcSettings settings)
     private EnvelopeTime? processed;
     private UInt128 sequence;
 
+    public int Count => records.Count;
+
     public bool IsEmpty => records.Count == 0;
 
     public bool IsFull => records.Count >= capacity || Bytes >= maxBytes;
@@ -70,6 +72,17 @@ internal sealed class ChangeRecordBuffer(CdcSettings settings)
     {
         table.AllowNullsOf(row);
         Add(table.Topic, table.Key(row), Envelope(table, new("r", null, row), source, null), contextHeaders, isFromWal: false);
+    }
+
+    /// <summary>Adds the delete of a key that a query has not found.</summary>
+    public void AddMissingRow(CapturedTable table, object?[] row, ConnectStruct source)
+    {
+        var key = table.Key(row);
+        Add(table.Topic, key, Envelope(table, new("d", row, null), source, null), contextHeaders, isFromWal: false);
+        if (options.Tombstones)
+        {
+            Add(table.Topic, key, null, contextHeaders, isFromWal: false);
+        }
     }
 
     /// <returns>False if the settings skip the change.</returns>

@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 
 namespace ActorBroker.Connectors.Postgres.Settings;
 
@@ -55,7 +56,7 @@ internal enum OffsetMismatchStrategy
 [IgnoredSettings(IgnoreReasons.Tuning, "snapshot.max.threads*", "snapshot.tables.order.by.row.count", "query.fetch.size", "guardrail.*",
     "xmin.fetch.interval.ms", "topic.cache.size", "lsn.flush.timeout.*", "incremental.snapshot.watermarking.strategy",
     "connection.validation.timeout.ms", "executor.shutdown.timeout.ms", "custom.retriable.exception")]
-internal sealed class CdcOptions : SignalChannelOptions
+internal sealed class CdcOptions : CaptureOptions
 {
     [Setting("database.hostname", "The host name or IP address of the server.", Group = "Connection")]
     public required string Hostname { get; init; }

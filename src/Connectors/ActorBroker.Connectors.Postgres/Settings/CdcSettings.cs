@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data.Debezium;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Connectors.Postgres.Settings;
@@ -19,9 +20,11 @@ internal sealed partial class CdcSettings
         (Options, Context) = (options, context);
         CheckNames(options);
         options.CheckSignalChannels(context);
+        Gaps = new(options, context);
+        Requests = new(Gaps, streams: options.SnapshotMode != "initial_only");
         includesSchema = NamePatterns.Filter("schema", options.IncludedSchemas, options.ExcludedSchemas);
         includesTable = NamePatterns.Filter("table", options.IncludedTables, options.ExcludedTables);
-        IncludesColumn = NamePatterns.Filter("column", options.IncludedColumns, options.ExcludedColumns);
+        IncludesColumn = NamePatterns.ColumnFilter(options.IncludedColumns, options.ExcludedColumns);
         IncludesMessage = NamePatterns.Filter("message.prefix", options.IncludedMessages, options.ExcludedMessages);
         TableOrder = new("table.include.list", options.IncludedTables);
         SnapshotTables = new("snapshot.include.collection.list", options.SnapshotTables);
@@ -39,9 +42,13 @@ internal sealed partial class CdcSettings
 
     public PluginContext Context { get; }
 
+    public CaptureGaps Gaps { get; }
+
+    public CaptureRequests Requests { get; }
+
     public ILogger Logger => Context.Logger;
 
-    public Func<string, bool> IncludesColumn { get; }
+    public ColumnTest IncludesColumn { get; }
 
     public Func<string, bool> IncludesMessage { get; }
 
@@ -77,7 +84,9 @@ internal sealed partial class CdcSettings
         _ => bytes,
     };
 
-    public bool Includes(string schema, string table) => includesSchema(schema) && includesTable($"{schema}.{table}");
+    /// <summary>The copies of pg_repack are left out, because no rule for columns could match their names.</summary>
+    public bool Includes(string schema, string table) =>
+        includesSchema(schema) && includesTable($"{schema}.{table}") && !ShadowTables.IsAnonymous($"{schema}.{table}");
 
     /// <summary>Returns whether a table is streamed. The signal table always is.</summary>
     public bool Captures(string schema, string table) => Includes(schema, table) || Options.SignalTable == $"{schema}.{table}";

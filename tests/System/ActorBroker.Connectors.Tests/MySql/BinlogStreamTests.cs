@@ -69,7 +69,7 @@ public abstract class BinlogStreamTests(BinlogServers servers, bool isMariaDb) :
     [Theory]
     [InlineData("SET binlog_format = STATEMENT; UPDATE t SET v = 'b'", "binlog_format=ROW")]
     [InlineData("SET binlog_row_image = MINIMAL; UPDATE t SET v = 'b'", "binlog_row_image=FULL")]
-    [InlineData("SET sql_log_bin = 0; ALTER TABLE t ADD w INT; SET sql_log_bin = 1; UPDATE t SET v = 'b'", "3 columns")]
+    [InlineData("SET sql_log_bin = 0; ALTER TABLE t ADD w INT; SET sql_log_bin = 1; UPDATE t SET v = 'b'; DROP TABLE t", "3 columns")]
     public async Task A_change_that_cannot_be_read_fails_with_its_cause(string sql, string cause)
     {
         await StartAsync();

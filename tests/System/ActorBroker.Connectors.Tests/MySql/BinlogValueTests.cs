@@ -99,7 +99,7 @@ public abstract class BinlogValueTests(BinlogServers servers, bool isMariaDb) : 
         {
             await StartAsync();
             await SqlAsync("CREATE TABLE a (j JSON); INSERT INTO a VALUES (JSON_ARRAY(TIME '-10:00:01.5', DATE '9999-12-31', 1e8))");
-            await ExpectAsync("""c ["-10:00:01.500","9999-12-31",100000000]""");
+            await ExpectAsync("""c ["-10:00:01.5","9999-12-31",100000000]""");
         }
 
         [Fact]

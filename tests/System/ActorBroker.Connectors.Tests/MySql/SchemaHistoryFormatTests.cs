@@ -34,7 +34,8 @@ public sealed class SchemaHistoryFormatTests
     public void An_entry_is_written_in_the_frozen_form()
     {
         var session = new DdlSession("depot", IsMariaDb: true);
-        AssertWrites(history.Catalog.ApplyOrForget(DdlParser.Parse(Ddl, session), session, out _));
+        var keys = """ "uniqueKeys": [{"name": "code", "columns": ["code"]}], "attributes" """;
+        AssertWrites(history.Catalog.ApplyOrForget(DdlParser.Parse(Ddl, session), session, out _), Entry.Replace("\"attributes\"", keys));
     }
 
     [Fact]
@@ -55,6 +56,7 @@ public sealed class SchemaHistoryFormatTests
         {"ts_sec":5,"file":"b.000002","pos":40,"snapshot":"INITIAL","snapshot_completed":false,
          "snapshot_cursor":"{\"Tables\":\"AB\",\"Table\":1,\"LastKey\":[\"37\"],\"Next\":\"depot.bins(code)\"}"}
         """)]
+    [InlineData("""{"ts_sec":5,"file":"b.000002","pos":40,"binlog_server":"1","binlog_created":"b.000002@1798550436"}""")]
     public void The_frozen_offsets_are_read_without_loss(string json)
     {
         var stored = JsonNode.Parse(json)!.AsObject().ToDictionary(static member => member.Key, static member =>
@@ -77,11 +79,11 @@ public sealed class SchemaHistoryFormatTests
         Assert.Equal(["shard1.bins", "shard2.bins"], history.Catalog.Tables.Select(static table => $"{table.Name}").Order());
     }
 
-    private void AssertWrites(List<SchemaChange> statements)
+    private void AssertWrites(List<SchemaChange> statements, string expected = Entry)
     {
         history.Reset(history.Catalog, new BinlogOffset(Position) { IsInSnapshot = true }.StorePlace(), statements);
         var written = JsonNode.Parse(Assert.Single(history.TakeUnwritten()))!.AsObject();
         Assert.True(written.Remove("ts_ms"));
-        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(Entry), written), written.ToJsonString());
+        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(expected), written), written.ToJsonString());
     }
 }
