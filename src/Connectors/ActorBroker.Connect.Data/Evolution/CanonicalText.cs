@@ -30,6 +30,7 @@ internal static class CanonicalText
         (LogicalKind.Time or LogicalKind.ZonedTime or LogicalKind.Duration, _) when MicrosOf(schema!, value) is { } micros =>
             EpochMicros.ToTimeText(Math.Max(micros, -long.MaxValue)),
         (_, ConnectInstant instant) => OfTimestamp(EpochMicros.Multiply(instant.Milliseconds, 1000)),
+        (LogicalKind.Bits, string text) when Base64.IsValid(text) => Of(schema, Convert.FromBase64String(text)),
         (_, string text) => text,
         (LogicalKind.Bits, byte[] bits) => Convert.ToBase64String(bits.AsSpan().TrimEnd((byte)0)),
         (_, byte[] bytes) => Convert.ToBase64String(bytes),

@@ -14,6 +14,9 @@ internal static partial class JdbcLog
     [LoggerMessage(7542, LogLevel.Information, "Added the column {Column} to the table {Table}")]
     public static partial void ColumnAdded(this ILogger logger, string column, SqlTableName table);
 
+    [LoggerMessage(7547, LogLevel.Information, "Changed the column {Column} of the table {Table}: {Statement}")]
+    public static partial void ColumnChanged(this ILogger logger, string column, SqlTableName table, string statement);
+
     [LoggerMessage(7549, LogLevel.Warning,
         "Offset {Offset} of {Partition} adds a row to {Table} without the values of {Columns}, which the "
         + "source did not send. Set REPLICA IDENTITY FULL on the source table, and take an incremental snapshot")]

@@ -137,9 +137,16 @@ internal sealed class MySqlDatabase : SqlDatabase
             return null;
         }
 
-        var computed = await SelectAsync("column_name", "columns", "AND generation_expression <> ''");
-        var columns = (await DescribeSourceAsync(Quote(name), cancellationToken))
-            .ConvertAll(column => column with { IsComputed = computed.Exists(row => row[0] == column.Name) });
+        const string Details = "column_name, generation_expression, column_type, CAST(QUOTE(column_default) AS CHAR), column_comment";
+        var details = (await SelectAsync(Details, "columns")).ToLookup(static row => row[0]);
+        var columns = (await DescribeSourceAsync(Quote(name), cancellationToken)).ConvertAll(column =>
+            details[column.Name].FirstOrDefault() is not { } row ? column : column with
+            {
+                IsComputed = row[1] != "",
+                DeclaredType = row[2],
+                Default = row[3] is "NULL" or "'NULL'" ? null : row[3],
+                IsDocumentField = row[4] == TableAlterations.DocumentFieldComment,
+            });
         var keys = (await SelectAsync("index_name, column_name, sub_part", "statistics", "AND non_unique = 0"))
             .GroupBy(static row => row[0])
             .Select(static index => new SqlUniqueKey([.. index.Select(static row => row[1])], index.All(static row => row[2] == "")));

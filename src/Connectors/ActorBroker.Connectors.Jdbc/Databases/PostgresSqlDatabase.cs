@@ -13,6 +13,8 @@ namespace ActorBroker.Connectors.Jdbc.Databases;
 /// <summary>PostgreSQL. Values travel as text, so that the server parses every type, including those of extensions.</summary>
 internal sealed class PostgresSqlDatabase : SqlDatabase
 {
+    public const string PortableOutput = "SET TimeZone = 'UTC'; SET DateStyle = ISO; SET bytea_output = hex; SET extra_float_digits = 3";
+
     private const string SourceApplication = "ActorBroker JDBC source";
     private const string IdleTimeout = "idle_in_transaction_session_timeout";
     private const int MaxNameBytes = 63;
@@ -154,10 +156,15 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
         // Domains are resolved to their base types, because a cast to a domain over varchar(n) truncates silently.
         const string ColumnsSql = """
             WITH RECURSIVE c AS (
-                SELECT attnum, attname, attgenerated <> '' AS computed, atttypid AS type FROM pg_attribute
+                SELECT attnum, attname, attgenerated <> '' AS computed, atttypid AS type, atttypmod AS size, attnotnull,
+                    CASE WHEN attidentity <> '' THEN 'IDENTITY' ELSE pg_get_expr(adbin, adrelid) END AS filler,
+                    col_description(attrelid, attnum) AS remark
+                FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
                 WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped
-                UNION ALL SELECT attnum, attname, computed, typbasetype FROM c JOIN pg_type ON oid = type WHERE typtype = 'd')
-            SELECT attname, COALESCE(e.typname, t.typname), format_type(t.oid, -1), e.oid IS NOT NULL, computed
+                UNION ALL SELECT attnum, attname, computed, typbasetype, typtypmod, attnotnull, COALESCE(filler, typdefault), remark
+                FROM c JOIN pg_type ON oid = type WHERE typtype = 'd')
+            SELECT attname, COALESCE(e.typname, t.typname), format_type(t.oid, -1), e.oid IS NOT NULL, computed,
+                format_type(t.oid, size), attnotnull, filler, remark
             FROM c JOIN pg_type t ON t.oid = type LEFT JOIN pg_type e ON e.oid = t.typelem AND t.typcategory = 'A'
             WHERE t.typtype <> 'd' ORDER BY attnum
             """;
@@ -173,8 +180,16 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
             return null;
         }
 
-        var columns = (await QueryAsync(ColumnsSql, [id], cancellationToken)).ConvertAll(static row =>
-            new SqlColumn(row[0], KindOf(row[1])) { CastType = row[2], IsArray = row[3] == "t", IsComputed = row[4] == "t" });
+        var columns = (await QueryAsync(ColumnsSql, [id], cancellationToken)).ConvertAll(static row => new SqlColumn(row[0], KindOf(row[1]))
+        {
+            CastType = row[2],
+            IsArray = row[3] == "t",
+            IsComputed = row[4] == "t",
+            DeclaredType = row[5],
+            IsNullable = row[6] != "t",
+            Default = row[7] is "" ? null : row[7],
+            IsDocumentField = row[8] == TableAlterations.DocumentFieldComment,
+        });
         var keys = (await QueryAsync(KeysSql, [id], cancellationToken)).GroupBy(static row => row[0])
             .Select(static index => new SqlUniqueKey([.. index.Select(static row => row[1])], index.First()[2] == "t"));
         return new(name, type, columns, [.. keys]);
@@ -299,7 +314,7 @@ internal sealed class PostgresSqlDatabase : SqlDatabase
 
     protected override Task InitializeAsync(CancellationToken cancellationToken) => isSource
         ? ExecuteAsync(
-            "SET TimeZone = 'UTC'; SET DateStyle = ISO; SET bytea_output = hex; SET extra_float_digits = 3; "
+            $"{PortableOutput}; "
                 + $"SELECT set_config('lock_timeout', '{SourceLockTimeoutSeconds}s', false) WHERE current_setting('lock_timeout') = '0'",
             [],
             cancellationToken)

@@ -129,6 +129,10 @@ internal abstract class SqlDatabase(JdbcOptions options, PluginContext context) 
     /// <summary>Returns whether a row may have caused an error after which the connection is closed, so that no savepoint helps.</summary>
     public virtual bool IsFatalRow(Exception error) => false;
 
+    public static bool ViolatesForeignKey(Exception error) => error is DbException { SqlState: "23503" }
+        or MySqlConnector.MySqlException { Number: 1451 or 1452 }
+        or Microsoft.Data.Sqlite.SqliteException { SqliteExtendedErrorCode: SQLitePCL.raw.SQLITE_CONSTRAINT_FOREIGNKEY };
+
     public virtual string Parameter(int index) => $"@p{index}";
 
     public virtual string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";

@@ -43,6 +43,18 @@ internal sealed record SqlColumn(string Name, SqlKind Kind)
 
     public int? Scale { get; init; }
 
+    /// <summary>Gets the type as the server shows it. Only a table's description has this and the following members.</summary>
+    public string DeclaredType { get; init; } = "";
+
+    /// <summary>Gets the expression that fills the column when an insert omits it, or null.</summary>
+    public string? Default { get; init; }
+
+    /// <summary>Gets whether a sink created the column for a field of a document.</summary>
+    public bool IsDocumentField { get; init; }
+
+    /// <summary>Gets the unit of a numeric column in which SQLite stores dates or times, if its type names one.</summary>
+    public SqlTimeUnit? Unit { get; init; }
+
     public bool IsInteger => Kind is >= SqlKind.Int8 and <= SqlKind.Int64;
 
     public bool IsNumber => Kind is >= SqlKind.Int8 and <= SqlKind.Decimal;

@@ -10,6 +10,9 @@ namespace ActorBroker.Connectors.Jdbc.Databases;
 /// <summary>SQLite. It runs inside the worker, so a statement is confined to the one database file, and can be interrupted.</summary>
 internal sealed partial class SqliteDatabase : SqlDatabase
 {
+    /// <summary>SQLite has no comments on columns, but a type can have any further words.</summary>
+    public const string DocumentFieldSuffix = " DOCUMENT_FIELD";
+
     private const string Tables = "SELECT name, upper(type) FROM sqlite_master WHERE type IN ('table', 'view')";
     private const double UnixEpochJulianDay = 2_440_587.5;
 
@@ -74,6 +77,7 @@ internal sealed partial class SqliteDatabase : SqlDatabase
 
     public override string TypeOf(SqlColumn column, bool isKey) => column.IsArray ? "TEXT" : column.Kind switch
     {
+        _ when column.Unit is { } unit => $"NUMERIC {unit.Name}",
         >= SqlKind.Boolean and <= SqlKind.Int64 or SqlKind.Interval => "INTEGER",
         SqlKind.Float32 or SqlKind.Float64 => "REAL",
         SqlKind.Decimal or SqlKind.Date or SqlKind.Time or SqlKind.Timestamp => "NUMERIC",
@@ -96,8 +100,17 @@ internal sealed partial class SqliteDatabase : SqlDatabase
             return null;
         }
 
-        var columns = (await QueryAsync("SELECT name, type, hidden FROM pragma_table_xinfo(@p0)", [name.Name], cancellationToken))
-            .ConvertAll(static row => ParseColumn(row[0], row[1]) with { IsComputed = row[2] != "0" });
+        const string ColumnsSql = "SELECT name, type, hidden, \"notnull\", dflt_value FROM pragma_table_xinfo(@p0)";
+        var columns = (await QueryAsync(ColumnsSql, [name.Name], cancellationToken)).ConvertAll(static row =>
+            ParseColumn(row[0], row[1]) with
+            {
+                DeclaredType = row[1],
+                IsComputed = row[2] != "0",
+                IsNullable = row[3] == "0",
+                Default = row[4] is "" ? null : row[4],
+                IsDocumentField = row[1].EndsWith(DocumentFieldSuffix, StringComparison.Ordinal),
+                Unit = SqlTimeUnit.Parse(row[1]),
+            });
         var keys = (await QueryAsync(KeysSql, [name.Name], cancellationToken)).GroupBy(static row => row[0], static row => row[1]);
         return new(name, type, columns, [.. keys.Select(static index => new SqlUniqueKey([.. index]))]);
     }

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Jdbc.Databases;
 using ActorBroker.Model;
@@ -7,24 +6,22 @@ namespace ActorBroker.Connectors.Jdbc.Sink;
 
 /// <summary>Writes each delivered batch to a database in one transaction.</summary>
 [Plugin("io.confluent.connect.jdbc.JdbcSinkConnector")]
-internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
+internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>, IVerifiableSink
 {
-    private readonly HashSet<(SinkPartition, long)> reported = [];
     private SqlDatabase database = null!;
     private SinkRowMapper mapper = null!;
-    private SinkRowWriter writer = null!;
+    private SinkBatchWriter writer = null!;
     private SinkTaskContext task = null!;
     private SinkOffsetTable? offsetTable;
     private int retries;
-
-    /// <summary>The record whose report has thrown.</summary>
-    private SinkRecord? untolerated;
 
     public override bool ReadsCommitted => true;
 
     public override ValueTask StartAsync(SinkTaskContext task, CancellationToken cancellationToken)
     {
         this.task = task;
+        mapper.OnProblem = task.SetProblem;
+        writer = new(Options, database, mapper, offsetTable, task);
         return default;
     }
 
@@ -74,8 +71,7 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
         try
         {
             await database.OpenAsync(cancellationToken);
-            await WriteBatchAsync(records, cancellationToken);
-            reported.Clear();
+            await writer.WriteAsync(records, cancellationToken);
             retries = 0;
         }
         catch (Exception error)
@@ -83,7 +79,7 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
             await database.DisposeAsync();
             mapper.ClearCache();
             cancellationToken.ThrowIfCancellationRequested();
-            if (!database.IsTransient(error))
+            if (!database.IsTransient(error) && !database.IsFatalRow(error))
             {
                 throw;
             }
@@ -112,6 +108,9 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
         return true;
     }
 
+    public Task<ICopyTable> OpenCopyAsync(ConnectRecord sample, CancellationToken cancellationToken) =>
+        Task.FromResult<ICopyTable>(new JdbcCopyTable(Options, SqlDatabase.Create(Options, Context, isSource: false), sample));
+
     public override async ValueTask DisposeAsync()
     {
         await (database?.DisposeAsync() ?? default);
@@ -136,142 +135,7 @@ internal sealed class JdbcSinkConnector : SinkConnector<JdbcSinkOptions>
         };
         database = error is null ? SqlDatabase.Create(Options, Context, isSource: false) : throw new PluginSettingsException([error]);
         mapper = new(Options, database, Context);
-        writer = new(database, Math.Max(Options.BatchSize, 1));
         offsetTable =
             Options.OffsetsTable is "" ? null : new(database, database.ParseTableName(Options.OffsetsTable), Context.ConnectorName);
-    }
-
-    private async Task WriteBatchAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
-    {
-        try
-        {
-            mapper.ExpireCache();
-            await TransactAsync(records, isolatesErrors: false, cancellationToken);
-        }
-        catch (Exception error) when (error is ConnectDataException || (error is DbException && !database.IsTransient(error)))
-        {
-            // The table may have changed, so a record is rejected only against a fresh description.
-            await RollbackAsync(cancellationToken);
-            mapper.ClearCache();
-            await WriteIsolatingAsync([.. records], cancellationToken);
-        }
-    }
-
-    /// <summary>Writes the records that the database accepts, up to a rejected one that the connector does not tolerate.</summary>
-    private async Task WriteIsolatingAsync(SinkRecord[] records, CancellationToken cancellationToken)
-    {
-        try
-        {
-            untolerated = null;
-            await TransactAsync(records, isolatesErrors: true, cancellationToken);
-        }
-        catch (Exception) when (untolerated is { } bad)
-        {
-            await RollbackAsync(cancellationToken);
-            if (Array.FindIndex(records, record => (record.Origin, record.Offset) == (bad.Origin, bad.Offset)) is > 0 and var count)
-            {
-                await WriteIsolatingAsync(records[..count], cancellationToken);
-            }
-
-            throw;
-        }
-        catch (Exception error) when (database.IsFatalRow(error))
-        {
-            await RollbackAsync(cancellationToken);
-            if (records is not [var record])
-            {
-                await WriteIsolatingAsync(records[..(records.Length / 2)], cancellationToken);
-                await WriteIsolatingAsync(records[(records.Length / 2)..], cancellationToken);
-                return;
-            }
-
-            var row = await mapper.MapAsync(record, cancellationToken);
-            await ReportAsync(record, row is { } mapped ? Explain(mapped, error) : error, cancellationToken);
-            await TransactAsync(records, isolatesErrors: true, cancellationToken);
-        }
-
-        Array.ForEach(records, task.MarkWritten);
-    }
-
-    /// <summary>Ends the transaction after an error, which may have closed the connection.</summary>
-    private async Task RollbackAsync(CancellationToken cancellationToken)
-    {
-        if (database.IsOpen)
-        {
-            await database.RollbackAsync(cancellationToken);
-            return;
-        }
-
-        await database.DisposeAsync();
-        await database.OpenAsync(cancellationToken);
-    }
-
-    private async Task TransactAsync(IReadOnlyList<SinkRecord> records, bool isolatesErrors, CancellationToken cancellationToken)
-    {
-        // Mapping comes first because DDL would commit a MySQL transaction.
-        var rows = await MapAsync(records, isolatesErrors, cancellationToken);
-        await database.BeginAsync(null, cancellationToken);
-        if (offsetTable is not null)
-        {
-            await ClaimAsync(offsetTable, records, rows, cancellationToken);
-        }
-
-        // Grouping by table can violate a foreign key, so the second attempt keeps the records' order.
-        await (isolatesErrors
-            ? writer.WriteIsolatingAsync(
-                rows.ToArray(), (row, error) => ReportAsync(row.Record, Explain(row, error), cancellationToken), cancellationToken)
-            : writer.WriteAsync(
-                rows.GroupBy(static row => row.Write.Table).SelectMany(static table => table).ToArray(), cancellationToken));
-
-        // The rows are locked by now. If the task pauses after this check, its successor's writes to them wait for the commit.
-        await task.ConfirmLeaseAsync(cancellationToken);
-        await database.CommitAsync(cancellationToken);
-    }
-
-    /// <summary>Removes the rows that the database already has, and stores the positions after the others.</summary>
-    private async Task ClaimAsync(
-        SinkOffsetTable table, IReadOnlyList<SinkRecord> records, List<JdbcRow> rows, CancellationToken cancellationToken)
-    {
-        var last = records.AggregateBy(static record => record.Origin, default(SinkRecord), static (_, record) => record).ToDictionary();
-        var ends = last.ToDictionary(static one => one.Key, one => (LogPosition?)task.Locate(one.Key, one.Value.Offset + 1));
-        var stored = await table.LockAsync(last.Keys, cancellationToken);
-        rows.RemoveAll(row => IsStored(row.Record));
-        await table.StoreAsync(ends.Where(end => !IsStored(last[end.Key])).ToDictionary(), cancellationToken);
-
-        bool IsStored(SinkRecord record) => stored.TryGetValue(record.Origin, out var position)
-            && position.Covers(record.Offset, record.LeaderEpoch) && position.MayBeIn(ends[record.Origin]!.Value.TopicId);
-    }
-
-    private async Task<List<JdbcRow>> MapAsync(IReadOnlyList<SinkRecord> records, bool isolatesErrors, CancellationToken cancellationToken)
-    {
-        var rows = new List<JdbcRow>(records.Count);
-        foreach (var record in records.Where(record => !reported.Contains((record.Origin, record.Offset))))
-        {
-            try
-            {
-                if (await mapper.MapAsync(record, cancellationToken) is { } row)
-                {
-                    rows.Add(row);
-                }
-            }
-            catch (ConnectDataException error) when (isolatesErrors)
-            {
-                await ReportAsync(record, error, cancellationToken);
-            }
-        }
-
-        return rows;
-    }
-
-    private ConnectDataException Explain(JdbcRow row, Exception error) => Options.TrimsErrors
-        ? new($"The table {row.Write.Table} rejected the record (SQLSTATE {(error as DbException)?.SqlState ?? "unknown"}).")
-        : new($"The table {row.Write.Table} rejected the record: {error.Message}", error);
-
-    private async ValueTask ReportAsync(SinkRecord record, Exception cause, CancellationToken cancellationToken)
-    {
-        untolerated = record;
-        await task.ReportAsync(record, cause, cancellationToken);
-        untolerated = null;
-        reported.Add((record.Origin, record.Offset));
     }
 }

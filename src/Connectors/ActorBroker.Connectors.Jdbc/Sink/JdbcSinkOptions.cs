@@ -40,8 +40,12 @@ internal sealed class JdbcSinkOptions : JdbcOptions
     [Setting("auto.create", "Whether to create a missing table.")]
     public bool AutoCreate { get; init; }
 
-    [Setting("auto.evolve", "Whether to add missing columns for fields that are optional or have a default.")]
+    [Setting("auto.evolve", "Whether to add columns, widen them and drop their NOT NULL as the records require.")]
     public bool AutoEvolve { get; init; }
+
+    [Setting("rounding.enabled", "Whether a column may round a number or a time. If unset, that happens only without auto.create and "
+        + "auto.evolve, never to a change event, and the task's status reports it.")]
+    public bool? Rounds { get; init; }
 
     [Setting("fields.whitelist", "The value's fields to write. The default is all.")]
     public IReadOnlyList<string> IncludedFields { get; init; } = [];
@@ -83,4 +87,7 @@ internal sealed class JdbcSinkOptions : JdbcOptions
     [Setting("trim.sensitive.log", "Whether to omit the database's message about a rejected row, which can quote values.",
         Importance = SettingImportance.Low)]
     public bool TrimsErrors { get; init; }
+
+    /// <summary>Returns whether a column is NULL when a document lacks its field.</summary>
+    public bool Mirrors(SqlColumn column) => column.IsDocumentField && (IncludedFields.Count == 0 || IncludedFields.Contains(column.Name));
 }

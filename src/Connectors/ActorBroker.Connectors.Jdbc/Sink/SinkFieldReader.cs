@@ -16,6 +16,12 @@ internal sealed class SinkFieldReader(JdbcSinkOptions options)
 
     public int KeyCount { get; private set; }
 
+    /// <summary>Gets whether the last record is a row or a document from a change event.</summary>
+    public bool IsChange { get; private set; }
+
+    /// <inheritdoc cref="ConnectRecord.IsWholeRow"/>
+    public bool IsWholeRow { get; private set; }
+
     /// <exception cref="ConnectDataException">The record does not fit the settings.</exception>
     public void Read(SinkRecord record)
     {
@@ -25,6 +31,8 @@ internal sealed class SinkFieldReader(JdbcSinkOptions options)
             throw new ConnectDataException("The value is null. Set delete.enabled=true and pk.mode=record_key, or filter out tombstones.");
         }
 
+        IsWholeRow = record.Record.IsWholeRow && value.Value is not null;
+        IsChange = IsWholeRow || (value.Schema ?? record.Record.Key.Schema) is { IsChangeEvent: true };
         Fields.Clear();
         ReadKey(record);
         KeyCount = Fields.Count;

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Jdbc.Databases;
 
@@ -13,19 +12,45 @@ internal sealed record JdbcRow(SinkRecord Record, SqlWrite Write, object?[] Valu
     public Action? WarnAboutPlaceholders { get; init; }
 }
 
-/// <summary>Maps records to tables and columns, and creates those that are missing. Use it outside a transaction.</summary>
-internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase database, PluginContext context)
+/// <summary>Maps records to tables and columns, which it has created or widened if necessary. Use it outside a transaction.</summary>
+internal sealed class SinkRowMapper
 {
     private const int MaxCacheEntries = 3000;
+    private const int MaxChangesPerColumn = 4;
 
     private static readonly TimeSpan CacheLifetime = TimeSpan.FromMinutes(1);
 
-    private readonly SinkFieldReader reader = new(options);
-    private readonly SinkValueEncoder encoder = new(options, database);
+    private readonly JdbcSinkOptions options;
+    private readonly SqlDatabase database;
+    private readonly PluginContext context;
+    private readonly SinkFieldReader reader;
+    private readonly SinkValueEncoder encoder;
+    private readonly SinkTableEditor editor;
     private readonly Dictionary<SqlTableName, SqlTable> tables = [];
     private readonly Dictionary<(string Topic, bool IsDelete), RowLayout> layouts = [];
     private readonly HashSet<SqlTableName> warnedTables = [];
+
+    /// <summary>The columns that each topic's last row has written, or that any of its documents has. It outlives the cache.</summary>
+    private readonly Dictionary<string, HashSet<string>> written = [];
     private long clearedAt;
+
+    public SinkRowMapper(JdbcSinkOptions options, SqlDatabase database, PluginContext context)
+    {
+        this.options = options;
+        this.database = database;
+        this.context = context;
+        reader = new(options);
+        encoder = new(options, database);
+        editor = new(options, database, reader, context);
+    }
+
+    public Action<string, string>? OnProblem { get; set; }
+
+    /// <summary>Gets a number that grows when a column changes, after which the rows that were mapped earlier are invalid.</summary>
+    public int Generation { get; private set; }
+
+    public static SqlTableName TableOf(string topic, JdbcSinkOptions options, SqlDatabase database) =>
+        database.ParseTableName(options.TableNameFormat.Replace("${topic}", topic, StringComparison.Ordinal));
 
     public void ClearCache()
     {
@@ -49,19 +74,90 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
     {
         reader.Read(record);
         var key = (record.Record.Topic, IsDelete: record.Record.Value.Value is null);
-        if (!layouts.TryGetValue(key, out var layout) || !layout.Matches(reader))
+        for (var changes = 0; changes <= MaxChangesPerColumn * reader.Fields.Count; changes++)
         {
-            if (await PrepareTableAsync(key.Topic, key.IsDelete, cancellationToken) is not { } table)
+            if (!layouts.TryGetValue(key, out var layout) || !layout.Matches(reader))
             {
-                return null;
+                if (await PrepareTableAsync(key.Topic, key.IsDelete, cancellationToken) is not { } table)
+                {
+                    return null;
+                }
+
+                layouts[key] = layout = Bind(key.Topic, table, key.IsDelete);
             }
 
-            layouts[key] = layout = Bind(table, key.IsDelete);
+            var (write, misfit) = (layout.Write, FindMisfit(layout));
+            if (misfit < 0)
+            {
+                return Encode(record, layout);
+            }
+
+            var field = reader.Fields[layout.Sources[misfit]];
+            await (field.Value is null
+                ? editor.AllowNullAsync(write.Table, write.Columns[misfit], cancellationToken)
+                : editor.WidenAsync(write.Table, write.Columns[misfit], field, misfit < write.KeyCount, cancellationToken));
+            ClearCache();
+            Generation++;
         }
 
-        var (write, values) = (layout.Write, new object?[layout.Sources.Length]);
+        throw new InvalidOperationException($"The table of {key.Topic} still does not hold the record after its columns were widened.");
+    }
+
+    /// <summary>Returns the advice for a row that the database has rejected, if it lacks a value for a NOT NULL column.</summary>
+    public async Task<string> AdviseAsync(JdbcRow row, CancellationToken cancellationToken)
+    {
+        var write = row.Write;
+        var column = write.Columns.Where((one, index) => !one.IsNullable && row.Values[index] is null).FirstOrDefault()
+            ?? (tables.TryGetValue(write.Table, out var table) && write.Operation <= SqlOperation.Upsert
+                ? FindUnfilled(table, write.Columns).FirstOrDefault()
+                : null);
+        return column is null
+            ? ""
+            : $" To allow NULL in '{column.Name}', run: {await editor.PlanAllowNullAsync(write.Table, column, cancellationToken)}";
+    }
+
+    private static IEnumerable<SqlColumn> FindUnfilled(SqlTable table, IEnumerable<SqlColumn?> filled) => table.Columns
+        .ExceptBy(filled.Select(static column => column?.Name), static column => column.Name)
+        .Where(static column => column is { IsNullable: false, Default: null, IsComputed: false, IsAutoIncrement: false });
+
+    /// <summary>Returns the position of a column that must change for the record, or -1.</summary>
+    private int FindMisfit(RowLayout layout)
+    {
+        for (var index = 0; index < layout.Sources.Length; index++)
+        {
+            var (field, column, fit) = (reader.Fields[layout.Sources[index]], layout.Write.Columns[index], layout.Fits[index]);
+            var fits = field.Value is null
+                ? column.IsNullable || column.IsAutoIncrement || field.Schema is null || !editor.MayAllowNull
+                : fit.Holds(field, reader.IsChange) || encoder.Placeholder.Matches(field.Value)
+                    || (index >= layout.Write.KeyCount && fit.Rounds(field) && AllowRounding(layout.Write.Table, column));
+            if (!fits)
+            {
+                return index;
+            }
+        }
+
+        return -1;
+    }
+
+    /// <summary>A table that its owner has declared for an application's records may be meant to round them.</summary>
+    private bool AllowRounding(SqlTableName table, SqlColumn column)
+    {
+        if (options.Rounds is not null || options.AutoCreate || options.AutoEvolve || reader.IsChange)
+        {
+            return options.Rounds == true;
+        }
+
+        OnProblem?.Invoke(
+            $"column {column.Name} of {table}",
+            $"Some values do not fit {column.DeclaredType}, which rounds them. Widen the column, or set rounding.enabled.");
+        return true;
+    }
+
+    private JdbcRow Encode(SinkRecord record, RowLayout layout)
+    {
+        var (write, values) = (layout.Write, new object?[layout.Write.Columns.Length]);
         List<int>? unavailable = null;
-        for (var index = 0; index < values.Length; index++)
+        for (var index = 0; index < layout.Sources.Length; index++)
         {
             var field = reader.Fields[layout.Sources[index]];
             var isPlaceholder = index >= write.KeyCount && encoder.Placeholder.Matches(field.Value);
@@ -92,105 +188,68 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
 
     private async Task<SqlTable?> PrepareTableAsync(string topic, bool isDelete, CancellationToken cancellationToken)
     {
-        var name = database.ParseTableName(options.TableNameFormat.Replace("${topic}", topic, StringComparison.Ordinal));
+        var name = TableOf(topic, options, database);
         var table = tables.GetValueOrDefault(name) ?? await database.DescribeTableAsync(name, cancellationToken);
         if (table is null && isDelete && options.AutoCreate)
         {
             return null;
         }
 
-        table ??= await CreateTableAsync(name, cancellationToken);
+        table ??= await editor.CreateAsync(name, cancellationToken);
         if (!options.TableTypes.Contains(table.Type) && !(table.Type == "PARTITIONED TABLE" && options.TableTypes.Contains("TABLE")))
         {
             throw new InvalidOperationException($"{name} is a {table.Type}. Add that type to table.types.");
         }
 
         tables[name] = table;
-        foreach (var field in reader.Fields.Where(field => Find(tables[name], field) is null))
+        await AddColumnsAsync(topic, table, cancellationToken);
+        var inserts = !isDelete && options.InsertMode != JdbcInsertMode.Update && reader.Fields[^1].Schema is not null;
+        var filled = reader.Fields.Select(field => editor.Find(table, field.Name));
+
+        // A unique column that the records lack is the table's own key, which the database fills.
+        foreach (var dropped in inserts && editor.MayAllowNull ? FindUnfilled(table, filled) : [])
         {
-            tables[name] = await AddColumnAsync(name, field, cancellationToken);
+            if (!table.UniqueKeys.Exists(key => key.Columns.Contains(dropped.Name)))
+            {
+                await editor.AllowNullAsync(name, dropped, cancellationToken);
+                tables[name] = await database.DescribeTableAsync(name, cancellationToken) ?? table;
+            }
         }
 
         return tables[name];
     }
 
-    private async Task<SqlTable> CreateTableAsync(SqlTableName name, CancellationToken cancellationToken)
+    /// <summary>A record does not show whether a column was renamed, or dropped while another was added, so no values are moved.</summary>
+    private async Task AddColumnsAsync(string topic, SqlTable table, CancellationToken cancellationToken)
     {
-        if (!options.AutoCreate || reader.Fields.Exists(static field => field.Schema is null))
+        var columns = reader.Fields.ConvertAll(field => editor.Find(table, field.Name)?.Name);
+        var earlier = written.GetValueOrDefault(topic)
+            ?? table.Columns.Where(static one => !one.IsComputed).Select(static one => one.Name);
+        var vanished = new Queue<string?>(reader is { IsChange: true, IsWholeRow: false } ? earlier.Except(columns) : []);
+        var quoted = database.Quote(table.Name);
+        foreach (var (index, field) in reader.Fields.Index().Where(one => editor.Find(tables[table.Name], one.Item.Name) is null))
         {
-            throw new InvalidOperationException($"The table {name} does not exist. Create it, or "
-                + (options.AutoCreate ? "use a converter with schemas, which auto.create needs." : "set auto.create=true."));
-        }
+            var name = database.Quote(database.NormalizeName(field.Name));
+            if (vanished.TryDequeue(out var old) && index < reader.KeyCount)
+            {
+                throw new InvalidOperationException($"The table {table.Name} lacks the key column '{field.Name}'. If '{old}' was renamed, "
+                    + $"run: ALTER TABLE {quoted} RENAME COLUMN {database.Quote(old!)} TO {name}");
+            }
 
-        var parts = reader.Fields.Select((field, index) => Define(field, index < reader.KeyCount)).ToList();
-        if (reader.KeyCount > 0)
-        {
-            parts.Add($"PRIMARY KEY ({string.Join(", ", reader.Fields.Take(reader.KeyCount).Select(QuoteName))})");
+            tables[table.Name] = await editor.AddAsync(table.Name, field, mayBeRenamed: old is not null, cancellationToken);
+            if (old is not null)
+            {
+                OnProblem?.Invoke(
+                    $"column {field.Name} of {table.Name}",
+                    $"It is new, and '{old}' no longer arrives. Older rows have NULL in it until `connectors verify --repair` copies them "
+                    + "again. Restart the task to clear this notice.");
+            }
         }
-
-        var table = await ChangeAsync(name, $"CREATE TABLE {database.Quote(name)} ({string.Join(", ", parts)})", null, cancellationToken);
-        context.Logger.TableCreated(name);
-        return table;
     }
 
-    private async Task<SqlTable> AddColumnAsync(SqlTableName name, JdbcField field, CancellationToken cancellationToken)
+    private RowLayout Bind(string topic, SqlTable table, bool isDelete)
     {
-        if (!options.AutoEvolve || field.Schema is null or { IsOptional: false, Default: null })
-        {
-            throw new ConnectDataException($"The table {name} has no column '{field.Name}'. " + (options.AutoEvolve
-                ? "auto.evolve adds only fields whose schema is optional or has a default."
-                : "Add it, set auto.evolve=true, or leave the field out with fields.whitelist."));
-        }
-
-        var table =
-            await ChangeAsync(name, $"ALTER TABLE {database.Quote(name)} ADD {Define(field, isKey: false)}", field, cancellationToken);
-        context.Logger.ColumnAdded(field.Name, name);
-        return table;
-    }
-
-    /// <summary>Runs DDL. A failure does not count if another task has just made the same change.</summary>
-    private async Task<SqlTable> ChangeAsync(SqlTableName name, string sql, JdbcField? added, CancellationToken cancellationToken)
-    {
-        DbException? failure = null;
-        try
-        {
-            await database.ExecuteAsync(sql, [], cancellationToken);
-        }
-        catch (DbException error) when (!database.IsTransient(error))
-        {
-            failure = error;
-        }
-
-        return await database.DescribeTableAsync(name, cancellationToken) is { } table
-            && (added is null || Find(table, added.Value) is not null)
-            ? table
-            : throw new InvalidOperationException($"Failed to create or alter the table {name}: {failure?.Message}", failure);
-    }
-
-    private string Define(JdbcField field, bool isKey)
-    {
-        var schema = field.Schema!;
-        var column = encoder.ColumnFor(field.Name, schema);
-        var type = database.TypeOf(column, isKey);
-        var definition = $"{QuoteName(field)} {type} {(schema.IsOptional && !isKey ? "NULL" : "NOT NULL")}";
-
-        // SQLite stores times as numbers, and only PostgreSQL has intervals.
-        var stored = type is "NUMERIC" or "INTEGER" or "BIGINT" ? column with { Kind = SqlKind.Decimal } : column;
-        return encoder.Encode(field with { Value = schema.Default }, stored) switch
-        {
-            null => definition,
-            string text when text.Contains('\0') => throw new ConnectDataException($"The default of '{field.Name}' has a NUL character."),
-            var value => $"{definition} DEFAULT {database.Literal(value)}",
-        };
-    }
-
-    private string QuoteName(JdbcField field) => database.Quote(database.NormalizeName(field.Name));
-
-    private SqlColumn? Find(SqlTable table, JdbcField field) => SqlColumn.Find(table.Columns, database.NormalizeName(field.Name));
-
-    private RowLayout Bind(SqlTable table, bool isDelete)
-    {
-        var columns = reader.Fields.ConvertAll(field => Find(table, field)!);
+        var columns = reader.Fields.ConvertAll(field => editor.Find(table, field.Name)!);
         if (columns.CountBy(static column => column.Name).FirstOrDefault(static entry => entry.Value > 1).Key is { } repeated)
         {
             throw new ConnectDataException($"Several fields map to the column '{repeated}' of {table.Name}. Rename one with ReplaceField.");
@@ -203,9 +262,27 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
             _ => SqlOperation.Insert,
         };
         int[] sources = [.. Enumerable.Range(0, columns.Count).Where(index => index < reader.KeyCount || !columns[index].IsComputed)];
-        var write = new SqlWrite(operation, table.Name, Array.ConvertAll(sources, index => columns[index]), reader.KeyCount);
+        var targets = Array.ConvertAll(sources, index => columns[index]);
+        var removed = isDelete ? [] : TrackColumns(topic, table, targets);
+        var write = new SqlWrite(operation, table.Name, [.. targets, .. removed], reader.KeyCount);
         var updatesFirst = operation == SqlOperation.Upsert && !CanUpsert(table, write);
-        return new(reader.Fields.ConvertAll(static field => field.Name), sources, write, updatesFirst);
+        var fits = Array.ConvertAll(targets, column => new ColumnFit(column, database, options));
+        return new(reader.Fields.ConvertAll(static field => field.Name), sources, fits, write, updatesFirst, reader.IsWholeRow);
+    }
+
+    /// <summary>Returns the columns of the fields that a document no longer has. Other columns keep their values.</summary>
+    private SqlColumn[] TrackColumns(string topic, SqlTable table, SqlColumn[] filled)
+    {
+        var known = reader.IsWholeRow ? written.GetValueOrDefault(topic, []) : [];
+        known.UnionWith(filled.Select(static column => column.Name));
+        if (reader.IsChange && (written.Count < MaxCacheEntries || written.ContainsKey(topic)))
+        {
+            written[topic] = known;
+        }
+
+        return reader.IsWholeRow
+            ? [.. table.Columns.Except(filled).Where(one => one.IsNullable && (known.Contains(one.Name) || options.Mirrors(one)))]
+            : [];
     }
 
     private bool CanUpsert(SqlTable table, SqlWrite write)
@@ -221,10 +298,11 @@ internal sealed class SinkRowMapper(JdbcSinkOptions options, SqlDatabase databas
             + "Add one, or change pk.fields."));
     }
 
-    /// <param name="Sources">For each column, the position of its field.</param>
-    private sealed record RowLayout(List<string> FieldNames, int[] Sources, SqlWrite Write, bool UpdatesFirst)
+    /// <param name="Sources">For each column that has a field, the position of that field. Further columns get NULL.</param>
+    private sealed record RowLayout(
+        List<string> FieldNames, int[] Sources, ColumnFit[] Fits, SqlWrite Write, bool UpdatesFirst, bool IsWholeRow)
     {
-        public bool Matches(SinkFieldReader reader) =>
-            reader.KeyCount == Write.KeyCount && FieldNames.SequenceEqual(reader.Fields.Select(static field => field.Name));
+        public bool Matches(SinkFieldReader reader) => reader.KeyCount == Write.KeyCount && reader.IsWholeRow == IsWholeRow
+            && FieldNames.SequenceEqual(reader.Fields.Select(static field => field.Name));
     }
 }

@@ -9,10 +9,14 @@ internal sealed class SinkRowWriter(SqlDatabase database, int batchSize)
     private static readonly EqualityComparer<object?[]> KeyComparer = EqualityComparer<object?[]>.Create(
         StructuralComparisons.StructuralEqualityComparer.Equals, StructuralComparisons.StructuralEqualityComparer.GetHashCode);
 
+    /// <summary>Gets a row of the statement that is running or has failed.</summary>
+    public JdbcRow? Current { get; private set; }
+
     public async Task WriteAsync(ArraySegment<JdbcRow> rows, CancellationToken cancellationToken)
     {
         while (rows is [var first, ..])
         {
+            Current = first;
             var count = first.UpdatesFirst
                 ? 1
                 : rows.Take(batchSize).TakeWhile(row => ReferenceEquals(row.Write, first.Write) && !row.UpdatesFirst).Count();
@@ -20,6 +24,7 @@ internal sealed class SinkRowWriter(SqlDatabase database, int batchSize)
                 ? UpdateOrInsertAsync(first, cancellationToken)
                 : database.WriteAsync(first.Write, Collapse(first.Write, rows[..count]), cancellationToken));
             rows = rows[count..];
+            Current = null;
         }
     }
 

@@ -5,6 +5,7 @@ using System.Text;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
 using ActorBroker.Connect.Data.Debezium;
+using ActorBroker.Connect.Data.Evolution;
 using ActorBroker.Connectors.Jdbc.Databases;
 
 namespace ActorBroker.Connectors.Jdbc.Sink;
@@ -82,6 +83,9 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
     private object? EncodeValue(JdbcField field, SqlColumn column) => field.Value switch
     {
         null => null,
+        { } time when column.Unit is { } unit && field.Schema is { } schema && SqlTimeUnit.Of(schema) != unit
+            && ValueDomain.Of(schema, time) is { HasDate: true } or { IsTime: true } =>
+            SqlTime.FloorDivide(LogicalTypes.ToMicros(schema, time), unit.Micros),
         { } value when column.Kind == SqlKind.Text && PostgresLiterals.Of(value, column.CastType) is { } literal => literal,
         string text => EncodeText(field, text, column),
         sbyte or short or int or long => EncodeInteger(field, Convert.ToInt64(field.Value, CultureInfo.InvariantCulture), column),
@@ -141,6 +145,10 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         // Debezium's ISO text ends in Z even if it has no zone.
         switch (LogicalTypes.KindOf(field.Schema), column.Kind)
         {
+            case (LogicalKind.LocalTimestamp, SqlKind.Date) when database is SqliteDatabase:
+                return CanonicalText.OfTimestamp(LogicalTypes.ToMicros(field.Schema!, text));
+            case (LogicalKind.None, _) when column.IsInteger && text.EndsWith('0') && ConnectDecimal.TryParse(text, out _):
+                return CanonicalText.OfDigits(text);
             case (LogicalKind.Date or LogicalKind.LocalTimestamp, SqlKind.Date):
                 return SqlTime.FormatDate(LogicalTypes.ToMicros(field.Schema!, text));
             case (LogicalKind.Date or LogicalKind.LocalTimestamp, SqlKind.Timestamp or SqlKind.ZonedTimestamp):
@@ -217,8 +225,10 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
     private double EncodeFloat(double number, SqlColumn column) =>
         double.IsFinite(number) || database is PostgresSqlDatabase ? number : throw Unsuitable(column, "NaN or infinity");
 
-    private static string EncodeDecimal(ConnectDecimal number, SqlColumn column) =>
-        (column.IsInteger ? number.Rescale(0) : number).ToPlainString();
+    /// <summary>SQLite keeps a fraction in any column. Elsewhere, <see cref="ColumnFit"/> has decided that none is lost.</summary>
+    private string EncodeDecimal(ConnectDecimal number, SqlColumn column) => database is SqliteDatabase
+        ? column.IsNumber ? CanonicalText.OfNumber(number) : number.ToPlainString()
+        : (column.IsInteger || column.Kind == SqlKind.Boolean ? number.Rescale(0) : number).ToPlainString();
 
     /// <summary>Debezium's bits are little-endian, and can omit leading zeros.</summary>
     private object EncodeBits(byte[] bits, ConnectSchema schema)

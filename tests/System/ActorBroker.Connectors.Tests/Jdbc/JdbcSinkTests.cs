@@ -147,7 +147,7 @@ public abstract class JdbcSinkTests(TestDatabase database) : JdbcTestBase(databa
     }
 
     [Fact]
-    public async Task Evolution_adds_optional_columns_and_those_with_defaults()
+    public async Task Evolution_adds_columns_and_gives_older_rows_their_defaults()
     {
         await using var sink = Sink("auto.create=true|auto.evolve=true", tolerant: true);
         await sink.WriteAsync(
@@ -155,8 +155,8 @@ public abstract class JdbcSinkTests(TestDatabase database) : JdbcTestBase(databa
             Fields(("ID", ConnectSchema.Int32, 2), ("x", ConnectSchema.Int64.Optional(), 3L),
                 ("y", ConnectSchema.Int32 with { Default = 4 }, 5)),
             Fields(("id", ConnectSchema.Int32, 3), ("z", ConnectSchema.Int32, 1)));
-        Assert.Equal("1|a|null|4;2|null|3|5", await RowsAsync());
-        Assert.Contains("'z'", Assert.Single(sink.DeadLetters).Cause.Message);
+        Assert.Equal("1|a|null|4|null;2|null|3|5|null;3|null|null|4|1", await RowsAsync());
+        Assert.Empty(sink.DeadLetters);
     }
 
     [Fact]
