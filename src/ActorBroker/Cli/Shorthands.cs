@@ -82,6 +82,7 @@ internal static class Shorthands
     {
         "topics" or "produce" or "consume" or "share-consume" or "get-offsets" => "--topic",
         "groups" or "share-groups" or "streams-groups" => "--group",
+        "connectors" => "--connector",
         "contexts" => "--name",
         "sql" => "--execute",
         _ => null,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Services;
@@ -66,10 +67,7 @@ internal sealed class ConnectRestClient : IDisposable
         try
         {
             using var response = await http.SendAsync(method, path, body, HttpCompletionOption.ResponseContentRead, cancellation);
-            var json = Parse(await response.Content.ReadAsByteArrayAsync(cancellation), response.StatusCode);
-            return response.IsSuccessStatusCode ? json
-                : json is JsonObject error && error.ContainsKey("error_code") ? throw new CommandException($"{error["message"]}")
-                : throw NotAWorker(response.StatusCode);
+            return await ReadAsync(response, cancellation);
         }
         catch (Exception error) when (error is HttpRequestException or OperationCanceledException { InnerException: TimeoutException })
         {
@@ -78,7 +76,34 @@ internal sealed class ConnectRestClient : IDisposable
         }
     }
 
+    /// <summary>Passes each line of a streamed response to a callback.</summary>
+    public async Task StreamAsync(HttpMethod method, string path, Action<JsonObject> onEvent, CancellationToken cancellation)
+    {
+        try
+        {
+            using var response = await http.SendAsync(method, path, null, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            await (response.IsSuccessStatusCode ? Task.CompletedTask : ReadAsync(response, cancellation));
+            using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(cancellation));
+            while (await lines.ReadLineAsync(cancellation) is { } line)
+            {
+                onEvent(Parse(Encoding.UTF8.GetBytes(line), response.StatusCode) as JsonObject ?? throw NotAWorker(response.StatusCode));
+            }
+        }
+        catch (Exception error) when (error is HttpRequestException or IOException or { InnerException: TimeoutException })
+        {
+            throw new CommandException($"failed to read from Connect at {http.Url}: {error.GetBaseException().Message.TrimEnd('.')}.");
+        }
+    }
+
     public void Dispose() => http.Dispose();
+
+    private async Task<JsonNode?> ReadAsync(HttpResponseMessage response, CancellationToken cancellation)
+    {
+        var json = Parse(await response.Content.ReadAsByteArrayAsync(cancellation), response.StatusCode);
+        return response.IsSuccessStatusCode ? json
+            : json is JsonObject error && error.ContainsKey("error_code") ? throw new CommandException($"{error["message"]}")
+            : throw NotAWorker(response.StatusCode);
+    }
 
     private JsonNode? Parse(byte[] content, HttpStatusCode status)
     {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Options;
+using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Connectors;
 
@@ -23,11 +24,13 @@ internal sealed class ConnectorsCommand
     private readonly Option<bool> onlyFailed = CommonOptions.Flag("--only-failed", "With --restart: restart only what has failed.");
     private readonly Option<string?> plugin = CommonOptions.Text("--class", "class", "With --plugins: list this plug-in's settings.");
     private readonly Option<bool> yes = CommonOptions.Yes();
+    private readonly ConnectorVerification verification;
     private readonly Dictionary<Option<bool>, (Func<Invocation, Task> Run, Option[] Options)> actions = [];
 
     private ConnectorsCommand(CommandContext context)
     {
         this.context = context;
+        verification = new(context);
         Add("--list", "List the connectors with their state, throughput and lag.", ListAsync);
         Add("--describe", "Show a connector's tasks, failures and settings.", DescribeAsync, name);
         Add("--create", "Create a connector from --file or --config.", CreateAsync, name, file, configs, initialState);
@@ -42,6 +45,7 @@ internal sealed class ConnectorsCommand
         Add("--offsets", "Show a connector's committed offsets.", OffsetsAsync, name);
         Add("--alter-offsets", "Set a stopped connector's offsets from --file.", AlterOffsetsAsync, name, file);
         Add("--reset-offsets", "Delete a stopped connector's offsets, so that it starts over.", ResetOffsetsAsync, name, yes);
+        Add("--verify", "Compare a CDC source's tables with their topics and copies.", VerifyAsync, [name, .. verification.Options]);
         Add("--plugins", "List the available connectors, converters, transforms and predicates.", PluginsAsync, plugin);
 
         void Add(string flag, string description, Func<Invocation, Task> run, params Option[] options) =>
@@ -80,10 +84,21 @@ internal sealed class ConnectorsCommand
             throw CommandException.Usage($"{extra.Name} cannot be used with {action.Name}.");
         }
 
-        using var client = await ConnectRestClient.OpenAsync(arguments.GetValue(url), access.Settings(arguments).Admin(), cancellation);
-        await run(new(client, arguments, new(context, arguments.GetValue(json)), cancellation));
-        return ExitCode.Ok;
+        try
+        {
+            using var client = await ConnectRestClient.OpenAsync(arguments.GetValue(url), access.Settings(arguments).Admin(), cancellation);
+            await run(new(client, arguments, new(context, arguments.GetValue(json)), cancellation));
+            return ExitCode.Ok;
+        }
+        catch (Exception error) when (run == VerifyAsync && !verification.HasDifferences
+            && error is KafkaException or CommandException { ExitCode: ExitCode.Failed })
+        {
+            throw new CommandException(error.Message, ConnectorVerification.Incomplete);
+        }
     }
+
+    private Task VerifyAsync(Invocation call) =>
+        verification.RunAsync(call.Client, PathOf(call), call.Arguments, call.Arguments.GetValue(json), call.Cancellation);
 
     private async Task DescribeAsync(Invocation call)
     {

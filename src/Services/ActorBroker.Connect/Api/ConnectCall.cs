@@ -17,8 +17,9 @@ internal sealed record ConnectCall(ServiceRequest Request, ConnectWorker Worker,
 
     public ConnectorAccess Access { get; } = new(Worker.Host.IsStandalone ? null : Request.Caller);
 
-    public ConnectorEditor Editor =>
-        new(Worker, new(Request.Caller.Principal, Request.Caller.Address.ToString()) { Groups = Request.Caller.Groups }, Cancellation);
+    public ConnectorOwner User => new(Request.Caller.Principal, Request.Caller.Address.ToString()) { Groups = Request.Caller.Groups };
+
+    public ConnectorEditor Editor => new(Worker, User, Cancellation);
 
     public static ServiceException NotFound(string message) => new(404, "NOT_FOUND", message);
 

@@ -25,6 +25,8 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
     /// <summary>The state to report unless the connector is paused; null while the task is starting, failed or stopping.</summary>
     private string? steadyState;
 
+    public TaskRun? CurrentRun => handle?.Current;
+
     public void ResetTopics() => handle?.ResetTopics();
 
     public void SampleRate()

@@ -37,4 +37,9 @@ internal sealed record WorkerHost(
 
     /// <summary>Gets the function that sends a command to another worker. It returns null if that worker is unreachable.</summary>
     public Func<string, JsonNode, CancellationToken, Task<JsonNode?>>? CallAsync { get; init; }
+
+    /// <summary>Gets the same function for a request to a source's task, with its timeout in milliseconds.</summary>
+    public Func<string, JsonNode, int, CancellationToken, Task<JsonNode?>>? CallSourceAsync { get; init; }
+
+    public SpillSpace Space { get; init; } = new(Path.GetTempPath(), MinFreeBytes: 0);
 }

@@ -21,7 +21,7 @@ internal abstract class ConnectApiService : IHttpService
     [
         new("GET", "", "Returns the worker's version and the cluster's id.", _ => DescribeServer()),
         .. ConnectorRoutes.All, .. LifecycleRoutes.All, .. ConnectorOffsetRoutes.All, .. PluginRoutes.All, .. LoggerRoutes.All,
-        .. MonitoringRoutes.All,
+        .. MonitoringRoutes.All, .. VerifyRoutes.All,
     ]).Select(route => new ServiceRoute(route.Method, route.Pattern, route.Summary, request => HandleAsync(route, request))
     {
         Query = route.Query,

@@ -33,6 +33,7 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
         .. base.Routes,
         Internal(WorkerPeers.AppendPath, body => WorkerPeers.ServeAppendAsync(store!.Configs, body)),
         Internal(UnitsPath, body => Task.FromResult<JsonNode>(Worker.Execute(body))),
+        Internal(RunningSource.Path, (body, cancellation) => RunningSource.ServeAsync(Worker, body, cancellation)),
     ];
 
     public Task<IReadOnlyList<string>> TakeOverAsync(Takeover takeover, CancellationToken cancellation) =>
@@ -90,8 +91,10 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
             ServicesOf = owner => new NodePluginServices(Context, CallerOf(owner)),
             Join = Context.Node.JoinWorkers,
             LiveWorkers = () => [.. Context.Node.LiveWorkers.Select(static node => WorkerPrefix + node)],
-            CallAsync = (worker, call, cancellation) => WorkerPeers.CallAsync(
-                Context, int.Parse(worker.AsSpan(WorkerPrefix.Length), CultureInfo.InvariantCulture), UnitsPath, call, cancellation),
+            CallAsync = (worker, call, cancellation) => WorkerPeers.CallAsync(Context, NodeOf(worker), UnitsPath, call, cancellation),
+            CallSourceAsync = (worker, call, timeoutMs, cancellation) =>
+                WorkerPeers.CallAsync(Context, NodeOf(worker), RunningSource.Path, call, cancellation, timeoutMs: timeoutMs),
+            Space = new(Context.Options.Storage.DataDirs[0], 4 * Context.Options.Storage.MinFreeBytes),
         };
         var loggers = new WorkerLoggers(Context.Loggers);
         store = new TopicWorkerStore(Context, WorkerPrefix + Context.NodeId, loggers.Get(WorkerLoggers.Category));
@@ -100,7 +103,9 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
         return opened;
     }
 
-    public static ServiceRoute Internal(string path, Func<JsonNode, Task<JsonNode>> handle) =>
+    public static ServiceRoute Internal(string path, Func<JsonNode, Task<JsonNode>> handle) => Internal(path, (body, _) => handle(body));
+
+    private static ServiceRoute Internal(string path, Func<JsonNode, CancellationToken, Task<JsonNode>> handle) =>
         new("POST", path, "Only for other nodes of the cluster.", async request =>
         {
             if (!request.IsForwarded || request.Caller.Principal != CallerIdentity.Node.Principal)
@@ -109,8 +114,10 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
             }
 
             var body = JsonNode.Parse(await request.ReadBodyAsync().ConfigureAwait(false))!;
-            await WriteAsync(request.Http, await handle(body).ConfigureAwait(false)).ConfigureAwait(false);
+            await WriteAsync(request.Http, await handle(body, request.Cancellation).ConfigureAwait(false)).ConfigureAwait(false);
         });
+
+    private static int NodeOf(string worker) => int.Parse(worker.AsSpan(WorkerPrefix.Length), CultureInfo.InvariantCulture);
 
     private static ClientAccess AccessOf(Caller caller) =>
         new(new Dictionary<string, string> { ["bootstrap.servers"] = caller.BootstrapServers }) { Connect = caller.Connect };

@@ -135,6 +135,20 @@ internal sealed class RecordPipeline : IAsyncDisposable
         };
     }
 
+    /// <summary>Returns a source record as another connector's converters would read it from the topic.</summary>
+    public async ValueTask<ConnectRecord> RelayAsync(
+        ConnectRecord record, RecordPipeline reader, ArrayBufferWriter<byte> buffer, CancellationToken cancellation)
+    {
+        List<ProducerRecord> written = [];
+        buffer.ResetWrittenCount();
+        await WriteAsync(record with { Headers = [] }, buffer, written, cancellation);
+        return record with
+        {
+            Key = await reader.keys.ReadAsync(record.Topic, written[0].Key, cancellation),
+            Value = await reader.values.ReadAsync(record.Topic, written[0].Value, cancellation),
+        };
+    }
+
     public ValueTask DisposeAsync() => new(DisposeAllAsync(plugins));
 
     private static ValueTask<ConnectData> ReadAsync(

@@ -27,6 +27,9 @@ internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDispos
     /// <summary>Gets a line for each part of the work that has failed while the task runs, or null if there is none.</summary>
     public string? Problems => current?.Problems;
 
+    /// <summary>Gets the latest run, which may have ended.</summary>
+    public TaskRun? Current => current;
+
     /// <summary>Gets or sets the lease that the task needs to write; null if it needs none. Set it before a run.</summary>
     public TaskLeases.TaskLease? Lease { get; set; }
 

@@ -61,6 +61,9 @@ internal sealed class TaskRun
     /// <summary>Gets or sets the function that describes the output of the run when it has ended, perhaps with an error.</summary>
     public Func<Exception?, RunOutput>? DescribeOutput { get; set; }
 
+    /// <summary>Gets the connector's instance, once it has been created.</summary>
+    public Connector? Instance { get; private set; }
+
     public async Task ExecuteAsync(CancellationToken stop)
     {
         using var registration = stop.Register(() => outcome.TrySetResult(null));
@@ -278,6 +281,7 @@ internal sealed class TaskRun
         {
             var context = Setup.Connector.Context with { BufferLimit = () => TaskMemoryBudget.ConnectorBytesOf(memory) };
             await using var connector = spec.Plugin.Create<Connector>(context);
+            Instance = connector;
             await using var pipeline = await RecordPipeline.CreateAsync(
                 spec.Pipeline, context with { NeedsExactNumbers = connector is SinkConnector { NeedsExactNumbers: true } });
 
@@ -288,6 +292,7 @@ internal sealed class TaskRun
         }
         finally
         {
+            Instance = null;
             Runtime.Memory.RemoveTask(memory);
         }
     }

@@ -44,6 +44,9 @@ internal sealed class ConnectorAccess(Caller? caller)
         }
     }
 
+    /// <summary>Checks the permission for what a topic's records would reveal, even if the topic is empty.</summary>
+    public void DemandRecords(string topic) => caller?.Demand(AclOperation.Read, AclResourceType.Topic, topic);
+
     /// <summary>Checks the permission for what affects all users' connectors.</summary>
     public void DemandWorker(AclOperation operation) => caller?.Demand(operation, AclResourceType.Cluster);
 }

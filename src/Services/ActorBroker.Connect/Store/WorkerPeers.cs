@@ -16,9 +16,10 @@ internal static class WorkerPeers
 
     /// <returns>Null if the node is unavailable.</returns>
     public static async Task<JsonNode?> CallAsync(
-        ServiceContext context, int node, string path, JsonNode body, CancellationToken cancellation, string service = ServiceName)
+        ServiceContext context, int node, string path, JsonNode body, CancellationToken cancellation, string service = ServiceName,
+        int timeoutMs = TimeoutMs)
     {
-        using var timeout = context.Time.Timeout(TimeoutMs, cancellation);
+        using var timeout = context.Time.Timeout(timeoutMs, cancellation);
         try
         {
             var call = new ServiceCall(context.Self, "POST", path, Encoding.UTF8.GetBytes(ConfigRecord.Format(body)));

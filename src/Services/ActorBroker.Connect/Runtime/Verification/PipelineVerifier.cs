@@ -1,0 +1,240 @@
+using System.Text.Json.Nodes;
+using ActorBroker.Client;
+using ActorBroker.Model;
+
+namespace ActorBroker.Connect.Runtime;
+
+/// <summary>Compares a source's tables with their topics and copies, and repairs them. See docs/connectors/verify.md.</summary>
+internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, CancellationToken cancellation) : IAsyncDisposable
+{
+    private const int RepairBatchKeys = 500;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly TopicScanner topics = new(job.Caller);
+    private readonly List<InspectedConnector> sinks = [];
+    private InspectedConnector source = null!;
+    private ISourceTables tables = null!;
+    private bool isComplete = true;
+
+    /// <summary>Returns <c>equal</c>, <c>different</c> or <c>incomplete</c>.</summary>
+    public async Task<string> RunAsync()
+    {
+        source = await InspectedConnector.OpenAsync<IVerifiableSource>(runtime, job.Source, "a source of change events");
+        foreach (var sink in job.Sinks)
+        {
+            sinks.Add(await InspectedConnector.OpenAsync<IVerifiableSink>(runtime, sink, "a JDBC or Iceberg sink"));
+        }
+
+        job.Begin($"Waiting for {source.Spec.Name} to catch up");
+        var mark = await job.Task.CatchUpAsync(cancellation);
+        tables = await ((IVerifiableSource)source.Plugin).OpenTablesAsync(cancellation);
+        var differing = await CompareAsync(await PlanAsync(), isRecheck: false);
+        if (job.Repairs && differing.Count > 0)
+        {
+            differing = await CompareAsync(differing, isRecheck: true);
+        }
+
+        if (differing is [] && isComplete && job is { Tables: [], IgnoredColumns: [] })
+        {
+            await job.Task.ReportEqualAsync(null, mark, cancellation);
+        }
+
+        return differing.Count > 0 ? "different" : isComplete ? "equal" : "incomplete";
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        topics.Dispose();
+        foreach (var part in (IAsyncDisposable?[])[tables, source, .. sinks])
+        {
+            await (part?.DisposeAsync() ?? default);
+        }
+    }
+
+    private static bool IsNamed(SourceTable table, string name) =>
+        table.Name == name || table.Name.EndsWith($".{name}", StringComparison.Ordinal);
+
+    private static JsonObject Describe(string?[] key, SourceTable table) => new(key.Select((part, index) => KeyValuePair.Create(
+        table.KeySchema!.Fields is var all && all.Length == key.Length ? all[index].Name : $"{index}", (JsonNode?)part)));
+
+    private bool IsSelected(SourceTable table) => job.Tables is [] || job.Tables.Any(name => IsNamed(table, name));
+
+    private async Task<List<PlannedTable>> PlanAsync()
+    {
+        job.Begin("Listing the tables");
+        var all = await tables.ListAsync(cancellation);
+        if ((job.Tables.FirstOrDefault(name => !all.Any(table => IsNamed(table, name))) ?? (all is [] ? "at all" : null)) is { } unknown)
+        {
+            throw new NotSupportedException($"Connector {source.Spec.Name} captures no table {unknown}. Check its include lists.");
+        }
+
+        var (planner, plans) = (new TablePlanner(job, source, sinks, topics), new List<PlannedTable>());
+        foreach (var table in all.Where(one => IsSelected(one) || source.Spec.Pipeline.Transforms.Count > 0 || IsCopied(one)))
+        {
+            await TryAsync(table, async () => plans.Add(await planner.PlanAsync(tables, table, IsSelected(table), cancellation)));
+        }
+
+        // The rows of the other table would look like extra rows, which a repair deletes.
+        var shared = plans.SelectMany(DestinationsOf).CountBy(static name => name).ToDictionary();
+        plans.RemoveAll(plan => !IsSelected(plan.Table));
+        foreach (var sink in sinks.Where(sink => !plans.Exists(plan => sink.Reads(plan.Topic))))
+        {
+            await WarnAsync($"{sink.Spec.Name} reads no topic of the compared tables.");
+        }
+
+        foreach (var plan in plans.ToList())
+        {
+            if (DestinationsOf(plan).FirstOrDefault(name => shared[name] > 1) is { } destination)
+            {
+                plans.Remove(plan);
+                await WarnAsync($"{plan.Table.Name} was not compared: it shares {destination} with another table.");
+            }
+        }
+
+        return plans;
+
+        bool IsCopied(SourceTable table) => sinks.Exists(sink => sink.Reads(table.Topic));
+
+        static IEnumerable<string> DestinationsOf(PlannedTable plan) =>
+            plan.Copies.Select(static copy => $"the table {copy.Name} of {copy.Sink.Spec.Name}").Prepend($"the topic {plan.Topic}");
+    }
+
+    /// <summary>Returns the tables that differ.</summary>
+    private async Task<List<PlannedTable>> CompareAsync(List<PlannedTable> plans, bool isRecheck)
+    {
+        await WaitForSinksAsync(plans);
+        List<PlannedTable> differing = [];
+        foreach (var plan in plans)
+        {
+            await TryAsync(plan.Table, async () =>
+            {
+                await using var comparison = new TableComparison(job, source, plan, topics);
+                await comparison.ReadAsync(tables, cancellation);
+                job.Begin($"{(job.Repairs && !isRecheck ? "Repairing" : "Comparing")} {plan.Table.Name}");
+                var differences = 0L;
+                foreach (var target in comparison.Targets)
+                {
+                    differences += await ReportAsync(plan, comparison, target, isRecheck);
+                }
+
+                if (differences > 0)
+                {
+                    differing.Add(plan);
+                }
+                else if (job.IgnoredColumns is [])
+                {
+                    await job.Task.ReportEqualAsync(plan.Table.Name, comparison.Mark, cancellation);
+                }
+            });
+        }
+
+        return differing;
+    }
+
+    /// <summary>Without the wait, everything that a stuck sink has not written would count as in flight.</summary>
+    private async Task WaitForSinksAsync(List<PlannedTable> plans)
+    {
+        var ranges = new List<(TopicPartition Partition, long Start, long End)>();
+        foreach (var plan in plans.Where(static plan => plan.Copies.Count > 0))
+        {
+            var ends = await topics.ListOffsetsAsync(plan.Topic, OffsetSpec.Latest, cancellation);
+            var starts = await topics.ListOffsetsAsync(plan.Topic, OffsetSpec.Earliest, cancellation);
+            ranges.AddRange(ends.Select(end => (end.Key, starts[end.Key], end.Value)));
+        }
+
+        var deadlineMs = runtime.Time.NowMs() + job.WaitMs;
+        foreach (var sink in sinks)
+        {
+            job.Begin($"Waiting for {sink.Spec.Name} to commit");
+            while (await FindLagAsync(sink, ranges) is { } partition)
+            {
+                if (runtime.Time.NowMs() >= deadlineMs || job.IsHalted(sink.Spec.Name))
+                {
+                    await WarnAsync($"{sink.Spec.Name} is behind on {partition}, so recent changes were not compared. Check its status.");
+                    break;
+                }
+
+                await Task.Delay(PollInterval, runtime.Time, cancellation);
+            }
+        }
+    }
+
+    private async Task<TopicPartition?> FindLagAsync(InspectedConnector sink, List<(TopicPartition Partition, long Start, long End)> ranges)
+    {
+        var committed = await sink.ReadCommittedAsync(cancellation);
+        foreach (var (partition, start, end) in ranges.Where(range => sink.Reads(range.Partition.Topic)))
+        {
+            // What remains may be only transaction markers.
+            if (Math.Max(start, committed.GetValueOrDefault(partition)) is var next && next < end
+                && await topics.ReadAsync(partition, next, end, cancellation).AnyAsync(batch => batch[0].Offset < end, cancellation))
+            {
+                return partition;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<long> ReportAsync(
+        PlannedTable plan, TableComparison comparison, (string? Sink, string Name, RowComparison Rows) target, bool isRecheck)
+    {
+        var (table, count) = (plan.Table, 0L);
+        foreach (var batch in target.Rows.FindDifferences(cancellation).Chunk(RepairBatchKeys))
+        {
+            foreach (var difference in batch.Take((int)Math.Max(job.MaxListed - count, 0)))
+            {
+                var line = CreateEvent("difference");
+                line["kind"] = $"{difference.Kind}".ToLowerInvariant();
+                line["key"] = Describe(difference.Key, table);
+                line["columns"] = new JsonArray([.. difference.Columns.Select(static name => (JsonNode)name)]);
+                await job.ReportAsync(line);
+            }
+
+            var keys = batch.Where(one => one.Kind != DifferenceKind.Extra || plan.KeepsKeys).Select(static one => one.Key)
+                .Where(key => key.Length == table.KeySchema!.Fields.Length).ToList();
+            if (job.Repairs && !isRecheck && keys.Count > 0)
+            {
+                await job.Task.RecaptureAsync(table.Name, keys, cancellation);
+            }
+
+            job.Rows = count += batch.Length;
+        }
+
+        var summary = CreateEvent("comparison");
+        summary["rows"] = comparison.SourceRows;
+        summary["differences"] = count;
+        summary["in_flight"] = target.Rows.InFlight;
+        summary["trimmed"] = target.Sink is null && comparison.IsTrimmed;
+        await job.ReportAsync(summary);
+        return count;
+
+        JsonObject CreateEvent(string type) => new()
+        {
+            ["type"] = type,
+            ["table"] = table.Name,
+            ["sink"] = target.Sink,
+            ["target"] = target.Name,
+            ["after_repair"] = isRecheck,
+        };
+    }
+
+    /// <summary>A table that cannot be compared does not stop the others.</summary>
+    private async Task TryAsync(SourceTable table, Func<Task> step)
+    {
+        try
+        {
+            await step();
+        }
+        catch (Exception error) when (error is NotSupportedException or ConnectDataException)
+        {
+            await (IsSelected(table) ? WarnAsync($"{table.Name} was not compared: {error.Message.TrimEnd('.')}.") : default);
+        }
+    }
+
+    private ValueTask WarnAsync(string message)
+    {
+        isComplete = false;
+        return job.ReportAsync(new() { ["type"] = "warning", ["message"] = message });
+    }
+}
