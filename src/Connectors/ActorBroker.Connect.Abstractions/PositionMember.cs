@@ -6,6 +6,9 @@ namespace ActorBroker.Connect;
 /// <summary>The JSON form of a value in a <see cref="SourcePosition"/>, which the worker and the test harness share.</summary>
 internal static class PositionMember
 {
+    /// <summary>Starts the name of an offset's member that the REST API omits, so that the offset keeps Java's form.</summary>
+    public const string PrivatePrefix = "__actorbroker.";
+
     /// <exception cref="ArgumentException">The value cannot be stored.</exception>
     public static void Check(string name, object? value)
     {

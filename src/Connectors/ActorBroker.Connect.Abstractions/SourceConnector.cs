@@ -69,6 +69,9 @@ public abstract class SourceTaskContext : ConnectorTaskContext
     /// <summary>Gets the id of the topic that stores the offsets, or null. A mirror or a restored copy has another id.</summary>
     internal string? OffsetTopicId { get; init; }
 
+    /// <summary>Gets the place for a connection that the next run continues, or null outside a worker.</summary>
+    internal RetainedConnection? Retained { get; init; }
+
     /// <summary>Gets the reader of signal topics, or null outside a worker.</summary>
     internal IControlTopics? ControlTopics { get; init; }
 

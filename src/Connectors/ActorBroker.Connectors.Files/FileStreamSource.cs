@@ -20,9 +20,9 @@ internal sealed class FileSourceOptions
         Importance = SettingImportance.Low)]
     public string EncodingName { get; init; } = "UTF-8";
 
-    [Setting("file.fingerprint", "Whether offsets include a checksum, to detect a file that is replaced while the task is stopped.",
+    [Setting("file.fingerprint", "Whether offsets have a checksum that identifies the file. If unset, they do, and the API omits it.",
         Importance = SettingImportance.Low)]
-    public bool StoresFingerprint { get; init; }
+    public bool? StoresFingerprint { get; init; }
 }
 
 /// <summary>Follows a file by its name, and produces a record for each line.</summary>
@@ -32,6 +32,7 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
     private const string FileKey = "filename";
     private const string PositionKey = "position";
     private const string FingerprintKey = "fingerprint";
+    private const string PrivateFingerprintKey = PositionMember.PrivatePrefix + FingerprintKey;
     private const int RecordOverheadChars = 64;
     private const int UnfinishedPolls = 5;
 
@@ -49,6 +50,8 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
     private string FileName => Options.File ?? "";
 
     private Dictionary<string, object?> Partition => field ??= new() { [FileKey] = FileName };
+
+    private long? Fingerprint => (offset?.GetValueOrDefault(FingerprintKey) ?? offset?.GetValueOrDefault(PrivateFingerprintKey)) as long?;
 
     /// <summary>Gets the limit of a line and of a batch, whose strings take twice as much again.</summary>
     private long MaxBytes => Context.BufferLimitBytes / 4;
@@ -112,7 +115,7 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
             using var file = TryOpen();
             if (file is not null)
             {
-                var batches = file.CanSeek ? TailAsync(new(file.SafeFileHandle), cancellation) : ReadStreamAsync(file, cancellation);
+                var batches = file.CanSeek ? TailAsync(new(file.SafeFileHandle), task, cancellation) : ReadStreamAsync(file, cancellation);
                 await foreach (var batch in batches)
                 {
                     yield return batch;
@@ -128,7 +131,8 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
     }
 
     /// <summary>Reads one file until it must be opened again.</summary>
-    private async IAsyncEnumerable<SourceBatch> TailAsync(TailedFile file, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<SourceBatch> TailAsync(
+        TailedFile file, SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var detected = FileLineBuffer.Detect(file.ReadHead(), encoding);
         if (detected is null && (offset is null || PositionOf(offset) == 0))
@@ -162,8 +166,65 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
         }
 
         FileTrace.Replaced(Context.Logger, FileName);
-        Collect(lines, isFinal: true);
+        if (records.Count > 0)
+        {
+            yield return TakeBatch(MoveTo(file, lines.Position));
+        }
+
+        var position = offset is null ? 0 : PositionOf(offset);
+        var rotated = position > 0 && Fingerprint is not null
+            ? RotatedFiles.FindFrom(Context.ResolvePath(FileSetting.Name, FileName), path => HasOffset(path, position))
+            : [];
+        foreach (var batch in rotated.SelectMany((path, index) => ReadRotated(path, index == 0 ? position : 0, task)))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            yield return batch;
+        }
+
+        if (rotated is [])
+        {
+            Collect(lines, isFinal: true);
+        }
+
+        if (rotated is [] && start is null)
+        {
+            task.SetProblem(FileName, "It was replaced while the task was stopped, and no uncompressed rotated file continues at byte "
+                + $"{position}. Any later lines of the old file are missing. Restart the task to clear this notice.");
+        }
+
         yield return TakeBatch(MoveTo(file, 0));
+    }
+
+    private bool HasOffset(string path, long position)
+    {
+        using var stream = TryOpen(path);
+        var file = stream is null ? null : new TailedFile(stream.SafeFileHandle);
+        file?.ReadHead();
+        return file?.Length >= position && file.FingerprintAt(position) == Fingerprint;
+    }
+
+    /// <summary>Reads the rest of a rotated file. Its offsets have its fingerprint, by which a restarted task finds it again.</summary>
+    private IEnumerable<SourceBatch> ReadRotated(string path, long position, SourceTaskContext task)
+    {
+        using var stream = TryOpen(path);
+        if (stream is null)
+        {
+            task.SetProblem(FileName, $"The rotated file {Path.GetFileName(path)} could not be opened, so its lines are missing.");
+            yield break;
+        }
+
+        var file = new TailedFile(stream.SafeFileHandle);
+        var lines = new FileLineBuffer(FileLineBuffer.Detect(file.ReadHead(), encoding) ?? encoding) { Position = position };
+        file.Seek(position);
+        for (var count = -1; count != 0;)
+        {
+            count = file.Read(lines.GetMemory(MaxBytes).Span) ?? 0;
+            lines.Advance(count);
+            while (Collect(lines, isFinal: count == 0) || records.Count > 0)
+            {
+                yield return TakeBatch(MoveTo(file, lines.Position));
+            }
+        }
     }
 
     /// <summary>Reads standard input or a pipe, which have no positions.</summary>
@@ -202,7 +263,7 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
     private long? FindStart(TailedFile file, FileLineBuffer lines)
     {
         var position = offset is null ? 0 : PositionOf(offset);
-        if (position > file.Length || (offset?.GetValueOrDefault(FingerprintKey) is long stored && stored != file.FingerprintAt(position)))
+        if (position > file.Length || (Fingerprint is { } stored && stored != file.FingerprintAt(position)))
         {
             return null;
         }
@@ -248,9 +309,9 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
     private SourcePosition MoveTo(TailedFile file, long position)
     {
         var next = new Dictionary<string, object?> { [PositionKey] = position };
-        if (Options.StoresFingerprint)
+        if (Options.StoresFingerprint != false)
         {
-            next[FingerprintKey] = file.FingerprintAt(position);
+            next[Options.StoresFingerprint is null ? PrivateFingerprintKey : FingerprintKey] = file.FingerprintAt(position);
         }
 
         return new SourcePosition(Partition, offset = next);
@@ -263,14 +324,15 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
         return batch;
     }
 
-    private FileStream? TryOpen()
+    private FileStream? TryOpen(string? rotated = null)
     {
-        var path = Context.ResolvePath(FileSetting.Name, FileName);
+        var path = Context.ResolvePath(FileSetting.Name, rotated ?? FileName);
         try
         {
             return new FileStream(path, FileMode.Open, FileAccess.Read, FileSetting.Sharing, bufferSize: 0);
         }
-        catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException
+            || (rotated is not null && error is UnauthorizedAccessException))
         {
             return null;
         }

@@ -93,7 +93,7 @@ internal sealed class JdbcSourceOptions : JdbcOptions
     [Setting("timestamp.delay.interval.ms", "How long to wait for transactions that commit late.")]
     public long DelayMs { get; init; }
 
-    [Setting("wait.for.open.transactions", "On PostgreSQL, whether to hold back rows that are newer than an open transaction.")]
+    [Setting("wait.for.open.transactions", "Whether to hold back rows that are newer than an open transaction.")]
     public bool WaitsForTransactions { get; init; } = true;
 
     [Setting("validate.non.null", "Whether to fail if a table's incrementing or timestamp columns allow NULL.")]

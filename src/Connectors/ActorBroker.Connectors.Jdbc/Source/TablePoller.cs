@@ -15,6 +15,11 @@ internal sealed class TablePoller(
     private readonly Dictionary<string, object?> partition =
         query.Table is null ? new() { ["query"] = "query" } : PartitionOf($"{query.Table}");
 
+    private readonly LateRowAudit audit = new(options, database, query, context.Time);
+    private readonly UncommittedRows? uncommitted = database is MySqlDatabase && options is { WaitsForTransactions: true, Mode: not "bulk" }
+        ? new(options, database, query, context.Time)
+        : null;
+
     private SourceRowDecoder? decoder;
     private SourceRowNames? names;
     private TableCursor? cursor;
@@ -70,9 +75,12 @@ internal sealed class TablePoller(
             yield return CreateBatch([], new(SqlTime.ToLocal(start, query.Zone), null), 0, isLast: true);
         }
 
+        await audit.CheckAsync(task, cancellationToken);
         var horizon = options.UsesTimestamp ? (await clock.ReadAsync(query, cancellationToken)).Horizon : 0;
         long? maxId = options.Mode == "incrementing" && clock.CanLag ? await FindFinalIdAsync(cancellationToken) : null;
-        if (maxId <= (cursor.Value.Id ?? long.MinValue))
+        var from = query.MajorOf(cursor.Value);
+        var pending = uncommitted is null ? null : await uncommitted.FindBoundAsync(from, task, cancellationToken);
+        if (maxId <= (cursor.Value.Id ?? long.MinValue) || (uncommitted is not null && pending is null))
         {
             yield break;
         }
@@ -86,7 +94,7 @@ internal sealed class TablePoller(
             decoder = new(options, database, query.Table?.Name, columns);
         }
 
-        await using var command = query.CreateCommand(cursor.Value, horizon, maxId);
+        await using var command = query.CreateCommand(cursor.Value, horizon, maxId, pending);
         await foreach (var batch in ReadRowsAsync(command, decoder, task, cancellationToken))
         {
             yield return batch;
@@ -99,7 +107,8 @@ internal sealed class TablePoller(
         DbCommand command, SourceRowDecoder rows, SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (records, bytes, number) = (new List<ConnectRecord>(), 0L, 0L);
-        var (current, complete) = (cursor!.Value, cursor.Value);
+        var start = cursor!.Value;
+        var (current, complete) = (start, start);
         await foreach (var reader in SourceRowStream.ReadAsync(database, command, options.MaxBatchRows, cancellationToken))
         {
             (ConnectStruct? row, ConnectDataException? failure, var rowBytes) = (null, null, 0L);
@@ -137,6 +146,7 @@ internal sealed class TablePoller(
 
         // Before the last batch, so that a paused task holds no locks.
         await database.CommitAsync(cancellationToken);
+        audit.Add(start, current, number);
         if (records.Count > 0 || current != cursor || isPartial)
         {
             yield return CreateBatch(records, current, number, isLast: true);

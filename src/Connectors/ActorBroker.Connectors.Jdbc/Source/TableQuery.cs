@@ -24,6 +24,12 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
     /// <summary>Gets the name of the incrementing column, if the mode has one.</summary>
     public string? IdColumn { get; private set; }
 
+    /// <summary>Gets the expression that orders the rows first: the timestamp, or else the id.</summary>
+    public string Major => timestamp ?? id!;
+
+    /// <summary>Gets the table or subquery, with its alias.</summary>
+    public string Source => source;
+
     public override string ToString() => table?.ToString() ?? "the query";
 
     /// <summary>Reads the current columns, and finds those that the mode needs.</summary>
@@ -61,7 +67,8 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
     /// <summary>Selects the rows after a cursor. The id and the timestamp follow the table's own columns.</summary>
     /// <param name="horizon">The UTC time before which timestamps are final.</param>
     /// <param name="maxId">The last id that is final, or null for all.</param>
-    public DbCommand CreateCommand(TableCursor after, long horizon, long? maxId)
+    /// <param name="pending">The lowest <see cref="Major"/> that an open transaction has written, or null.</param>
+    public DbCommand CreateCommand(TableCursor after, long horizon, long? maxId, long? pending = null)
     {
         if (id is null && timestamp is null)
         {
@@ -88,6 +95,7 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
             }
         }
 
+        conditions.AddRange(pending is { } bound ? [$"{Major} < {Bind(MajorParameter(bound))}"] : []);
         var rows = $"FROM {source} WHERE {string.Join(" AND ", conditions)}";
         var keys = string.Join(", ", new[] { timestamp, id }.OfType<string>());
         var select = $"SELECT q.*, {id ?? "NULL"} AS connect_id, {timestamp ?? "NULL"} AS connect_timestamp {rows}";
@@ -110,6 +118,10 @@ internal sealed partial class TableQuery(JdbcSourceOptions options, SqlDatabase 
             return database.Parameter(values.Count - 1);
         }
     }
+
+    public long? MajorOf(TableCursor cursor) => timestamp is null ? cursor.Id : cursor.Timestamp;
+
+    public object MajorParameter(long value) => timestamp is null ? value : database.TimestampParameter(value);
 
     public TableCursor ReadCursor(DbDataReader reader) => new(
         timestamp is null ? null : database.ReadTimestampKey(reader, reader.FieldCount - 1),

@@ -7,9 +7,19 @@ namespace ActorBroker.Connectors.Queues.Common;
 internal abstract class QueueSourceConnector<TOptions> : SourceConnector<TOptions>
     where TOptions : QueueOptions
 {
+    private const int MaxSetbacks = 3;
+
     // It outlives ReadAsync, so that a stopping task can still acknowledge its last batches.
     private QueueSubscription? subscription;
     private bool hasConsumed;
+    private bool isConsuming;
+    private int setbacks;
+
+    /// <summary>Gets the task, once it reads.</summary>
+    protected SourceTaskContext? Running { get; private set; }
+
+    /// <summary>Gets whether the connection outlives a restart of the task, so that the broker sees no redelivery.</summary>
+    protected virtual bool RetainsConnection => false;
 
     /// <summary>Gets the setting to blame for a failed connection.</summary>
     protected abstract string ServerSetting { get; }
@@ -36,20 +46,28 @@ internal abstract class QueueSourceConnector<TOptions> : SourceConnector<TOption
     public override async IAsyncEnumerable<SourceBatch> ReadAsync(
         SourceTaskContext task, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        Running = task;
+        subscription = task.Retained?.Take() as QueueSubscription;
+        isConsuming = hasConsumed = subscription is not null;
+        foreach (var deliveries in subscription is { HasFailed: false } ? subscription.Outstanding.ToArray() : [])
+        {
+            yield return CreateBatch(subscription!, deliveries);
+        }
+
         while (true)
         {
             var deliveries = await ReceiveAsync(cancellationToken);
-            var origin = subscription!;
-            yield return new(deliveries.ConvertAll(static delivery => delivery.Record))
-            {
-                OnDelivered = token => AcknowledgeAsync(origin, deliveries, token),
-            };
+            subscription!.Outstanding.Enqueue(deliveries);
+            yield return CreateBatch(subscription, deliveries);
         }
     }
 
     public override async ValueTask DisposeAsync()
     {
-        await UnsubscribeAsync();
+        await (RetainsConnection && isConsuming && Running?.Retained is { } retained
+            && Interlocked.Exchange(ref subscription, null) is { } open
+            ? retained.KeepAsync(open)
+            : UnsubscribeAsync());
         await base.DisposeAsync();
     }
 
@@ -76,8 +94,11 @@ internal abstract class QueueSourceConnector<TOptions> : SourceConnector<TOption
             {
                 if (subscription is null)
                 {
+                    isConsuming = false;
                     subscription = CreateSubscription();
+                    subscription.Setbacks = setbacks;
                     await subscription.ConsumeAsync(cancellationToken);
+                    isConsuming = true;
                     (hasConsumed, waited) = (true, TimeSpan.Zero);
                 }
 
@@ -90,16 +111,43 @@ internal abstract class QueueSourceConnector<TOptions> : SourceConnector<TOption
             }
             catch (IOException error) when (hasConsumed && ReconnectDelay(waited) is { } delay)
             {
+                CountSetback(subscription!, error);
                 Context.Logger.Reconnecting(error.Message);
                 await UnsubscribeAsync();
                 await Task.Delay(delay, Context.Time, cancellationToken);
                 waited += delay;
             }
+            catch (Exception error) when (error is not OperationCanceledException)
+            {
+                await UnsubscribeAsync();
+                throw;
+            }
+        }
+    }
+
+    private SourceBatch CreateBatch(QueueSubscription origin, List<SourceDelivery> deliveries) => new(
+        deliveries.ConvertAll(static delivery => delivery.Record),
+        [.. deliveries.Select(static one => one.Position).OfType<SourcePosition>().Reverse().DistinctBy(static one => one.Partition)])
+    {
+        OnDelivered = token => AcknowledgeAsync(origin, deliveries, token),
+    };
+
+    private void CountSetback(QueueSubscription ended, IOException error)
+    {
+        setbacks = ended.Setbacks + (ended.Outstanding.IsEmpty ? 0 : 1);
+        if (setbacks >= MaxSetbacks && ended.CountsDeliveries)
+        {
+            throw new PermanentConnectException(
+                $"The same messages have returned to their queue {setbacks} times without reaching Kafka, and further attempts would "
+                + $"use up its delivery limit. Check the task's errors and the topic. {error.Message}",
+                error);
         }
     }
 
     private async ValueTask AcknowledgeAsync(QueueSubscription origin, List<SourceDelivery> deliveries, CancellationToken cancellationToken)
     {
+        origin.Outstanding.TryDequeue(out _);
+        origin.Setbacks = setbacks = 0;
         try
         {
             await origin.AcknowledgeAsync(deliveries, cancellationToken);

@@ -1,10 +1,12 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using ActorBroker.Connect;
 
 namespace ActorBroker.Connectors.Queues.Common;
 
 /// <param name="Tag">Identifies the message to the subscription that received it, and to no other.</param>
-internal readonly record struct SourceDelivery(ConnectRecord Record, object Tag, long Bytes);
+/// <param name="Position">Where to resume after a message of a stream, which does not redeliver it.</param>
+internal readonly record struct SourceDelivery(ConnectRecord Record, object Tag, long Bytes, SourcePosition? Position = null);
 
 /// <summary>One connection to a message broker. Closing it returns the unacknowledged messages to their queue.</summary>
 internal abstract class QueueSubscription : IAsyncDisposable
@@ -15,6 +17,17 @@ internal abstract class QueueSubscription : IAsyncDisposable
 
     /// <summary>Gets whether the broker sends unacknowledged messages again after a reconnect.</summary>
     protected virtual bool Redelivers => true;
+
+    /// <summary>Gets the batches that were passed to the worker and are not acknowledged, oldest first.</summary>
+    public ConcurrentQueue<List<SourceDelivery>> Outstanding { get; } = [];
+
+    /// <summary>Gets or sets how many connections in a row have ended before this one with messages, and without progress.</summary>
+    public int Setbacks { get; set; }
+
+    /// <summary>Gets whether the broker counts redeliveries, and may drop a message after too many.</summary>
+    public bool CountsDeliveries { get; protected set; }
+
+    public bool HasFailed => Volatile.Read(ref failure) is not null;
 
     /// <summary>Connects and authenticates, without consuming.</summary>
     public abstract Task ProbeAsync(CancellationToken cancellationToken);

@@ -8,6 +8,9 @@ namespace ActorBroker.Connectors.Queues.Rabbit;
 internal sealed class RabbitSourceConnector : QueueSourceConnector<RabbitSourceOptions>
 {
     private int prefetch;
+    private RabbitStreams? streams;
+
+    protected override bool RetainsConnection => true;
 
     protected override string ServerSetting => "rabbitmq.host";
 
@@ -22,7 +25,10 @@ internal sealed class RabbitSourceConnector : QueueSourceConnector<RabbitSourceO
         prefetch = Options.Prefetch == 0 ? ushort.MaxValue : Options.Prefetch;
     }
 
-    protected override QueueSubscription CreateSubscription() => new RabbitSubscription(Options, Context, (ushort)prefetch, ReducePrefetch);
+    protected override QueueSubscription CreateSubscription() => new RabbitSubscription(Options, Context, (ushort)prefetch, ReducePrefetch)
+    {
+        Streams = Running is null ? null : streams ??= new(Options, Running),
+    };
 
     protected override TimeSpan? ReconnectDelay(TimeSpan waited) => Options.Reconnects ? Options.ReconnectDelay : null;
 

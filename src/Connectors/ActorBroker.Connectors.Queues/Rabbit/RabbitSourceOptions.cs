@@ -35,6 +35,9 @@ internal sealed class RabbitSourceOptions : QueueOptions, IQueueTlsOptions
     [Setting("rabbitmq.virtual.host", "The virtual host.", Group = "Connection")]
     public string VirtualHost { get; init; } = "/";
 
+    [Setting("rabbitmq.stream.start", "Where to start a stream that has no stored offset.", OneOf = ["first", "next"])]
+    public string StreamStart { get; init; } = "first";
+
     [Setting("rabbitmq.prefetch.count", "The maximum number of unacknowledged messages, or 0 for no limit.", Min = 0,
         Max = ushort.MaxValue)]
     public int Prefetch { get; init; } = 500;

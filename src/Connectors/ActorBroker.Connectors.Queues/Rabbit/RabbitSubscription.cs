@@ -20,11 +20,17 @@ internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginCont
     private const int HeaderBytes = 1024;
 
     private readonly Lock gate = new();
+
+    // The context has no share of memory between two runs of the task.
+    private readonly long maxBytes = context.BufferLimitBytes;
     private IConnection? connection;
     private IChannel? channel;
     private int pending;
     private long pendingBytes;
     private bool hasOverflowed;
+
+    /// <summary>Gets the streams' positions, or null if the subscription only probes.</summary>
+    public RabbitStreams? Streams { get; init; }
 
     public override async Task ProbeAsync(CancellationToken cancellationToken)
     {
@@ -64,16 +70,17 @@ internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginCont
     public override async Task ConsumeAsync(CancellationToken cancellationToken)
     {
         await ProbeAsync(cancellationToken);
-        var consumer = new AsyncEventingBasicConsumer(channel!);
-        consumer.ReceivedAsync += OnReceivedAsync;
-        consumer.UnregisteredAsync += (_, _) => FailAsync(new IOException("RabbitMQ cancelled the consumer."));
         channel!.ChannelShutdownAsync += (_, reason) => FailAsync(new IOException($"The RabbitMQ channel closed: {reason.ReplyText}"));
         try
         {
             await channel.BasicQosAsync(0, prefetch, options.IsPrefetchGlobal, cancellationToken);
-            foreach (var queue in options.Queues)
+            await Streams!.LoadAsync(connection!, cancellationToken);
+            foreach (var queue in options.Queues.Where(Streams.IsAssigned))
             {
-                await channel.BasicConsumeAsync(queue, autoAck: false, consumer, cancellationToken);
+                var consumer = new AsyncEventingBasicConsumer(channel);
+                consumer.ReceivedAsync += (_, message) => OnReceivedAsync(queue, message);
+                consumer.UnregisteredAsync += (_, _) => FailAsync(new IOException("RabbitMQ cancelled the consumer."));
+                await channel.BasicConsumeAsync(queue, autoAck: false, consumerTag: "", Streams.Resume(queue), consumer, cancellationToken);
             }
         }
         catch (OperationInterruptedException error) when (error.ShutdownReason?.ReplyCode is Constants.NotFound or Constants.AccessRefused)
@@ -88,6 +95,11 @@ internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginCont
 
     public override async ValueTask AcknowledgeAsync(List<SourceDelivery> deliveries, CancellationToken cancellationToken)
     {
+        foreach (var position in deliveries.Select(static delivery => delivery.Position).OfType<SourcePosition>())
+        {
+            Streams!.OnDelivered(position);
+        }
+
         bool isDrained;
         lock (gate)
         {
@@ -127,12 +139,12 @@ internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginCont
         return Task.CompletedTask;
     }
 
-    private Task OnReceivedAsync(object sender, BasicDeliverEventArgs message)
+    private Task OnReceivedAsync(string queue, BasicDeliverEventArgs message)
     {
         var bytes = message.Body.Length + HeaderBytes;
         lock (gate)
         {
-            if (!hasOverflowed && prefetch > 1 && pendingBytes > context.BufferLimitBytes)
+            if (!hasOverflowed && prefetch > 1 && pendingBytes > maxBytes)
             {
                 hasOverflowed = true;
                 onOverflow(pending);
@@ -149,7 +161,8 @@ internal sealed class RabbitSubscription(RabbitSourceOptions options, PluginCont
 
         try
         {
-            Deliver(new(RabbitRecords.Create(options.Topic, message), message.DeliveryTag, bytes));
+            CountsDeliveries |= message.BasicProperties.Headers?.ContainsKey("x-delivery-count") == true;
+            Deliver(new(RabbitRecords.Create(options.Topic, message), message.DeliveryTag, bytes, Streams!.Locate(queue, message)));
             return Task.CompletedTask;
         }
         catch (Exception error)

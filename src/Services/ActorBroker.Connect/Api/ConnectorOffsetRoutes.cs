@@ -28,7 +28,7 @@ internal static class ConnectorOffsetRoutes
         var positions = await RunAsync(call, connector, setup => call.Worker.Runtime.ReadOffsetsAsync(setup, call.Cancellation))
             .ConfigureAwait(false);
         var offsets = positions
-            .Select(static one => new JsonObject { ["partition"] = ToJson(one.Partition), ["offset"] = ToJson(one.Offset) });
+            .Select(static one => new JsonObject { ["partition"] = ToJson(one.Partition), ["offset"] = ToJson(PublicPartOf(one.Offset)) });
         return new JsonObject { ["offsets"] = offsets.ToJsonArray() };
     }
 
@@ -116,6 +116,9 @@ internal static class ConnectorOffsetRoutes
             throw new ServiceException(status, "OFFSETS_FAILED", prepared?.Setup.Redact(error.Message) ?? error.Message);
         }
     }
+
+    private static Dictionary<string, object?>? PublicPartOf(IReadOnlyDictionary<string, object?>? offset) =>
+        offset?.Where(static member => !member.Key.StartsWith(PositionMember.PrivatePrefix, StringComparison.Ordinal)).ToDictionary();
 
     private static JsonNode? ToJson(IReadOnlyDictionary<string, object?>? map)
     {

@@ -55,10 +55,11 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
         return task.WithoutNulls();
     }
 
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
+        await (handle?.Retained.DisposeAsync() ?? default).ConfigureAwait(false);
         handle?.Dispose();
-        return lease?.DisposeAsync() ?? default;
+        await (lease?.DisposeAsync() ?? default).ConfigureAwait(false);
     }
 
     protected override bool IsOutdated(StoredConnector known, StoredConnector current) =>

@@ -24,6 +24,8 @@ internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDispos
 
     public DeadLetterLedger DeadLetters { get; } = new();
 
+    public RetainedConnection Retained { get; } = new();
+
     /// <summary>Gets a line for each part of the work that has failed while the task runs, or null if there is none.</summary>
     public string? Problems => current?.Problems;
 
@@ -73,6 +75,12 @@ internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDispos
                 attempt = Statistics[TaskCounter.Batches] > batches ? 1 : attempt;
                 await Task.Delay(run.PlanRetry(error, attempt), runtime.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
+            catch (Exception error) when (RestartPolicy.IsPermanent(error) || runtime.Options.RestartBackoffMaxMs == 0)
+            {
+                // The operator may have to remove the message that has failed the task.
+                await Retained.ReleaseAsync().ConfigureAwait(false);
+                throw;
+            }
         }
     }
 
@@ -89,5 +97,9 @@ internal sealed class TaskHandle(TaskRuntime runtime, TaskSetup setup) : IDispos
         }
     }
 
-    public void Dispose() => runtime.Metrics.Remove(this);
+    public void Dispose()
+    {
+        runtime.Metrics.Remove(this);
+        _ = Retained.DisposeAsync().AsTask();
+    }
 }

@@ -64,7 +64,8 @@ public sealed class ServiceMemoryTests : IAsyncLifetime
             ["kafka.topic"] = "rows",
             ["tasks.max"] = "40",
         };
-        (await Http.PutAsJsonAsync("connect/connectors/many/config", settings)).EnsureSuccessStatusCode();
+        using var created = await Http.PutAsJsonAsync("connect/connectors/many/config", settings);
+        Assert.True(created.IsSuccessStatusCode, await created.Content.ReadAsStringAsync());
         await Eventually.Holds(async () => (await Http.GetStringAsync("connect/connectors/many/status")).Contains("of 40 tasks run"));
 
         using var others = Budget.Lease("User:other", MemoryUse.Queries);

@@ -41,7 +41,8 @@ public sealed class FileStreamTests : IAsyncLifetime
         await ExpectAsync("é😀", "", "\u0A0D", "last");
         await source.CommitAsync();
         await source.StopAsync();
-        Assert.Equal(new("position", new FileInfo(path).Length), Assert.Single(source.GetOffset(Partition)!));
+        var visible = Assert.Single(source.GetOffset(Partition)!, member => !member.Key.StartsWith(PositionMember.PrivatePrefix));
+        Assert.Equal(new("position", new FileInfo(path).Length), visible);
 
         File.AppendAllText(path, "more\n", encoding);
 
@@ -121,6 +122,36 @@ public sealed class FileStreamTests : IAsyncLifetime
         await source.StopAsync();
         File.AppendAllText(path, "next\n");
         await ExpectAsync("next");
+    }
+
+    [Fact]
+    public async Task Reads_the_files_that_were_rotated_while_it_was_stopped()
+    {
+        File.WriteAllText(path, "old\n");
+        await ExpectAsync("old");
+        await source.CommitAsync();
+        await source.StopAsync();
+        foreach (var (age, text) in new[] { (3, "ancient\n"), (2, "old\nunread\n"), (1, "between\n") })
+        {
+            File.WriteAllText($"{path}.{age}", text);
+            File.SetLastWriteTimeUtc($"{path}.{age}", DateTime.UtcNow.AddDays(-age));
+        }
+
+        File.WriteAllText(path, "new\nand longer\n");
+        await ExpectAsync("unread");
+        await source.CommitAsync();
+        await source.StopAsync();
+        await ExpectAsync("between", "new", "and longer");
+    }
+
+    [Fact]
+    public async Task Reads_the_rest_of_a_file_that_was_copied_and_truncated()
+    {
+        File.WriteAllText(path, "old\nun");
+        await ExpectAsync("old");
+        File.WriteAllText(Path.ChangeExtension(path, "2024-05-06.txt"), "old\nunread\n");
+        File.WriteAllText(path, "new\n");
+        await ExpectAsync("unread", "new");
     }
 
     [Fact]

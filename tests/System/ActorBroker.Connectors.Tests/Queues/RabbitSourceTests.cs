@@ -1,7 +1,10 @@
 using System.Text;
+using System.Text.Json.Nodes;
+using ActorBroker.Client;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Testing;
 using ActorBroker.Connectors.Queues.Rabbit;
+using ActorBroker.Connectors.Tests.Pipelines;
 using RabbitMQ.Client;
 
 namespace ActorBroker.Connectors.Tests.Queues;
@@ -120,6 +123,39 @@ public sealed class RabbitSourceTests(QueueServers servers)
         Assert.Equal("a", await ReadAsync(source, 1));
         await source.StopAsync();
         Assert.Equal(1L, (await source.ReadAsync(1))[0].Headers.Single(static header => header.Name == "x-delivery-count").Data.Value);
+    }
+
+    [Fact]
+    public async Task A_stream_resumes_after_the_last_committed_message()
+    {
+        queueArguments = new() { ["x-queue-type"] = "stream" };
+        await SendAsync("a");
+        await using var source = Source();
+        Assert.Equal("a", await ReadAsync(source, 1));
+        await source.CommitAsync();
+        await SendAsync("b");
+        Assert.Equal("b", await ReadAsync(source, 1));
+        await source.StopAsync();
+        await SendAsync("c");
+        Assert.Equal("bc", await ReadAsync(source, 2));
+    }
+
+    [Fact]
+    public async Task Automatic_restarts_do_not_use_up_the_delivery_limit()
+    {
+        queueArguments = new() { ["x-queue-type"] = "quorum", ["x-delivery-limit"] = 2 };
+        await SendAsync("a", "b");
+        await using var node = await PipelineNode.StartAsync(options => options.User("admin", "secret").User("bob", "secret")
+            .Topic("out", 1).Acl(new(new(AclResourceType.Topic, "connector:rabbit"), "User:bob", AclOperation.All)));
+        node.LogIn("bob");
+        await node.CreateAsync("rabbit", Settings("connector.class=RabbitMQSource", "value.converter=ByteArrayConverter"));
+        await Eventually.Holds(async () => (await node.GetAsync("rabbit/metrics"))["tasks"] is JsonArray and [var task]
+            && (int)task!["restarts"]! > 4);
+
+        await node.Kafka.Admin.CreateAclsAsync([new(new(AclResourceType.Topic, "out"), "User:bob", AclOperation.All)]);
+
+        await node.Kafka.ExpectAsync("out", record => record.ValueText == "b", Eventually.Deadline);
+        Assert.Equal(["a", "b"], (await node.Kafka.RecordsAsync("out")).Select(record => record.ValueText));
     }
 
     [Fact]

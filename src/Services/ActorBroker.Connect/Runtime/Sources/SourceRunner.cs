@@ -62,6 +62,7 @@ internal sealed class SourceRunner(TaskRun run, ConnectorClients clients, Source
         var context = new WorkerSourceContext(run, clients.Spec, offsets)
         {
             TaskId = run.Setup.Id,
+            Retained = run.Handle.Retained,
             Assignment = run.Setup.Assignment,
             IsExactlyOnce = clients.Spec.IsExactlyOnce,
             OpenJournal = topic => new TopicJournal(run, clients, topic),
