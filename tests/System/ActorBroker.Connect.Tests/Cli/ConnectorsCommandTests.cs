@@ -31,6 +31,19 @@ public sealed class ConnectorsCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_verification_that_cannot_run_does_not_exit_as_a_difference_does()
+    {
+        await RunAsync($"connectors create f --config connector.class=FileStreamSink --config topics=lines --config file=~/f {ConnectUrl}");
+        foreach (var (connector, reason) in new[] { ("f", "is not a source of change events"), ("absent", "not found") })
+        {
+            var (code, text) = await RunAsync($"connectors verify {connector} {ConnectUrl}");
+
+            Assert.Equal(3, code);
+            Assert.Contains(reason, text);
+        }
+    }
+
+    [Fact]
     public async Task An_ignored_setting_is_reported_by_each_command_that_shows_settings()
     {
         var settings = $"--name w --config connector.class=FileStreamSink --config topics=lines --config file={Write("w", "")}";

@@ -5,6 +5,21 @@ namespace ActorBroker.Connectors.Tests.Jdbc;
 [Trait("Category", "Server")]
 public sealed class JdbcMariaDbTests(MariaDbTestDatabase database) : JdbcSourceTests(database), IClassFixture<MariaDbTestDatabase>
 {
+    [Theory]
+    [InlineData("mode=incrementing")]
+    [InlineData("mode=timestamp|timestamp.column.name=ts")]
+    public async Task A_transaction_that_commits_late_is_not_skipped(string mode)
+    {
+        await SqlAsync("CREATE TABLE @t (id INT AUTO_INCREMENT KEY, ts TIMESTAMP(6) NOT NULL DEFAULT NOW(6)); INSERT INTO @t VALUES ()");
+        await using var late = await Database.OpenAsync($"BEGIN; INSERT INTO {Table} VALUES ()");
+        await SqlAsync("INSERT INTO @t VALUES ()");
+        await using var source = Source(mode);
+
+        Assert.Equal("1", await ReadIdsAsync(source, 1));
+        await TestDatabase.RunAsync(late, "COMMIT");
+        Assert.Equal("2 3", await ReadIdsAsync(source, 2));
+    }
+
     [Fact]
     public async Task The_server_ends_the_transaction_of_a_frozen_sink()
     {

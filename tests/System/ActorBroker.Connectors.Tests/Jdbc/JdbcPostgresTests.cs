@@ -81,6 +81,26 @@ public sealed class JdbcPostgresTests(PostgresTestDatabase database) : JdbcSourc
         Assert.Matches($"{Table}.*cannot parse", Assert.Single(sink.DeadLetters).Cause.Message);
     }
 
+    [Theory]
+    [InlineData("ROW")]
+    [InlineData("STATEMENT")]
+    public async Task An_internal_error_for_every_row_is_an_outage(string level)
+    {
+        await using var sink = Sink("auto.create=true", tolerant: true);
+        await sink.WriteAsync(Row(1, "a"));
+        await SqlAsync($"""
+            CREATE FUNCTION @t_fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE USING ERRCODE = 'XX000'; END $$;
+            CREATE TRIGGER broken BEFORE INSERT ON @t FOR EACH {level} EXECUTE FUNCTION @t_fail()
+            """);
+
+        await Assert.ThrowsAsync<RetriableConnectException>(() => sink.WriteAsync(Row(2, "b"), Row(3, "c")));
+        await SqlAsync("DROP TRIGGER broken ON @t");
+        await sink.WriteAsync();
+
+        Assert.Equal("1|a;2|b;3|c", await RowsAsync());
+        Assert.Empty(sink.DeadLetters);
+    }
+
     [Fact]
     public async Task Each_batch_is_a_statement_so_that_statement_timeout_does_not_limit_the_table()
     {
