@@ -41,7 +41,7 @@ internal sealed class ConnectorVerification(CommandContext context)
         }
 
         var outcome = (string?)result?["result"] ?? throw new CommandException("the worker stopped before the comparison was complete.");
-        var error = (string?)result["message"];
+        var error = (string?)result!["message"];
         if (asJson)
         {
             context.Json(

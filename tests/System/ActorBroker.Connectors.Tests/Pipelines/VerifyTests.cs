@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Connectors.Tests.Matrix;
+using ActorBroker.Harness.Servers;
 using ActorBroker.Testing;
 
 namespace ActorBroker.Connectors.Tests.Pipelines;
@@ -155,7 +156,7 @@ public sealed class VerifyTests(MatrixServers servers) : IClassFixture<MatrixSer
         node.LogIn("bob");
 
         Assert.Matches("^incomplete[^;]*User:bob[^;]*p.public.t[^;]*$", await VerifyAsync());
-        await node.Kafka.Admin.CreateAclsAsync([new(new(AclResourceType.Topic, "p.public.t"), "User:bob", AclOperation.Read)]);
+        await node.Kafka.Admin.Acls.CreateAsync([new(new(AclResourceType.Topic, "p.public.t"), "User:bob", AclOperation.Read)]);
         await Eventually.Holds(async () => await VerifyAsync() == "copy missing 2; different");
         Assert.Contains("403", await node.SendAsync(HttpMethod.Post, "source/repair"));
     }

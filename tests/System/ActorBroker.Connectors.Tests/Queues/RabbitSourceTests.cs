@@ -152,7 +152,7 @@ public sealed class RabbitSourceTests(QueueServers servers)
         await Eventually.Holds(async () => (await node.GetAsync("rabbit/metrics"))["tasks"] is JsonArray and [var task]
             && (int)task!["restarts"]! > 4);
 
-        await node.Kafka.Admin.CreateAclsAsync([new(new(AclResourceType.Topic, "out"), "User:bob", AclOperation.All)]);
+        await node.Kafka.Admin.Acls.CreateAsync([new(new(AclResourceType.Topic, "out"), "User:bob", AclOperation.All)]);
 
         await node.Kafka.ExpectAsync("out", record => record.ValueText == "b", Eventually.Deadline);
         Assert.Equal(["a", "b"], (await node.Kafka.RecordsAsync("out")).Select(record => record.ValueText));

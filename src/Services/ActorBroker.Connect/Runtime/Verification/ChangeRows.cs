@@ -88,8 +88,9 @@ internal sealed class ChangeRows(ConnectRecord? sample, UnavailableValue? placeh
         _ => null,
     };
 
+    /// <summary>Both sides must read JSON alike, and MariaDB's is plain text in a snapshot.</summary>
     private static ConnectSchema? Choose(ConnectSchema? own, ConnectSchema? hint) =>
-        own is null || (own.Type == hint?.Type && own.Name is null && own.ValueSchema?.Name is null) ? hint : own;
+        own is null || (own.Type == hint?.Type && own.Name is null or DebeziumNames.Json && own.ValueSchema?.Name is null) ? hint : own;
 
     private string? TextOf(ConnectSchema? schema, object? value) =>
         placeholder?.Matches(value) == true ? Unavailable : CanonicalText.Of(schema, value);
