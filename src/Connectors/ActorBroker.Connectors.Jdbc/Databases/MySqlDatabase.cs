@@ -70,7 +70,7 @@ internal sealed class MySqlDatabase : SqlDatabase
     // MySQL has no timeout for idle transactions, so a sink shortens that of the connection while one is open.
     public override Task BeginAsync(string? isolation, CancellationToken cancellationToken) =>
         ExecuteAsync(
-            (isSource ? "" : $"SET wait_timeout = LEAST(@@wait_timeout, {SinkIdleTimeoutSeconds}); ")
+            (isSource ? "" : $"SET wait_timeout = CAST(LEAST(@@wait_timeout, {SinkIdleTimeoutSeconds}) AS UNSIGNED); ")
                 + (isolation is null ? "" : $"SET TRANSACTION ISOLATION LEVEL {isolation}; ") + "START TRANSACTION",
             [],
             cancellationToken);
@@ -225,7 +225,7 @@ internal sealed class MySqlDatabase : SqlDatabase
     protected override Task InitializeAsync(CancellationToken cancellationToken) => ExecuteAsync(
         "SET time_zone = '+00:00', autocommit = 1, "
             + (isSource
-                ? $"net_write_timeout = 600, lock_wait_timeout = LEAST(@@lock_wait_timeout, {SourceLockTimeoutSeconds})"
+                ? $"net_write_timeout = 600, lock_wait_timeout = CAST(LEAST(@@lock_wait_timeout, {SourceLockTimeoutSeconds}) AS UNSIGNED)"
                 : "sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'"),
         [],
         cancellationToken);

@@ -146,13 +146,15 @@ internal sealed partial class ColumnFit
                 : FindNumberMisfit(numbers, null, parsed, isChange);
         }
 
+        var mayEvolve = options.AutoEvolve && schema is not null;
+
         // A time that is written to a numeric column stays a number.
         schema = value is ConnectDecimal or ConnectStruct ? schema : null;
         value = value is ConnectInstant instant ? instant.Milliseconds : value;
         var holds = value switch
         {
             // Widening the column later would turn such a 0.1 into 0.10000000149.
-            double number when column.Kind == SqlKind.Float32 && options.AutoEvolve => ((double)(float)number).Equals(number),
+            double number when column.Kind == SqlKind.Float32 && mayEvolve => ((double)(float)number).Equals(number),
             double or float when column.Kind == SqlKind.Decimal && numbers.Size == ValueDomain.Unbounded => true,
             _ when database is SqliteDatabase && column.Kind != SqlKind.Float64 && Int64.Holds(schema, value) => true,
             _ => numbers.Holds(schema, value),

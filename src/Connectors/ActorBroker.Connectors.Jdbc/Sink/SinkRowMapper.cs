@@ -129,7 +129,7 @@ internal sealed class SinkRowMapper
             var fits = field.Value is null
                 ? column.IsNullable || column.IsAutoIncrement || field.Schema is null || !editor.MayAllowNull
                 : fit.Holds(field, reader.IsChange) || encoder.Placeholder.Matches(field.Value)
-                    || (index >= layout.Write.KeyCount && fit.Rounds(field) && AllowRounding(layout.Write.Table, column));
+                    || (index >= layout.Write.KeyCount && fit.Rounds(field) && AllowRounding(layout.Write.Table, column, field));
             if (!fits)
             {
                 return index;
@@ -140,9 +140,9 @@ internal sealed class SinkRowMapper
     }
 
     /// <summary>A table that its owner has declared for an application's records may be meant to round them.</summary>
-    private bool AllowRounding(SqlTableName table, SqlColumn column)
+    private bool AllowRounding(SqlTableName table, SqlColumn column, JdbcField field)
     {
-        if (options.Rounds is not null || options.AutoCreate || options.AutoEvolve || reader.IsChange)
+        if (options.Rounds is not null || ((options.AutoCreate || options.AutoEvolve) && field.Schema is not null) || reader.IsChange)
         {
             return options.Rounds == true;
         }

@@ -41,11 +41,13 @@ public abstract class JdbcEvolutionTests(TestDatabase database) : JdbcTestBase(d
     {
         await using var sink = Sink(Evolving);
         await sink.WriteAsync(Change(1, ("v", Debezium(ConnectSchema.Int32, "time.Date"), 1)));
-        await sink.WriteAsync(Change(2, ("v", Debezium(ConnectSchema.Int64, "time.Timestamp"), 1L)));
-        await sink.WriteAsync(Change(3, ("v", Debezium(ConnectSchema.Int64, "time.MicroTimestamp"), 1L)));
+        await sink.WriteAsync(Change(2, ("v", Debezium(ConnectSchema.Int64, "time.Timestamp"), 1001L)));
+        await sink.WriteAsync(Change(3, ("v", Debezium(ConnectSchema.Int64, "time.MicroTimestamp"), 1_000_001L)));
 
         Assert.Equal(
-            Database is SqliteTestDatabase ? "86400000000;1000;1" : "1970-01-02;1970-01-01 00:00:00.001;1970-01-01 00:00:00.000001",
+            Database is SqliteTestDatabase
+                ? "86400000000;1001000;1000001"
+                : "1970-01-02;1970-01-01 00:00:01.001;1970-01-01 00:00:01.000001",
             await ValuesAsync("v"));
     }
 
