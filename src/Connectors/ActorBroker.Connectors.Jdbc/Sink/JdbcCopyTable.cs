@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Debezium;
 using ActorBroker.Connect.Data.Evolution;
 using ActorBroker.Connectors.Jdbc.Databases;
 using MySqlConnector;
@@ -19,6 +20,7 @@ internal sealed class JdbcCopyTable : ICopyTable
     private readonly SinkValueEncoder encoder;
     private readonly SqlTableName name;
     private readonly string[] keyFields;
+    private readonly string[] decimalFields;
     private SqlTable? table;
     private Layout? layout;
 
@@ -36,6 +38,9 @@ internal sealed class JdbcCopyTable : ICopyTable
         name = SinkRowMapper.TableOf(sample.Topic, options, database);
         reader.Read(new(sample, default, 0));
         keyFields = [.. reader.Fields.Take(reader.KeyCount).Select(static field => field.Name)];
+        decimalFields = [.. reader.Fields
+            .Where(static field => LogicalTypes.KindOf(field.Schema) is LogicalKind.Decimal or LogicalKind.VariableDecimal)
+            .Select(static field => field.Name)];
     }
 
     public string Name => name.ToString();
@@ -93,7 +98,7 @@ internal sealed class JdbcCopyTable : ICopyTable
                 for (var index = 0; index < values.Length; index++)
                 {
                     var value = ValueOf(rows, index, read[index]);
-                    values[index] = StoredText.Of(value, read[index]);
+                    values[index] = TextOf(value, read[index]);
                     characters += 16 + (values[index]?.Length ?? 0);
                     if (index < last.Length)
                     {
@@ -137,6 +142,15 @@ internal sealed class JdbcCopyTable : ICopyTable
         table = await database.DescribeTableAsync(name, cancellationToken);
         layout = null;
     }
+
+    /// <summary>A column that was widened to text has its older numbers and booleans in the database's spelling.</summary>
+    private string? TextOf(object? value, SqlColumn column) => StoredText.Of(value, column) switch
+    {
+        var text when column.Kind != SqlKind.Text || !(column.IsDocumentField || decimalFields.Contains(column.Name)) => text,
+        "true" => "1",
+        "false" => "0",
+        var text => ConnectDecimal.TryParse(text, out _) ? CanonicalText.OfDigits(text!) : text,
+    };
 
     private SqlColumn? Find(string field) => table is null ? null : SqlColumn.Find(table.Columns, database.NormalizeName(field));
 
@@ -203,7 +217,7 @@ internal sealed class JdbcCopyTable : ICopyTable
         try
         {
             return fit.Holds(field, reader.IsChange)
-                ? StoredText.Of(encoder.Encode(field, column), column)
+                ? TextOf(encoder.Encode(field, column), column)
                 : CanonicalText.Of(field.Schema, field.Value);
         }
         catch (ConnectDataException)

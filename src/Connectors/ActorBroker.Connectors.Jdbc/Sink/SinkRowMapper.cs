@@ -128,7 +128,7 @@ internal sealed class SinkRowMapper
             var (field, column, fit) = (reader.Fields[layout.Sources[index]], layout.Write.Columns[index], layout.Fits[index]);
             var fits = field.Value is null
                 ? column.IsNullable || column.IsAutoIncrement || field.Schema is null || !editor.MayAllowNull
-                : fit.Holds(field, reader.IsChange) || encoder.Placeholder.Matches(field.Value)
+                : encoder.Placeholder.Matches(field.Value) || fit.Holds(field, reader.IsChange)
                     || (index >= layout.Write.KeyCount && fit.Rounds(field) && AllowRounding(layout.Write.Table, column, field));
             if (!fits)
             {

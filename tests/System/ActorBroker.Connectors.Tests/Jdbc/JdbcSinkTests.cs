@@ -194,7 +194,8 @@ public abstract class JdbcSinkTests(TestDatabase database) : JdbcTestBase(databa
             new() { ["id"] = 3L, ["a"] = 1_700_000_000_000_000L },
         ];
         await sink.WriteAsync(values.Select(value => new ConnectRecord { Topic = Table, Value = new(null, value) }));
-        Assert.Equal("""1|2024-02-29 11:00:00|00FF|{"k":1}|1;2|1970-01-01 00:00:01.5|null|null|null""", await RowsAsync());
+        var json = Database is MySqlTestDatabase ? """{"k": 1}""" : """{"k":1}""";
+        Assert.Equal($"1|2024-02-29 11:00:00|00FF|{json}|1;2|1970-01-01 00:00:01.5|null|null|null", await RowsAsync());
         Assert.Contains("timestamp.fields.list", Assert.Single(sink.DeadLetters).Cause.Message);
     }
 

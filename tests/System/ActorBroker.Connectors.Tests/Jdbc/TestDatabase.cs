@@ -141,6 +141,40 @@ public sealed class PostgresTestDatabase : TestDatabase
         new NpgsqlConnection(server.ConnectionString("postgres") + ";SSL Mode=Disable;GSS Encryption Mode=Disable;Timezone=UTC");
 }
 
+public sealed class MySqlTestDatabase : TestDatabase
+{
+    public override string Url => $"jdbc:mysql://127.0.0.1:{Server.Port}/test?user=root";
+
+    public override string Qualifier => "test.";
+
+    public override string Serial => "INT AUTO_INCREMENT PRIMARY KEY";
+
+    private MySqlServer Server { get; } = new("--default-time-zone=+05:45", "--sql-mode=ANSI_QUOTES,NO_BACKSLASH_ESCAPES");
+
+    private string Login => $"Server=127.0.0.1;Port={Server.Port};User=root;Pooling=false";
+
+    public override async Task InitializeAsync()
+    {
+        await Server.RestartAsync();
+        await using var connection = new MySqlConnection(Login);
+        await RunAsync(connection, "CREATE DATABASE IF NOT EXISTS test");
+    }
+
+    public override async Task DisposeAsync()
+    {
+        await Server.DisposeAsync();
+        await base.DisposeAsync();
+    }
+
+    public override async Task<Func<Task>> InterruptAsync()
+    {
+        await Server.KillAsync();
+        return Server.RestartAsync;
+    }
+
+    protected override DbConnection Connect() => new MySqlConnection($"{Login};Database=test");
+}
+
 public sealed class MariaDbTestDatabase : TestDatabase
 {
     private MariaDbServer server = null!;

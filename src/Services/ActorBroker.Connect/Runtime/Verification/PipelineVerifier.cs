@@ -17,6 +17,9 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
     private ISourceTables tables = null!;
     private bool isComplete = true;
 
+    /// <summary>Identifies the notices that the source's task had before any table was read.</summary>
+    private long mark;
+
     /// <summary>Returns <c>equal</c>, <c>different</c> or <c>incomplete</c>.</summary>
     public async Task<string> RunAsync()
     {
@@ -27,7 +30,7 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
         }
 
         job.Begin($"Waiting for {source.Spec.Name} to catch up");
-        var mark = await job.Task.CatchUpAsync(cancellation);
+        mark = await job.Task.CatchUpAsync(cancellation);
         tables = await ((IVerifiableSource)source.Plugin).OpenTablesAsync(cancellation);
         var differing = await CompareAsync(await PlanAsync(), isRecheck: false);
         if (job.Repairs && differing.Count > 0)
@@ -109,7 +112,7 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
         {
             await TryAsync(plan.Table, async () =>
             {
-                await using var comparison = new TableComparison(job, source, plan, topics);
+                await using var comparison = new TableVerification(job, source, plan, topics);
                 await comparison.ReadAsync(tables, cancellation);
                 job.Begin($"{(job.Repairs && !isRecheck ? "Repairing" : "Comparing")} {plan.Table.Name}");
                 var differences = 0L;
@@ -124,7 +127,7 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
                 }
                 else if (job.IgnoredColumns is [])
                 {
-                    await job.Task.ReportEqualAsync(plan.Table.Name, comparison.Mark, cancellation);
+                    await job.Task.ReportEqualAsync(plan.Table.Name, mark, cancellation);
                 }
             });
         }
@@ -177,7 +180,7 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
     }
 
     private async Task<long> ReportAsync(
-        PlannedTable plan, TableComparison comparison, (string? Sink, string Name, RowComparison Rows) target, bool isRecheck)
+        PlannedTable plan, TableVerification comparison, (string? Sink, string Name, RowComparison Rows) target, bool isRecheck)
     {
         var (table, count) = (plan.Table, 0L);
         foreach (var batch in target.Rows.FindDifferences(cancellation).Chunk(RepairBatchKeys))

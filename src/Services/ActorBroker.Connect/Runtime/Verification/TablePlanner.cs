@@ -32,7 +32,7 @@ internal sealed class TablePlanner(VerifyJob job, InspectedConnector source, Lis
         };
         foreach (var sink in sinks.Where(sink => sample is not null && sink.Reads(topic)))
         {
-            var received = await TableComparison.RelayAsync(source, sample!, sink, new(), cancellation)
+            var received = await TableVerification.RelayAsync(source, sample!, sink, new(), cancellation)
                 ?? throw new NotSupportedException($"the transforms of {sink.Spec.Name} drop its rows");
             await using var copy = await ((IVerifiableSink)sink.Plugin).OpenCopyAsync(received, cancellation);
             plan.Copies.Add((sink, copy.Name, received));

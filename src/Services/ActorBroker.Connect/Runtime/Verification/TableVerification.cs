@@ -18,10 +18,10 @@ internal sealed record PlannedTable(SourceTable Table, string Topic, ConnectReco
 }
 
 /// <summary>
-/// Reads a table, its copies and its topic, between two moments at which the source's task has caught up. A key without an event in
-/// between cannot have changed, so it must be equal everywhere. See docs/decisions/0075-verify-between-two-barriers.md.
+/// Reads a table, its copies and then its topic, once the source's task has caught up. A key without an event since the
+/// start cannot have changed, so it must be equal everywhere. See docs/decisions/0075-verify-between-two-barriers.md.
 /// </summary>
-internal sealed class TableComparison(VerifyJob job, InspectedConnector source, PlannedTable plan, TopicScanner topics) : IAsyncDisposable
+internal sealed class TableVerification(VerifyJob job, InspectedConnector source, PlannedTable plan, TopicScanner topics) : IAsyncDisposable
 {
     private const int SequenceBits = 20;
 
@@ -33,9 +33,6 @@ internal sealed class TableComparison(VerifyJob job, InspectedConnector source, 
     private ConnectRecord? sample = plan.Sample;
 
     public long SourceRows { get; private set; }
-
-    /// <summary>Gets what the source's task returned before the table was read.</summary>
-    public long Mark { get; private set; }
 
     /// <summary>Gets whether retention has deleted some of the topic's records.</summary>
     public bool IsTrimmed { get; private set; }
@@ -55,7 +52,6 @@ internal sealed class TableComparison(VerifyJob job, InspectedConnector source, 
     /// <exception cref="NotSupportedException">The table cannot be compared.</exception>
     public async Task ReadAsync(ISourceTables tables, CancellationToken cancellation)
     {
-        Mark = await CatchUpAsync(cancellation);
         var before = await topics.ListOffsetsAsync(plan.Topic, OffsetSpec.Latest, cancellation);
         foreach (var (sink, _, record) in plan.Copies)
         {
@@ -70,7 +66,8 @@ internal sealed class TableComparison(VerifyJob job, InspectedConnector source, 
             await ReadCopyAsync(copy, cancellation);
         }
 
-        await CatchUpAsync(cancellation);
+        job.Begin($"Waiting for {source.Spec.Name} to catch up");
+        await job.Task.CatchUpAsync(cancellation);
         var ends = await topics.ListOffsetsAsync(plan.Topic, OffsetSpec.Latest, cancellation);
         var starts = await topics.ListOffsetsAsync(plan.Topic, OffsetSpec.Earliest, cancellation);
         IsTrimmed = starts.Values.Any(static start => start > 0);
@@ -89,12 +86,6 @@ internal sealed class TableComparison(VerifyJob job, InspectedConnector source, 
             copy.Rows.Dispose();
             await copy.Table.DisposeAsync();
         }
-    }
-
-    private Task<long> CatchUpAsync(CancellationToken cancellation)
-    {
-        job.Begin($"Waiting for {source.Spec.Name} to catch up");
-        return job.Task.CatchUpAsync(cancellation);
     }
 
     private async Task ReadSourceAsync(ISourceTables tables, CancellationToken cancellation)
