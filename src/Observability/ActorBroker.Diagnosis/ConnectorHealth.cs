@@ -14,6 +14,8 @@ internal sealed record ConnectorReport(string Connector, string? Task, string? S
 /// <summary>Reports connectors that are not working.</summary>
 internal static class ConnectorHealth
 {
+    private const int MaxProblems = 10;
+
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Reads the status topic, which needs no HTTP address and does not start the service.</summary>
@@ -49,12 +51,15 @@ internal static class ConnectorHealth
 
     /// <summary>Returns one finding for the tasks of a connector that are in the same state for the same reason.</summary>
     public static IEnumerable<Finding> Of(IEnumerable<ConnectorReport> units) => units
+        .SelectMany(static unit => unit is { State: "RUNNING", Trace: { } problems }
+            ? problems.Split('\n').Take(MaxProblems).Select(line => unit with { Trace = line })
+            : [unit])
         .GroupBy(static unit => (unit.Connector, unit.State, Cause: unit.State == "UNASSIGNED" ? "" : FirstLine(unit.Trace)))
         .Select(static same => Describe(same.First(), same.Any(static unit => unit.Task is null) ? [] : [.. same.Select(TaskOf).Order()]))
         .OfType<Finding>();
 
     public static Finding? OfState(string connector, string? task, string? state, string? trace) =>
-        Of([new(connector, task, state, trace)]).SingleOrDefault();
+        Of([new(connector, task, state, trace)]).FirstOrDefault();
 
     public static string CommandFor(string action, string name) =>
         $"actorbroker connectors {action} --connector {(CommandArgument.IsExpressible(name) ? CommandArgument.Quote(name) : "NAME")}";

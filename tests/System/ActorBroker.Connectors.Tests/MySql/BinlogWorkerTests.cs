@@ -114,6 +114,25 @@ public sealed class BinlogWorkerTests(BinlogServers servers) : BinlogTestBase(se
         }
     }
 
+    [Fact]
+    public async Task A_kill_before_the_first_flush_loses_no_delete_and_the_status_names_each_truncated_table()
+    {
+        await SqlAsync("INSERT INTO t (id) VALUES (1), (2); CREATE TABLE a (id INT); CREATE TABLE b (id INT)");
+        await using var kafka = await TestKafka.StartAsync(options =>
+            Configure(options).Topic(Topic).Config("connect.offset-flush-interval", "1h"));
+        using var http = new HttpClient { BaseAddress = new(kafka.Nodes[0].HttpAddress, "connect/connectors/cdc/") };
+        Set("transforms.unwrap.delete.tombstone.handling.mode=rewrite");
+        await CreateAsync(http, "config");
+        await ExpectAsync(kafka, 2);
+        await kafka.Nodes[0].KillAsync();
+        await SqlAsync("TRUNCATE a; TRUNCATE b; DELETE FROM t; INSERT INTO t (id) VALUES (3)");
+        await kafka.Nodes[0].StartAsync();
+
+        await Eventually.Holds(async () => (await kafka.RecordsAsync(Topic)).Select(Id).ToArray() is [1, 2, 3, 1, 2, 3]);
+        await Eventually.Holds(async () => await http.GetFromJsonAsync<JsonNode>("tasks/0/status") is { } task
+            && $"{task["trace"]}".Split('\n').Count(static line => line.Contains("truncated")) == 2);
+    }
+
     private static TestKafkaOptions Configure(TestKafkaOptions options)
     {
         options.Http = true;
