@@ -146,7 +146,11 @@ internal sealed class MongoCdcConnector : SourceConnector<MongoSourceOptions>, I
     private async IAsyncEnumerable<SourceBatch> CaptureAsync(
         MongoCapture capture, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await capture.History.CheckAsync(capture.Offset, cancellationToken);
+        if (capture.Offset.InSnapshot || Options.SnapshotMode != "initial_only")
+        {
+            await capture.History.CheckAsync(capture.Offset, cancellationToken);
+        }
+
         if (capture.Offset.InSnapshot)
         {
             await foreach (var batch in new MongoSnapshot(capture).ReadAsync(cancellationToken))

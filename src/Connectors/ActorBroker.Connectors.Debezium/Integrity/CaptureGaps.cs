@@ -78,12 +78,14 @@ internal sealed class CaptureGaps(CaptureOptions options, PluginContext context)
     public long Mark() => epoch++;
 
     /// <summary>Removes a table's entries, unless their cause has occurred again since a mark.</summary>
-    public void Resolve(string table, long mark)
+    /// <param name="table">Null after all tables were verified. The entries of those that no longer exist then go too.</param>
+    public void Resolve(string? table, long mark)
     {
-        foreach (var (entry, _) in seenAt.Where(one => one.Key.Table == table && one.Value <= mark && mark >> 32 == epoch >> 32).ToList())
+        var covered = seenAt.Where(one => one.Value <= mark && mark >> 32 == epoch >> 32).Select(static one => one.Key);
+        foreach (var entry in covered.Where(one => table is null || one.Table == table).ToList())
         {
             seenAt.Remove(entry);
-            Publish(table);
+            Publish(entry.Table);
         }
     }
 

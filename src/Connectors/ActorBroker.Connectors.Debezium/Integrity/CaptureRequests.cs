@@ -85,7 +85,7 @@ internal sealed class CaptureRequests(CaptureGaps gaps, bool streams)
     {
         if (streams)
         {
-            waiting.Enqueue(new(null, []) { OnServed = () => gaps.Resolve(table ?? CaptureGaps.AllTables, mark), IsImmediate = true });
+            waiting.Enqueue(new(null, []) { OnServed = () => gaps.Resolve(table, mark), IsImmediate = true });
         }
     }
 

@@ -12,9 +12,8 @@ internal static class VerifiedRows
     public const int BatchBytes = 1 << 20;
 
     /// <summary>Returns why a topic is not expected to equal its table, or null.</summary>
-    public static string? SkipReason(bool isSignalTable, bool isFiltered, IEnumerable<string> skippedOperations) =>
-        isSignalTable ? "it holds the connector's signals"
-        : isFiltered ? "a custom query or filter selects its rows"
+    public static string? SkipReason(bool isFiltered, IEnumerable<string> skippedOperations) =>
+        isFiltered ? "a custom query or filter selects its rows"
         : skippedOperations.Any(static operation => operation is "c" or "u" or "d") ? "skipped.operations leaves out some of its changes"
         : null;
 

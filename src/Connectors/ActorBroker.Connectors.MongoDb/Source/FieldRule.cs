@@ -34,7 +34,8 @@ internal sealed record FieldRule(string[] Path, string? NewName)
     }
 
     /// <summary>Returns the rule for a copy of an unknown collection, once for each part at which that name can end.</summary>
-    public IEnumerable<FieldRule?> BindToAnyCollection() => Enumerable.Range(2, Path.Length - 2).Select(at => this with { Path = Path[at..] });
+    public IEnumerable<FieldRule?> BindToAnyCollection() =>
+        Enumerable.Range(2, Path.Length - 2).Select(at => this with { Path = Path[at..] });
 
     /// <param name="hasPaths">Whether the names are paths, as in <c>updatedFields</c>.</param>
     public RawDocument Apply(RawDocument document, bool hasPaths = false) => document.Exists ? Apply(document, 0, hasPaths) : document;

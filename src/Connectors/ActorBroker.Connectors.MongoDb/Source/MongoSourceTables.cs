@@ -19,7 +19,7 @@ internal sealed class MongoSourceTables(MongoSourceSettings settings) : ISourceT
     {
         var names = await settings.Collections.ListAsync(connection.Client, settings.Context.Logger, cancellationToken);
         List<SourceTable> tables = [];
-        foreach (var name in names.Where(static name => !ShadowTables.IsTemporary($"{name}")))
+        foreach (var name in names.Where(name => name != settings.Collections.Signals && !ShadowTables.IsTemporary($"{name}")))
         {
             var collection = new CapturedCollection(name, settings);
             var isFiltered = settings.Pipeline.Length > 0 || settings.SnapshotFilters.ContainsKey(collection.FullName);
@@ -27,7 +27,7 @@ internal sealed class MongoSourceTables(MongoSourceSettings settings) : ISourceT
             {
                 EstimatedRows = await Open(name).EstimatedDocumentCountAsync(null, cancellationToken),
                 SkipReason = settings.Options.CaptureMode.Contains("update_full", StringComparison.Ordinal)
-                    ? VerifiedRows.SkipReason(name == settings.Collections.Signals, isFiltered, settings.Options.SkippedOperations)
+                    ? VerifiedRows.SkipReason(isFiltered, settings.Options.SkippedOperations)
                     : "with this capture.mode, an update does not have the whole document",
             });
         }

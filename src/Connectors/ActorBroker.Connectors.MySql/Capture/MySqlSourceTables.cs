@@ -23,7 +23,7 @@ internal sealed class MySqlSourceTables(MySqlCdcSettings settings) : ISourceTabl
             + "WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') ORDER BY 1, 2"))
         {
             var name = new MySqlTableName(row[0]!, row[1]!);
-            if (settings.Includes(name) && !ShadowTables.IsTemporary($"{name}"))
+            if (settings.Includes(name) && !ShadowTables.IsTemporary($"{name}") && $"{name}" != settings.Options.SignalTable)
             {
                 var table = await DescribeAsync(session, server, name);
                 var isFiltered = settings.Options.SelectOverrides.ContainsKey(table.Id);
@@ -31,7 +31,7 @@ internal sealed class MySqlSourceTables(MySqlCdcSettings settings) : ISourceTabl
                 tables.Add(new(table.Id, table.Topic, table.KeySchema)
                 {
                     EstimatedRows = MySqlServerInfo.Number(row[2]),
-                    SkipReason = VerifiedRows.SkipReason(table.IsSignalTable, isFiltered, settings.Options.SkippedOperations),
+                    SkipReason = VerifiedRows.SkipReason(isFiltered, settings.Options.SkippedOperations),
                 });
             }
         }

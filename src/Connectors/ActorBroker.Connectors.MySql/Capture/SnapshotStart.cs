@@ -14,7 +14,7 @@ internal sealed class SnapshotStart(CaptureScope scope, CaptureIo io, MySqlSessi
     private const string BeginView = "START TRANSACTION WITH CONSISTENT SNAPSHOT";
 
     private const string LongQueries = "SELECT 1 FROM information_schema.processlist "
-        + "WHERE command IN ('Query', 'Execute') AND info IS NOT NULL AND time > 1 AND user <> 'system user' LIMIT 1";
+        + "WHERE command IN ('Query', 'Execute') AND info IS NOT NULL AND time > 0 AND user <> 'system user' LIMIT 1";
 
     private readonly MySqlCdcSettings settings = scope.Settings;
     private MySqlSession? locker;
@@ -63,6 +63,12 @@ internal sealed class SnapshotStart(CaptureScope scope, CaptureIo io, MySqlSessi
         locker = await io.OpenAsync();
         await locker.QueryAsync($"SET lock_wait_timeout = {Math.Max(1, waitMs / 1000)}");
 
+        var tables = (await ListTablesAsync()).Where(settings.Captures).Select(static name => name.Quoted + " READ").ToList();
+        if (await AttemptAsync(tables.Count > 0 ? "LOCK TABLES " + string.Join(", ", tables) : "DO 0") is not { } error)
+        {
+            return true;
+        }
+
         // The global lock waits for every running query. Even after a timeout, that query's tables stay blocked until it ends.
         var isBusy = await locker.ScalarAsync(LongQueries) is not null;
         var global = isBusy ? null : await AttemptAsync("FLUSH TABLES WITH READ LOCK");
@@ -72,15 +78,9 @@ internal sealed class SnapshotStart(CaptureScope scope, CaptureIo io, MySqlSessi
             return true;
         }
 
-        var tables = (await ListTablesAsync()).Where(settings.Captures).Select(static name => name.Quoted + " READ").ToList();
-        if (await AttemptAsync(tables.Count > 0 ? "LOCK TABLES " + string.Join(", ", tables) : "DO 0") is not { } error)
-        {
-            return true;
-        }
-
         locker.Dispose();
         locker = null;
-        if (error.IsDenied && global is { IsDenied: true })
+        if (error.IsDenied && global is { IsTransient: false })
         {
             throw new PluginSettingsException(
                 "snapshot.locking.mode",
@@ -98,8 +98,8 @@ internal sealed class SnapshotStart(CaptureScope scope, CaptureIo io, MySqlSessi
             await locker!.QueryAsync(statement);
             return null;
         }
-        catch (MySqlServerException error) when (error.IsDenied
-            || error.Number is MySqlErrorNumber.LockTimeout or MySqlErrorNumber.Deadlock or MySqlErrorNumber.UnknownTable)
+        catch (MySqlServerException error) when (!error.IsTransient
+            || error.Number is MySqlErrorNumber.LockTimeout or MySqlErrorNumber.Deadlock)
         {
             return error;
         }

@@ -134,7 +134,8 @@ internal sealed class MySqlCatalog(int lowerCaseNames, string serverCharset)
     {
         foreach (var child in tables.Values.Where(table => table.ForeignKeys.Any(Refers)).ToList())
         {
-            var keys = child.ForeignKeys.Select(key => Refers(key) ? key with { ParentDatabase = to.Database, ParentTable = to.Table } : key);
+            var keys = child.ForeignKeys
+                .Select(key => Refers(key) ? key with { ParentDatabase = to.Database, ParentTable = to.Table } : key);
             tables[KeyOf(child.Name)] = child with { ForeignKeys = [.. keys] };
         }
 

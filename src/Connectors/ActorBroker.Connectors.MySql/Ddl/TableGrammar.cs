@@ -69,7 +69,8 @@ internal static class TableGrammar
                 var (names, columns, rules) = parts;
                 return new AddForeignKey(new("", names.Count > 1 ? names[0] : "", names[^1], columns, On("DELETE"), On("UPDATE")));
 
-                string? On(string change) => rules.FirstOrDefault(one => change.Equals(one.Item1, StringComparison.OrdinalIgnoreCase)).Item2;
+                string? On(string change) =>
+                    rules.FirstOrDefault(one => change.Equals(one.Item1, StringComparison.OrdinalIgnoreCase)).Item2;
             });
     }
 

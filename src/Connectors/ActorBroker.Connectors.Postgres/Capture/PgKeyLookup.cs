@@ -71,7 +71,8 @@ internal sealed class PgKeyLookup(CdcSettings settings, CapturedTable table)
         { Kind: PgTypeKind.Domain } domain => TextOf(column with { Type = domain.Inner! }, text),
         { Name: "bytea" } => @"\x" + Convert.ToHexString(VerifiedRows.DecodeBinary(text, settings.Options.Binaries)),
         { Name: "numeric" } when settings.Options.Decimals != DecimalHandling.Double => text,
-        { Name: "time" or "timestamp" } when settings.Options.Times != TemporalPrecision.Connect || column.Modifier is >= 0 and <= 3 => text,
+        { Name: "time" or "timestamp" } when settings.Options.Times != TemporalPrecision.Connect || column.Modifier is >= 0 and <= 3 =>
+            text,
         { Name: "int2" or "int4" or "int8" or "oid" or "bool" or "float4" or "float8" or "date" or "timestamptz" } => text,
         { Name: "text" or "varchar" or "bpchar" or "char" or "name" or "citext" or "uuid" or "ltree" } => text,
         { Name: "inet" or "cidr" or "macaddr" or "macaddr8" } or { Kind: PgTypeKind.Enum } => text,

@@ -33,7 +33,7 @@ internal sealed class PgSourceTables(CdcSettings settings) : ISourceTables
     {
         await using var session = await PgSession.OpenAsync(settings, cancellationToken);
         var catalog = await PgCatalog.LoadAsync(session, settings);
-        names = await PgCatalog.ListAsync(session);
+        names = (await PgCatalog.ListAsync(session)).FindAll(name => name.Id != options.SignalTable);
         var facts = (await session.QueryAsync(
             FactsQuery,
             static row => (row.GetFieldValue<uint>(0), (row.GetInt64(1), row.GetBoolean(2), row[3] as string)),
@@ -47,7 +47,7 @@ internal sealed class PgSourceTables(CdcSettings settings) : ISourceTables
             tables.Add(new(name.Id, table.Topic, table.KeySchema)
             {
                 EstimatedRows = rows >= 0 ? rows : null,
-                SkipReason = reason ?? VerifiedRows.SkipReason(table.IsSignalTable, isFiltered, options.SkippedOperations),
+                SkipReason = reason ?? VerifiedRows.SkipReason(isFiltered, options.SkippedOperations),
             });
         }
 

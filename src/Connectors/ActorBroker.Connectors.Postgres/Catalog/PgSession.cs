@@ -73,7 +73,7 @@ internal sealed class PgSession(NpgsqlConnection connection, CancellationToken c
     public Task<long> CurrentLsnAsync() => ScalarAsync<long>(
         "SELECT (CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0')::int8");
 
-    /// <summary>Returns an LSN after all visible commits. An asynchronous commit is flushed within three cycles of the WAL writer.</summary>
+    /// <summary>Returns an LSN after all visible commits. An asynchronous commit is flushed within three WAL writer cycles.</summary>
     public async Task<long> VisibleLsnAsync(TimeProvider time)
     {
         var inserted = await ScalarAsync<long>("SELECT (pg_current_wal_insert_lsn() - '0/0')::int8 WHERE NOT pg_is_in_recovery()");

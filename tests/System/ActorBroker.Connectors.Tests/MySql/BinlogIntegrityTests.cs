@@ -6,7 +6,9 @@ namespace ActorBroker.Connectors.Tests.MySql;
 
 public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb) : BinlogTestBase(servers, isMariaDb)
 {
-    private const string Ranges = "ALTER TABLE t PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (5), PARTITION b VALUES LESS THAN (9))";
+    private const string Ranges =
+        "ALTER TABLE t PARTITION BY RANGE (id) (PARTITION a VALUES LESS THAN (5), PARTITION b VALUES LESS THAN (9))";
+
     private const string Child = "CREATE TABLE c (n INT PRIMARY KEY, p INT, CONSTRAINT up FOREIGN KEY (p) REFERENCES t (id) ";
 
     [Theory]
@@ -88,7 +90,8 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
     {
         await SqlAsync("CREATE TABLE u (a INT, b INT)");
         await StartAsync();
-        await SqlAsync($"SET sql_log_bin = 0; {unlogged}; SET sql_log_bin = 1; INSERT INTO u (a, b) VALUES (1, 2); INSERT INTO t (id) VALUES (1)");
+        await SqlAsync($"SET sql_log_bin = 0; {unlogged}; SET sql_log_bin = 1");
+        await SqlAsync("INSERT INTO u (a, b) VALUES (1, 2); INSERT INTO t (id) VALUES (1)");
         Assert.Equal(expected == "c 2|1" ? "b" : "a", Row((await TakeAsync(2))[0]).Schema.Fields[0].Name);
         Assert.Contains("differed", Source.Problems[$"{Database}.u"]);
         await RestartAsync();
@@ -192,9 +195,7 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
         await UseAccountAsync("SELECT, RELOAD, REPLICATION SLAVE, REPLICATION CLIENT");
         await SqlAsync("CREATE TABLE u (n INT)");
         var blocker = SqlAsync("LOCK TABLES u WRITE; DO SLEEP(100)");
-        object? id = null;
-        await Eventually.Holds(async () =>
-            (id = await SqlAsync("SELECT id FROM information_schema.processlist WHERE state = 'User sleep'")) is not null);
+        var id = await WaitForSleeperAsync();
         await Source.WaitForProblemAsync("the snapshot");
         await SqlAsync($"SET lock_wait_timeout = 1; INSERT INTO t VALUES (1, 'a'); KILL QUERY {id}");
         await Task.WhenAny(blocker);
@@ -226,6 +227,19 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
 
         await ExpectAsync("r 1|a");
         Assert.Contains("deletes", Source.Problems["all tables"]);
+    }
+
+    [Fact]
+    public async Task A_long_query_delays_neither_the_snapshot_nor_the_writes_to_its_table()
+    {
+        await SqlAsync("INSERT INTO t (id) VALUES (1)");
+        var query = SqlAsync("SELECT SLEEP(100) FROM t");
+        var id = await WaitForSleeperAsync();
+        await ExpectAsync("r 1|null");
+        await SqlAsync($"SET lock_wait_timeout = 1; INSERT INTO t (id) VALUES (2); KILL QUERY {id}");
+        await Task.WhenAny(query);
+
+        await ExpectAsync("c 2|null");
     }
 
     [Fact]
@@ -282,6 +296,13 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
         Partition,
         members.ToDictionary().UnionBy(Source.GetOffset(Partition)!, static one => one.Key).ToDictionary()));
 
+    private async Task<object?> WaitForSleeperAsync()
+    {
+        const string Query = "SELECT id FROM information_schema.processlist WHERE state = 'User sleep'";
+        await Eventually.Holds(async () => await SqlAsync(Query) is not null);
+        return await SqlAsync(Query);
+    }
+
     private async Task UseAccountAsync(string privileges)
     {
         await SqlAsync($"CREATE USER {Database}@'127.0.0.1'; GRANT {privileges} ON *.* TO {Database}@'127.0.0.1'");
@@ -304,7 +325,8 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
         public async Task Fractions_of_seconds_in_JSON_have_no_trailing_zeros()
         {
             await StartAsync();
-            await SqlAsync("CREATE TABLE u (j JSON); INSERT INTO u VALUES (JSON_ARRAY(TIMESTAMP '2001-02-03 04:05:06.5', TIME '01:00:00.0012'))");
+            await SqlAsync("CREATE TABLE u (j JSON)");
+            await SqlAsync("INSERT INTO u VALUES (JSON_ARRAY(TIMESTAMP '2001-02-03 04:05:06.5', TIME '01:00:00.0012'))");
 
             await ExpectAsync("""c ["2001-02-03 04:05:06.5","01:00:00.0012"]""");
         }
@@ -332,7 +354,8 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
             await SqlAsync("INSERT INTO t (id) VALUES (3); DROP TABLE t");
             await ExpectAsync("c 3|null|null");
 
-            Task SetModesAsync(params string[] modes) => SqlAsync(string.Join(';', modes.Select(static mode => $"SET GLOBAL gtid_mode = {mode}")));
+            Task SetModesAsync(params string[] modes) =>
+                SqlAsync(string.Join(';', modes.Select(static mode => $"SET GLOBAL gtid_mode = {mode}")));
         }
     }
 
@@ -351,7 +374,8 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
         public async Task JSON_follows_a_conversion_of_its_table()
         {
             await StartAsync();
-            await SqlAsync("CREATE TABLE u (j JSON); ALTER TABLE u CONVERT TO CHARSET latin1; INSERT INTO u VALUES ('\"ä\"'); DROP TABLE u");
+            await SqlAsync("CREATE TABLE u (j JSON); ALTER TABLE u CONVERT TO CHARSET latin1");
+            await SqlAsync("INSERT INTO u VALUES ('\"ä\"'); DROP TABLE u");
 
             await ExpectAsync("c \"ä\"");
         }

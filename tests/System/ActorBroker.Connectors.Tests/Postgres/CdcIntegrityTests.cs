@@ -64,7 +64,8 @@ public sealed class CdcIntegrityTests(CdcServer server) : CdcTestBase(server)
         Assert.Equal("c1", Brief(await ChangesAsync("INSERT INTO t VALUES (1)")));
         await CommitAndStopAsync();
 
-        Source.SetOffset(new(Partition, new Dictionary<string, object?>(Source.GetOffset(Partition)!) { ["timeline"] = before["timeline"] }));
+        var after = Source.GetOffset(Partition)!;
+        Source.SetOffset(new(Partition, new Dictionary<string, object?>(after) { ["timeline"] = before["timeline"] }));
         Assert.Contains("forked", (await Assert.ThrowsAsync<InvalidOperationException>(Source.ReadBatchAsync)).Message);
     }
 
