@@ -1,5 +1,6 @@
-"""What a pipeline of tests/Suites/Connectors/faults implements, and the cluster that all pipelines share."""
+"""What a pipeline of tests/Suites/Connectors/faults implements, and the cluster that it runs on."""
 import json
+import subprocess
 import time
 from abc import ABC, abstractmethod
 from collections import Counter
@@ -8,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from fault_servers import S3, Node, Process, new_port, request, wait_for
+from fault_servers import PROGRAM, S3, TIMEOUT_SECONDS, Node, Process, new_port, request, wait_for
 
 STARTED = time.monotonic()
 
@@ -69,6 +70,13 @@ class Cluster:
     def configure(self, name: str, config: dict[str, str]) -> None:
         wait_for(f"connector {name}", partial(self.connect, "PUT", f"/connectors/{name}/config", config))
 
+    def verify(self, arguments: list[str]) -> tuple[int, Any]:
+        """Runs `connectors verify`, and returns its exit code and its result."""
+        url = f"http://127.0.0.1:{self.brokers[0].http}/connect"
+        done = subprocess.run([PROGRAM, "connectors", "verify", *arguments, "--json", "--wait-seconds", str(TIMEOUT_SECONDS),
+                               "--connect-url", url, "-b", self.bootstrap], capture_output=True, text=True, check=False)
+        return done.returncode, json.loads(done.stdout or "null") or {"error": done.stderr}
+
     def statuses(self) -> Any:
         return self.connect("GET", "/connectors?expand=status")
 
@@ -90,7 +98,7 @@ class Cluster:
 class Pipeline(ABC):
     """Servers, a load and connectors. Each file in tests/Suites/Connectors/pipelines defines one subclass.
 
-    The run calls the same method of all pipelines concurrently, so names of connectors, topics and processes must be unique."""
+    Each pipeline runs by itself, on a new cluster."""
 
     #: The number of tasks of all its connectors.
     tasks: int
@@ -113,8 +121,12 @@ class Pipeline(ABC):
         """Waits until a new change has passed through the whole pipeline."""
 
     def faults(self) -> dict[str, Callable[[], None]]:
-        """Returns its own faults by name. Each one also removes its cause. A short run injects the first three."""
+        """Returns its own faults by name. Each one also removes its cause. A short run injects each once."""
         return {}
+
+    def verifications(self) -> list[list[str]]:
+        """Returns the arguments of each `connectors verify` that must find no difference, both under load and after it."""
+        return []
 
     @abstractmethod
     def stop_load(self) -> None:

@@ -9,6 +9,7 @@ import subprocess
 import threading
 from collections import Counter, defaultdict
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 import mongo_wire
@@ -36,7 +37,7 @@ class Member(Process):
 
 
 class MongoPipeline(Pipeline):
-    tasks = 2
+    tasks = 3
 
     def __init__(self, cluster: Cluster) -> None:
         super().__init__(cluster)
@@ -84,6 +85,11 @@ class MongoPipeline(Pipeline):
                 "mongodb.connection.string": uri, "topic.prefix": "mongo", "collection.include.list": "shop.carts",
                 "capture.mode": "change_streams", "max.batch.size": "100",
             },
+            # A verification needs whole documents, which the other source leaves out so that the sink applies partial updates.
+            "mongo-full": {
+                "connector.class": "io.debezium.connector.mongodb.MongoDbConnector", "mongodb.connection.string": uri,
+                "topic.prefix": "full", "collection.include.list": "shop.carts",
+            },
             "mongo-sink": {
                 "connector.class": SINK + "MongoSinkConnector", "connection.uri": uri, "database": "copy", "collection": "carts",
                 "change.data.capture.handler": SINK + "sink.cdc.debezium.mongodb.ChangeStreamHandler", "topics": TOPIC,
@@ -99,7 +105,18 @@ class MongoPipeline(Pipeline):
                  lambda: mongo_wire.run(self.primary().port, "copy", {"find": "carts", "filter": marker})["cursor"]["firstBatch"])
 
     def faults(self) -> dict[str, Callable[[], None]]:
-        return {"MongoDB primary": self.kill_primary, "all MongoDB members": self.kill_all}
+        return {"migration": self.migrate, "promotion": self.kill_primary, "all MongoDB members": self.kill_all}
+
+    def verifications(self) -> list[list[str]]:
+        return [["mongo-full"]]
+
+    def migrate(self) -> None:
+        """Adds a field, changes its type, renames it and removes it, each in fewer documents."""
+        changes: list[dict[str, Any]] = [
+            {"$set": {"extra": 7}}, {"$set": {"extra": "seven"}}, {"$rename": {"extra": "other"}}, {"$unset": {"other": 1}}]
+        for step, change in enumerate(changes):
+            update = {"q": {"_id": {"$mod": [10 << step, 0]}}, "u": change | {"$inc": {"version": 1}}, "multi": True}
+            wait_for("a write to MongoDB", partial(self.run, {"update": "carts", "updates": [update]}))
 
     def kill_primary(self) -> None:
         member = self.primary()
@@ -117,9 +134,9 @@ class MongoPipeline(Pipeline):
         if self.load.is_alive():
             self.load.join(TIMEOUT_SECONDS)
 
-    def read(self, database: str) -> set[tuple[int, int]]:
+    def read(self, database: str) -> set[str]:
         documents = mongo_wire.find_all(self.primary().port, database, "carts")
-        return {(document["_id"], document["version"]) for document in documents if document["_id"] != MARKER}
+        return {json.dumps(document, sort_keys=True) for document in documents if document["_id"] != MARKER}
 
     def check(self, report: Report) -> None:
         documents = self.read("shop")

@@ -2,7 +2,10 @@
 
 Checks that the tables end equal, that a read-committed consumer sees each change once, and that S3 holds each record once."""
 import contextlib
+import copy
 import json
+import shutil
+import signal
 import subprocess
 from collections import Counter, defaultdict
 from collections.abc import Callable
@@ -10,7 +13,7 @@ from functools import partial
 from typing import Any
 
 from fault_pipeline import Cluster, Pipeline, Report, restart
-from fault_servers import S3, TIMEOUT_SECONDS, Postgres, Process, wait_for
+from fault_servers import S3, TIMEOUT_SECONDS, Postgres, Process, new_port, wait_for
 
 # pgbench's TPC-B transaction, with deletes added. A row counts its updates, so the database shows which changes it has committed.
 TABLES = ["accounts", "tellers", "branches", "history", "orders"]
@@ -49,6 +52,7 @@ class PostgresPipeline(Pipeline):
         directory = cluster.directory
         self.source, self.target, self.s3 = Postgres(directory, "source"), Postgres(directory, "target"), cluster.use_s3()
         self.servers = [self.source, self.target]
+        self.migrations = 0
         self.notes: list[int] = []  # The rows next to the oversized ones.
         (directory / "transaction.sql").write_text(TRANSACTION)
         self.load = Process(directory, "pgbench", [
@@ -101,6 +105,8 @@ class PostgresPipeline(Pipeline):
     def faults(self) -> dict[str, Callable[[], None]]:
         return {
             "both databases": partial(self.kill, self.source, self.target),
+            "migration": self.migrate,
+            "promotion": self.promote,
             "rejected row": self.reject_row,
             "oversized row": self.skip_oversized_row,
             "source database": partial(self.kill, self.source),
@@ -113,6 +119,42 @@ class PostgresPipeline(Pipeline):
         restart(*databases)
         self.load.kill()
         self.load.start()
+
+    def verifications(self) -> list[list[str]]:
+        return [["cdc", "--sink", "jdbc", *(f"--table=public.{table}" for table in TABLES)]]
+
+    def migrate(self) -> None:
+        """Adds a column, widens it twice while it has values, and drops the one that the last migration added."""
+        self.migrations += 1
+        column = f"extra{self.migrations}"
+        steps = [(f"ADD {column} int", "7"), (f"ALTER {column} TYPE bigint", "5000000000"), (f"ALTER {column} TYPE numeric(22, 2)", "0.75")]
+        for part, (change, value) in enumerate(steps):
+            self.source.sql(f"ALTER TABLE accounts {change};"
+                            f"UPDATE accounts SET {column} = {value}, version = version + 1 WHERE id % 100 = {part}")
+        self.source.sql(f"ALTER TABLE accounts DROP IF EXISTS extra{self.migrations - 1}")
+
+    def promote(self) -> None:
+        """A streaming replica is promoted, and takes the source's address. It has a copy of the slot, as under Patroni."""
+        data, cloned = self.cluster.directory / "source", self.cluster.directory / "replica"
+        self.source.kill(signal.SIGINT)
+        subprocess.run(["cp", "-a", data, cloned], check=True)
+        (cloned / "standby.signal").touch()
+        replica = copy.copy(self.source)
+        replica.name, replica.port = "replica", new_port()
+        replica.login = [*self.source.login, "-p", str(replica.port)]
+        replica.command = [*self.source.command, "-D", str(cloned), "-p", str(replica.port),
+                           f"--primary_conninfo=host=127.0.0.1 port={self.source.port} user=postgres"]
+        with contextlib.closing(replica):
+            self.kill(self.source)
+            restart(replica)
+            wait_for("the replica to stream", lambda: replica.sql("SELECT 1 FROM pg_stat_wal_receiver WHERE status = 'streaming'"))
+            self.wait_for_flow()
+            self.source.kill(signal.SIGINT)
+            replica.sql("SELECT pg_promote()")
+            replica.kill(signal.SIGINT)
+        shutil.rmtree(data)
+        cloned.rename(data)
+        self.kill(self.source)
 
     def reject_row(self) -> None:
         """The target rejects a change. The sink must stop at it, and continue with it once the constraint is gone."""
@@ -158,6 +200,9 @@ class PostgresPipeline(Pipeline):
         records = {table: Counter(change for change in topics[table] if change[1] != DELETED) for table in TABLES}
         with contextlib.suppress(TimeoutError):
             wait_for("the last objects", lambda: all(held >= records[table] for table, held in self.read_bucket().items()), interval=2)
+        column = f"extra{self.migrations}"
+        values, copied = (set(server.sql(f"SELECT id, trim_scale({column}) FROM accounts")) for server in (self.source, self.target))
+        report(f"accounts: {column} is equal after its migration", sorted(values ^ copied))
         if self.notes:
             found = sorted(key["id"] for key, _ in wait_for("topic notes", partial(self.read_records, "notes")))
             report(f"notes: {len(found)} rows next to oversized ones are consumed once", [] if found == self.notes else found)
