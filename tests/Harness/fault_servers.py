@@ -194,6 +194,25 @@ class S3(Process):
             for socket in Path("/tmp").glob(f"seaweedfs-*-{port}.sock"):
                 socket.unlink(missing_ok=True)
 
+    def stop(self) -> None:
+        """Starts an outage, in which no acknowledged object is lost."""
+        self.kill()
+
+    def create_bucket(self) -> None:
+        self.call("PUT", f"/{self.BUCKET}")
+
+    def has_uploads(self) -> bool:
+        return b"<Upload>" in self.call("GET", f"/{self.BUCKET}", {"uploads": ""})
+
+    def node_settings(self, section: str, prefix: str, port: int | None = None) -> dict[str, str]:
+        return {f"{section}.store": f"s3://{self.BUCKET}/{prefix}", f"{section}.s3.endpoint": f"http://127.0.0.1:{port or self.port}",
+                f"{section}.s3.region": self.REGION, f"{section}.s3.access-key": self.KEY, f"{section}.s3.secret-key": self.SECRET}
+
+    def sink_settings(self) -> dict[str, str]:
+        return {"connector.class": "io.confluent.connect.s3.S3SinkConnector", "s3.bucket.name": self.BUCKET, "s3.region": self.REGION,
+                "store.url": f"http://127.0.0.1:{self.port}", "aws.access.key.id": self.KEY, "aws.secret.access.key": self.SECRET,
+                "format.class": "io.confluent.connect.s3.format.json.JsonFormat"}
+
     def list_objects(self) -> Iterator[str]:
         query = {"list-type": "2", "prefix": "topics/"}
         while True:

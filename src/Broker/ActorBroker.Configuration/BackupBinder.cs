@@ -8,8 +8,8 @@ internal static class BackupBinder
 {
     public static void Check(SettingsReader read, BackupOptions options, TieringOptions tiering)
     {
-        StoreBinder.Check(read, "backup", options.Store, options.S3);
-        if (options.Store is null && options with { S3 = new() } != new BackupOptions())
+        StoreBinder.Check(read, "backup", options.Store, options.S3, options.Azure);
+        if (options.Store is null && options with { S3 = new(), Azure = new() } != new BackupOptions())
         {
             read.Warn("backup.store", "is not set, so the other backup settings have no effect and the cluster runs no backups.");
         }

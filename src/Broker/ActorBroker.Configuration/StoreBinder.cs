@@ -7,20 +7,26 @@ internal static class StoreBinder
 {
     private const string ExpectedUrl = "expected an http:// or https:// URL without credentials or a query.";
 
-    /// <param name="section">The section that has the keys <c>store</c> and <c>s3</c>.</param>
-    public static void Check(SettingsReader read, string section, string? store, S3Options s3)
+    /// <param name="section">The section that has the keys <c>store</c>, <c>s3</c> and <c>azure</c>.</param>
+    public static void Check(SettingsReader read, string section, string? store, S3Options s3, AzureBlobOptions azure)
     {
         var (storeKey, prefix) = ($"{section}.store", $"{section}.s3.");
-        if (BucketLocation.Parse(store) is not { } location)
+        var location = BucketLocation.Parse(store);
+        if (location is not { IsAzure: false } && FirstChangedKey(s3) is { } unused)
+        {
+            read.Warn(prefix + unused, $"has no effect, because {storeKey} is not an s3:// URL.");
+        }
+
+        if (location is not { IsAzure: true } && azure != new AzureBlobOptions())
+        {
+            read.Warn(storeKey, $"is not an azure:// URL, so the settings under {section}.azure have no effect.");
+        }
+
+        if (location is null)
         {
             if (store is not null && !Path.IsPathFullyQualified(store))
             {
-                read.Add(storeKey, "expected s3://BUCKET/PREFIX or the absolute path of a directory.");
-            }
-
-            if (FirstChangedKey(s3) is { } unused)
-            {
-                read.Warn(prefix + unused, $"has no effect, because {storeKey} is not an s3:// URL.");
+                read.Add(storeKey, "expected s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX or the absolute path of a directory.");
             }
 
             return;
@@ -28,8 +34,14 @@ internal static class StoreBinder
 
         if (!Array.TrueForAll($"{location.Bucket}/{location.Prefix}"[..^1].Split('/'), IsName))
         {
-            read.Add(
-                storeKey, "expected s3://BUCKET or s3://BUCKET/PREFIX, with only letters, digits, '.', '_', '-' and '=' in each name.");
+            var form = location.IsAzure ? "azure://CONTAINER" : "s3://BUCKET";
+            read.Add(storeKey, $"expected {form} or {form}/PREFIX, with only letters, digits, '.', '_', '-' and '=' in each name.");
+        }
+
+        if (location.IsAzure)
+        {
+            azure.Check(allowsIdentity: true).ToList().ForEach(rule => read.Add($"{section}.azure.{rule.Key}", rule.Problem));
+            return;
         }
 
         foreach (var (_, key, problem) in ConnectionRules(s3, prefix).Concat(ObjectRules(s3, prefix)).Where(static rule => rule.IsBroken))

@@ -7,7 +7,7 @@ internal static class TieringBinder
 {
     public static TieringOptions Bind(SettingsReader read, TieringOptions options)
     {
-        StoreBinder.Check(read, "tiering", options.Store, options.S3);
+        StoreBinder.Check(read, "tiering", options.Store, options.S3, options.Azure);
         return options with
         {
             MaxCopyBytesPerSecond = RateOf(options.MaxCopyBytesPerSecond),

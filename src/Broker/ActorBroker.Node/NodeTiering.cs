@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorBroker.Metadata;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Tiering;
 using ActorBroker.Tiering.Hosting;
 using ActorBroker.Tiering.Metrics;
@@ -79,7 +80,8 @@ internal sealed class NodeTiering : IAsyncDisposable
     {
         var (start, broker, options) = (node.Start, node.Broker, node.Start.Options.Tiering);
         var created = new TieringHost(new TieringContext(
-            () => broker.Live.Current, () => (IObjectStore?)environment.RemoteStore ?? ObjectStores.Open(options.Store!, options.S3),
+            () => broker.Live.Current,
+            () => (IObjectStore?)environment.RemoteStore ?? ObjectStores.Open(options.Store!, options.S3, options.Azure),
             start.Meters.Create(TieringMetrics.MeterName), start.Clocks, environment.Loggers.CreateLogger("ActorBroker.Tiering"))
         {
             Cluster = broker.Cluster,

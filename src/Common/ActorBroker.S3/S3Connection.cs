@@ -10,7 +10,7 @@ using Amazon.S3.Model;
 
 namespace ActorBroker.S3;
 
-/// <summary>The S3 client of tiered storage, backups and the S3 sink, with its credentials, trusted CAs and redirects.</summary>
+/// <summary>The S3 client of AWS's SDK, with its credentials, trusted CAs and redirects.</summary>
 internal sealed class S3Connection : IDisposable
 {
     private const int MaxBufferedResponseBytes = 64 << 10;
@@ -18,9 +18,9 @@ internal sealed class S3Connection : IDisposable
     private readonly RoleCredentials? role;
 
     /// <summary>Creates the clients without connecting.</summary>
-    /// <param name="configure">Sets what differs between the users, such as the retries.</param>
+    /// <param name="configure">Sets what differs between the users.</param>
     /// <exception cref="IOException">The trust store cannot be read.</exception>
-    public S3Connection(S3Options options, OutboundHttp outbound, Action<AmazonS3Config> configure)
+    public S3Connection(S3Options options, OutboundHttp outbound, Action<AmazonS3Config>? configure = null)
     {
         Options = options;
         outbound = options.TrustStore is null ? outbound : outbound with { Tls = LoadTrustStore(options) };
@@ -34,13 +34,14 @@ internal sealed class S3Connection : IDisposable
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
             ForcePathStyle = options.Endpoint is not null && options.PathStyle,
+            MaxErrorRetry = 0,
         };
         GetCredentialsAsync =
             () => credentials is null ? DefaultAWSCredentialsIdentityResolver.GetCredentialsAsync(config) : Task.FromResult(credentials);
         var redirects = new S3RedirectHandler(outbound.CreateHandler(), options.Region, GetCredentialsAsync);
         Http = new HttpClient(redirects) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MaxBufferedResponseBytes };
         SdkTransport.Apply(config, options.Endpoint, options.Region, Http);
-        configure(config);
+        configure?.Invoke(config);
         Client = credentials is null ? new(config) : new(credentials, config);
     }
 
@@ -57,13 +58,6 @@ internal sealed class S3Connection : IDisposable
     public ServerSideEncryptionMethod? Encryption => Options.Encryption is null ? null : new(Options.Encryption);
 
     public S3StorageClass? StorageClass => Options.StorageClass is null ? null : new(Options.StorageClass);
-
-    /// <summary>
-    /// Returns a request for a whole object, which must not be empty. Without a range, the SDK compares the content's MD5 with the ETag.
-    /// That is slow, and the ETag of an encrypted object is not its MD5.
-    /// </summary>
-    public static GetObjectRequest WholeObject(string bucket, string key) =>
-        new() { BucketName = bucket, Key = key, ByteRange = new("bytes=0-") };
 
     public void Dispose()
     {

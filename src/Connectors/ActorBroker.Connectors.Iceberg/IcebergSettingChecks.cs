@@ -13,7 +13,7 @@ internal static class IcebergSettingChecks
 {
     private const string Catalog = "iceberg.catalog.";
     private const string Tables = "iceberg.tables";
-    private const string Location = "Expected a location such as s3://lake.";
+    private const string Location = "Expected a location such as s3://lake or abfss://lake@ACCOUNT.dfs.core.windows.net.";
     private const string OnlyAppends = $"The sink appends unless {IcebergSinkOptions.CdcSetting} or upsert-mode-enabled is set.";
     private const string Url = "Expected an http:// or https:// URL without credentials or a query.";
 
@@ -66,6 +66,8 @@ internal static class IcebergSettingChecks
             throw new PluginSettingsException([.. errors]);
         }
 
+        _ = AzureLocation.Parse(options.UsesNodeCatalog ? options.Warehouse : "")
+            ?.OptionsFrom(options.StorageSettings, context.AllowsAmbientCredentials);
         _ = new TableRouter(options);
         _ = new RowChanges(options);
         if (options is { Mirrors: false, IdColumns: not "" })

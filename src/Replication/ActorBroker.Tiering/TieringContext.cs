@@ -3,6 +3,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Options;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Tiering.Format;
 using ActorBroker.Tiering.Metrics;

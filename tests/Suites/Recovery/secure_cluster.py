@@ -10,7 +10,7 @@ import signal
 import ssl
 import subprocess
 
-from fault_servers import PROGRAM, ROOT, S3, TIMEOUT_SECONDS, Node, new_port, wait_for
+from fault_servers import PROGRAM, ROOT, TIMEOUT_SECONDS, Node, new_port, wait_for
 
 MANUAL = ROOT / "docs" / "operations" / "recovery.md"
 USERS = ("admin", "mirror", "shop", "lake", "analyst", "app")
@@ -45,11 +45,6 @@ def run_from_manual(directory, word, **clusters):
         command = command.replace(f"{name}-1:9092", cluster.bootstrap)
     assert ":9092" not in command, f"the drill has no cluster for {command}"
     return run(directory, *shlex.split(command)[1:])
-
-
-def store_settings(section, prefix, s3):
-    return {f"{section}.store": f"s3://{S3.BUCKET}/{prefix}", f"{section}.s3.endpoint": f"http://127.0.0.1:{s3.port}",
-            f"{section}.s3.region": S3.REGION, f"{section}.s3.access-key": S3.KEY, f"{section}.s3.secret-key": S3.SECRET}
 
 
 class SecureCluster:

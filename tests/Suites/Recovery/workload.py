@@ -5,7 +5,7 @@ import json
 import subprocess
 import threading
 
-from fault_servers import PROGRAM, S3, TIMEOUT_SECONDS, TRANSIENT, wait_for
+from fault_servers import PROGRAM, TIMEOUT_SECONDS, TRANSIENT, wait_for
 
 ORDERS, EVENTS, PROFILES, JOBS, WORKERS = "shop.public.orders", "events", "profiles", "jobs", "workers"
 QUERY_PREFIX = "_confluent-ksql-actorbroker_query_CTAS_TOTALS_"
@@ -81,29 +81,26 @@ def grant(cluster, grants):
                 "patternType": "PREFIXED" if is_prefix else "LITERAL", "operation": operation, "permission": "ALLOW"})
 
 
-def create_pipeline(cluster, postgres, s3):
+def create_pipeline(cluster, postgres, store):
     cluster.change("PUT", "/connect/connectors/shop/config", AVRO | {
         "connector.class": "io.debezium.connector.postgresql.PostgresConnector", "exactly.once.support": "required",
         "database.hostname": "127.0.0.1", "database.port": postgres.port, "database.user": "postgres", "database.dbname": "postgres",
         "topic.prefix": "shop", "table.include.list": "public.orders", "publication.autocreate.mode": "filtered",
         "lsn.flush.delay.ms": 3_600_000}, "shop")
-    cluster.change("PUT", "/connect/connectors/lake/config", AVRO | {
-        "connector.class": "io.confluent.connect.s3.S3SinkConnector", "topics": ORDERS, "s3.bucket.name": S3.BUCKET, "s3.region": S3.REGION,
-        "store.url": f"http://127.0.0.1:{s3.port}", "aws.access.key.id": S3.KEY, "aws.secret.access.key": S3.SECRET,
-        "format.class": "io.confluent.connect.s3.format.json.JsonFormat", "flush.size": 1000, "rotate.interval.ms": 1500,
-        "behavior.on.null.values": "ignore"}, "lake")
+    cluster.change("PUT", "/connect/connectors/lake/config", AVRO | store.sink_settings() | {
+        "topics": ORDERS, "flush.size": 1000, "rotate.interval.ms": 1500, "behavior.on.null.values": "ignore"}, "lake")
     cluster.get(f"/registry/subjects/{ORDERS}-value/versions/1")
     properties = {"auto.offset.reset": "earliest", "processing.guarantee": "exactly_once_v2", "commit.interval.ms": 300}
     for statement in STATEMENTS:
         cluster.change("POST", "/sql/ksql", {"ksql": statement, "streamsProperties": properties}, "analyst")
 
 
-def read_archive(s3):
+def read_archive(store):
     """Counts each change in the objects that a reader of the lake sees."""
     changes = collections.Counter()
-    for key in s3.list_objects():
+    for key in store.list_objects():
         if key.startswith(f"topics/{ORDERS}/"):
-            for change in map(json.loads, s3.call("GET", f"/{S3.BUCKET}/{key}").splitlines()):
+            for change in map(json.loads, store.call("GET", f"/{store.BUCKET}/{key}").splitlines()):
                 row = change["after"] or change["before"]
                 changes[f"{change['op'].replace('r', 'c')}|{row['id']}|{row['version']}"] += 1
     return changes

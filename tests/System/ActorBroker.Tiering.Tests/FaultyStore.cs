@@ -1,3 +1,4 @@
+using ActorBroker.ObjectStorage;
 using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Tests;

@@ -13,9 +13,11 @@ namespace ActorBroker.Cli.Backups;
 internal sealed class BackupLocationOptions
 {
     private readonly Option<string?> store = CommonOptions.Text(
-        "--store", "url", "An object store with restore points: s3://BUCKET/PREFIX, or the path of an existing directory.");
+        "--store", "url", "An object store with restore points: s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX, or an existing directory.");
     private readonly Option<string[]> s3 = CommonOptions.Texts(
         "--s3", "name=value", "A setting under backup.s3, such as endpoint=URL or region=NAME.");
+    private readonly Option<string[]> azure = CommonOptions.Texts(
+        "--azure", "name=value", "A setting under backup.azure, such as account-name=NAME.");
     private readonly Option<string?> nodeConfig = CommonOptions.Text(
         "--node-config", "file", "A node's HOCON file, which supplies the stores and credentials under backup and tiering.");
 
@@ -43,7 +45,7 @@ internal sealed class BackupLocationOptions
 
     public void AddTo(Command command)
     {
-        foreach (var option in new Option[] { Directory, store, s3, nodeConfig, keysFile, Point, TieredStore })
+        foreach (var option in new Option[] { Directory, store, s3, azure, nodeConfig, keysFile, Point, TieredStore })
         {
             command.Add(option);
         }
@@ -60,8 +62,8 @@ internal sealed class BackupLocationOptions
         var root = arguments.GetValue(Directory) is { Length: > 0 } path
             ? path
             : throw CommandException.Usage("--dir is required, or --store or --node-config for an object store.");
-        Reject(arguments, "cannot be combined with --dir", store, s3, nodeConfig, Point, TieredStore);
-        return root.StartsWith("s3://", StringComparison.Ordinal) ? throw CommandException.Usage("Use --store for a bucket.") : root;
+        Reject(arguments, "cannot be combined with --dir", store, s3, azure, nodeConfig, Point, TieredStore);
+        return BucketLocation.Parse(root) is not null ? throw CommandException.Usage("Use --store for a bucket.") : root;
     }
 
     /// <summary>Returns the keys of the backup. An empty variable is an error, because the backup would silently be in the clear.</summary>
@@ -88,18 +90,23 @@ internal sealed class BackupLocationOptions
         var options = Load(arguments, arguments.GetValue(store)).Backup;
         return options.Store is null
             ? throw CommandException.Usage($"{arguments.GetValue(nodeConfig)} does not set backup.store. Add --store.")
-            : BackupStore.Open(options.Store, options.S3, TimeProvider.System, ReadKeys(arguments));
+            : BackupStore.Open(options.Store, options.S3, options.Azure, TimeProvider.System, ReadKeys(arguments));
     }
 
-    /// <summary>Opens the tiered store with the node's S3 settings for tiering, or else with those of the backup.</summary>
+    /// <summary>Opens the tiered store with the node's settings for tiering, or else with those of the backup.</summary>
     /// <param name="recorded">The store that a point names; null for a new backup.</param>
     public BackupStore OpenTieredStore(ParseResult arguments, string? recorded)
     {
         var tiering = Load(arguments, arguments.GetValue(store)).Tiering;
         var location = arguments.GetValue(TieredStore) ?? recorded ?? tiering.Store
             ?? throw CommandException.Usage("Name the cluster's tiered store with --tiered-store or --node-config.");
+        if (BucketLocation.Parse(location) is { } bucket && BucketLocation.Parse(tiering.Store)?.IsAzure == bucket.IsAzure)
+        {
+            return BackupStore.Open(location, tiering.S3, tiering.Azure, TimeProvider.System);
+        }
+
         var parsed = Load(arguments, location).Backup;
-        return BackupStore.Open(parsed.Store!, BucketLocation.Parse(tiering.Store) is null ? parsed.S3 : tiering.S3, TimeProvider.System);
+        return BackupStore.Open(parsed.Store!, parsed.S3, parsed.Azure, TimeProvider.System);
     }
 
     public async Task<IBackupReader> OpenReaderAsync(ParseResult arguments, ITransferProgress progress, CancellationToken cancellation)
@@ -127,8 +134,9 @@ internal sealed class BackupLocationOptions
     /// <summary>Reads the settings as a node does, so that environment variables can supply the secrets.</summary>
     private BrokerOptions Load(ParseResult arguments, string? location)
     {
-        var sets = arguments.GetRequiredValue(s3).Select(text => CommonOptions.Assignment(text, s3.Name))
-            .Select(static setting => $"backup.s3.{setting.Key}={setting.Value}").ToList();
+        var sets = new[] { s3, azure }.SelectMany(
+            option => arguments.GetRequiredValue(option).Select(text => CommonOptions.Assignment(text, option.Name)),
+            static (option, setting) => $"backup.{option.Name.TrimStart('-')}.{setting.Key}={setting.Value}").ToList();
         if (location is not null)
         {
             sets.Add($"backup.store={(location.Contains("://", StringComparison.Ordinal) ? location : Path.GetFullPath(location))}");
@@ -146,6 +154,7 @@ internal sealed class BackupLocationOptions
         {
             throw CommandException.Usage(error.Message
                 .Replace("--set backup.s3.", "--s3 ", StringComparison.Ordinal)
+                .Replace("--set backup.azure.", "--azure ", StringComparison.Ordinal)
                 .Replace("--set backup.store=", "--store ", StringComparison.Ordinal));
         }
     }

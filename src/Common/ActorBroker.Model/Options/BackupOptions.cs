@@ -4,14 +4,17 @@ namespace ActorBroker.Model.Options;
 internal sealed record BackupOptions
 {
     /// <summary>
-    /// The store: "s3://BUCKET/PREFIX", or the absolute path of an existing directory that all brokers share. Use the same backup settings
-    /// on every broker. With null, the cluster runs no backups.
+    /// The store: "s3://BUCKET/PREFIX", "azure://CONTAINER/PREFIX", or the absolute path of an existing directory that all brokers share.
+    /// Use the same backup settings on every broker. With null, the cluster runs no backups.
     /// </summary>
     [NodeSetting("store")]
     public string? Store { get; init; }
 
     [NodeSection("s3")]
     public S3Options S3 { get; init; } = new();
+
+    [NodeSection("azure")]
+    public AzureBlobOptions Azure { get; init; } = new();
 
     /// <summary>The time from the start of one backup to the start of the next. A failed backup is retried within a minute.</summary>
     [NodeSetting("interval", Min = 100, Max = 31_536_000_000)]

@@ -1,20 +1,18 @@
 namespace ActorBroker.Model.Options;
 
-/// <summary>The parts of an <c>s3://BUCKET/PREFIX</c> URL.</summary>
+/// <summary>The parts of an <c>s3://BUCKET/PREFIX</c> or <c>azure://CONTAINER/PREFIX</c> URL.</summary>
 /// <param name="Prefix">Empty, or ends with '/'.</param>
-internal sealed record BucketLocation(string Bucket, string Prefix)
+internal sealed record BucketLocation(string Bucket, string Prefix, bool IsAzure)
 {
-    private const string Scheme = "s3://";
-
     /// <summary>Splits a URL without validating its names. Returns null if the store is not a bucket.</summary>
     public static BucketLocation? Parse(string? store)
     {
-        if (store?.StartsWith(Scheme, StringComparison.Ordinal) != true)
+        if (store?.Split("://", 2) is not [("s3" or "azure") and var scheme, var path])
         {
             return null;
         }
 
-        var parts = store[Scheme.Length..].TrimEnd('/').Split('/', 2);
-        return new(parts[0], parts is [_, var prefix] ? prefix + '/' : "");
+        var parts = path.TrimEnd('/').Split('/', 2);
+        return new(parts[0], parts is [_, var prefix] ? prefix + '/' : "", scheme == "azure");
     }
 }

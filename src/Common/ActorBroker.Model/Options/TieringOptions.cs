@@ -4,14 +4,17 @@ namespace ActorBroker.Model.Options;
 internal sealed record TieringOptions
 {
     /// <summary>
-    /// The store: "s3://BUCKET/PREFIX", or the absolute path of an existing directory that all brokers share. Set the same store on every
-    /// node. With null, tiered storage is off.
+    /// The store: "s3://BUCKET/PREFIX", "azure://CONTAINER/PREFIX", or the absolute path of an existing directory that all brokers share.
+    /// Set the same store on every node. With null, tiered storage is off.
     /// </summary>
     [NodeSetting("store")]
     public string? Store { get; init; }
 
     [NodeSection("s3")]
     public S3Options S3 { get; init; } = new();
+
+    [NodeSection("azure")]
+    public AzureBlobOptions Azure { get; init; } = new();
 
     public bool IsEnabled => Store is not null;
 

@@ -29,7 +29,7 @@ internal sealed class NodeTableCatalog(IcebergSinkOptions options, ITablePointer
         {
             return new(name, await ReadAsync(pointer), pointer, options.StorageSettings);
         }
-        catch (IOException error) when (TableFiles.IsMissing(error))
+        catch (FileNotFoundException)
         {
             // The pointer is from a backup, and later commits have deleted its file.
             if (await files.FindNewestAsync(pointer[..(pointer.LastIndexOf('/') + 1)], Suffix, cancellationToken) is not { } newest)

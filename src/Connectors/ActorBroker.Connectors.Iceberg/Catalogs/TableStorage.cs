@@ -1,18 +1,22 @@
+using ActorBroker.AzureBlob;
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Iceberg.Settings;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
+using ActorBroker.Network.Outbound;
+using ActorBroker.ObjectStorage;
 using ActorBroker.S3;
 using Amazon.Runtime;
 
 namespace ActorBroker.Connectors.Iceberg.Catalogs;
 
-/// <summary>A task's S3 clients. A catalog can give each table other keys, and renew them.</summary>
+/// <summary>A task's buckets. A catalog can give each table other keys, and renew them.</summary>
 internal sealed class TableStorage(IcebergSinkOptions options, PluginContext context) : IDisposable
 {
     private const int MaxConnections = 16;
 
-    private readonly List<(string Key, S3Connection Connection)> connections = [];
+    private readonly List<(string Key, Bucket Connection)> connections = [];
+    private S3Connection? identity;
 
     public IcebergSinkOptions Options => options;
 
@@ -25,14 +29,15 @@ internal sealed class TableStorage(IcebergSinkOptions options, PluginContext con
     public TableFiles Open(IReadOnlyDictionary<string, string> config) => new(this, config);
 
     /// <summary>Returns the connector's own AWS identity.</summary>
-    public Task<AWSCredentials> GetCredentialsAsync() => Connect(options.StorageSettings).GetCredentialsAsync();
+    public Task<AWSCredentials> GetCredentialsAsync() => (identity ??= Create(options.StorageSettings)).GetCredentialsAsync();
 
     /// <summary>Returns a client, which is valid until the next call.</summary>
-    public S3Connection Connect(IReadOnlyDictionary<string, string> config)
+    /// <param name="root">A location without its path.</param>
+    public Bucket Connect(string root, IReadOnlyDictionary<string, string> config)
     {
-        var key = string.Join('\n', config.Where(static entry => entry.Key.Split('.')[0] is "s3" or "client"));
+        var key = root + string.Join('\n', config.Where(static entry => entry.Key.Split('.')[0] is "s3" or "adls" or "client"));
         var index = connections.FindIndex(entry => entry.Key == key);
-        var connection = index >= 0 ? connections[index].Connection : Create(config);
+        var connection = index >= 0 ? connections[index].Connection : CreateBucket(root, config);
         if (index >= 0 || connections.Count == MaxConnections)
         {
             (index < 0 ? connections[0].Connection : null)?.Dispose();
@@ -43,9 +48,30 @@ internal sealed class TableStorage(IcebergSinkOptions options, PluginContext con
         return connection;
     }
 
-    public void Dispose() => connections.ForEach(static entry => entry.Connection.Dispose());
+    public void Dispose()
+    {
+        connections.ForEach(static entry => entry.Connection.Dispose());
+        identity?.Dispose();
+    }
 
     private static Secret? Hide(string? value) => string.IsNullOrEmpty(value) ? null : new(value);
+
+    private Bucket CreateBucket(string root, IReadOnlyDictionary<string, string> config) =>
+        new(ClientFactoryOf(root, config)(), new()
+        {
+            Timeout = options.RequestTimeout,
+            TimeoutSetting = "iceberg.catalog.rest.client.socket-timeout-ms",
+            Describe = (action, reason) => $"Failed to {action} in {root}: {reason}",
+            Outage = static (message, cause) => new RetriableConnectException(message, cause),
+        });
+
+    /// <summary>Each provider has a separate function, so that only the assemblies of the one in use are loaded.</summary>
+    private Func<IBucketClient> ClientFactoryOf(string root, IReadOnlyDictionary<string, string> config) =>
+        AzureLocation.Parse(root) is { } azure
+            ? () => new AzureBucketClient(azure.Container, azure.OptionsFrom(config, context.AllowsAmbientCredentials), CreateHttp())
+            : () => new S3BucketClient(root.Split('/')[2], Create(config)) { Acl = config.GetValueOrDefault("s3.acl") };
+
+    private OutboundHttp CreateHttp() => context.CreateStoreHttp() with { Tls = options.Tls.Load(context) };
 
     private S3Connection Create(IReadOnlyDictionary<string, string> config)
     {
@@ -74,11 +100,12 @@ internal sealed class TableStorage(IcebergSinkOptions options, PluginContext con
                 "DSSE-KMS" => "aws:kms:dsse",
                 var other => throw new NotSupportedException($"The catalog requires s3.sse.type={other}, which is not supported."),
             },
+            SendChecksum = !"false".Equals(Get("s3.checksum-enabled"), StringComparison.OrdinalIgnoreCase),
             KmsKeyId = Get("s3.sse.key"),
             StorageClass = Get("s3.write.storage-class"),
         };
         settings = WithKeys(settings, accessKey, Get("s3.secret-access-key"), Get("s3.session-token"));
-        return new(settings, context.CreateStoreHttp() with { Tls = options.Tls.Load(context) }, static client => client.MaxErrorRetry = 0);
+        return new(settings, CreateHttp());
 
         string? Get(string name) => config.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
     }

@@ -8,7 +8,7 @@ using ActorBroker.Connectors.Iceberg.Tables;
 namespace ActorBroker.Connectors.Iceberg.Mirrors;
 
 /// <summary>The upserts and deletes of one commit, which it turns into position deletes. See docs/decisions/0077.</summary>
-internal sealed class MirrorBatch(TableSession session, TableMetadata basis, RowKeys keys, RowShredder shredder, OpenFiles files)
+internal sealed class MirrorBatch(TableSession session, TableMetadata basis, RowKeys keys, RowShredder shredder, OpenDataFiles files)
 {
     private const int PartialFieldBytes = 128;
 

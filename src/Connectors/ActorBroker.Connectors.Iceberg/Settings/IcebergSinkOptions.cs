@@ -12,7 +12,8 @@ namespace ActorBroker.Connectors.Iceberg.Settings;
 [IgnoredSettings(
     "It configures Java's libraries.", "iceberg.catalog", "iceberg.hadoop*", "iceberg.catalog.io-impl", "iceberg.catalog.http-client.*",
     "iceberg.catalog.client.factory", "iceberg.catalog.cache*", "iceberg.catalog.rest-metrics-reporting-enabled",
-    "iceberg.catalog.s3.multipart.*", "iceberg.catalog.s3.retry.*", "iceberg.catalog.s3.staging-dir", "iceberg.catalog.token-*")]
+    "iceberg.catalog.s3.multipart.*", "iceberg.catalog.s3.retry.*", "iceberg.catalog.s3.staging-dir", "iceberg.catalog.token-*",
+    "iceberg.catalog.adls.read.*", "iceberg.catalog.adls.write.*")]
 [FixedSetting("iceberg.catalog.s3.remote-signing-enabled", "false", Advice = "Set access keys, or have the catalog vend them.")]
 [RejectedSettings("Set the access keys or a role.", "iceberg.catalog.client.credentials-provider")]
 [RejectedSettings("Files would not be encrypted.", "iceberg.catalog.encryption.*", "iceberg.catalog.s3.sse.md5")]
@@ -233,6 +234,24 @@ internal sealed class IcebergSinkOptions
         Importance = SettingImportance.Low)]
     public string RoleRegion { get; init; } = "";
 
+    [Setting("iceberg.catalog.s3.checksum-enabled", "Whether uploads have a Content-MD5, which Object Lock requires. The default is true.",
+        Group = "Storage", Importance = SettingImportance.Low)]
+    public bool? SendsChecksums { get; init; }
+
+    [Setting("iceberg.catalog.adls.auth.shared-key.account.name", "The storage account. The default is the location's.", Group = "Azure")]
+    public string AzureAccount { get; init; } = "";
+
+    [Setting("iceberg.catalog.adls.auth.shared-key.account.key", "The account's key.", Group = "Azure", Secret = true)]
+    public string AzureKey { get; init; } = "";
+
+    [Setting("iceberg.catalog.adls.sas-token.", "A shared access signature, by the account's host or name.",
+        Group = "Azure", Secret = true)]
+    public IReadOnlyDictionary<string, string> AzureTokens { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    [Setting("iceberg.catalog.adls.connection-string.", "The URL of the blob service, by the account's host or name.",
+        Group = "Azure", Secret = true)]
+    public IReadOnlyDictionary<string, string> AzureEndpoints { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
     [Setting("iceberg.control.commit.interval-ms", "How often each task commits. Rows are visible after their commit.", Group = "Delivery",
         Min = 0, Importance = SettingImportance.High)]
     public TimeSpan CommitInterval { get; init; } = TimeSpan.FromMinutes(5);
@@ -284,7 +303,12 @@ internal sealed class IcebergSinkOptions
         ["s3.acl"] = Acl,
         ["s3.write.storage-class"] = StorageClass,
         ["client.region"] = Region,
-    }.Where(static entry => entry.Value != "").ToDictionary();
+        ["s3.checksum-enabled"] = $"{SendsChecksums}",
+        ["adls.auth.shared-key.account.name"] = AzureAccount,
+        ["adls.auth.shared-key.account.key"] = AzureKey,
+    }.Concat(AzureTokens.Select(static entry => KeyValuePair.Create("adls.sas-token." + entry.Key, entry.Value)))
+        .Concat(AzureEndpoints.Select(static entry => KeyValuePair.Create("adls.connection-string." + entry.Key, entry.Value)))
+        .Where(static entry => entry.Value != "").ToDictionary();
 
     /// <summary>Returns the location of a new table, or null if the catalog chooses it.</summary>
     public string? LocationOf(TableName table) =>

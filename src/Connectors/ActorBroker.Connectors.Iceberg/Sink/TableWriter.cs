@@ -27,7 +27,7 @@ internal sealed class TableWriter
 
     /// <summary>The metadata with which the commit began. Its files share that partition spec.</summary>
     private TableMetadata? basis;
-    private OpenFiles? files;
+    private OpenDataFiles? files;
     private MirrorBatch? mirror;
     private string[]? declaredKey;
 

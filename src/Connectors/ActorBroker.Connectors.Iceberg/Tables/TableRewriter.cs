@@ -68,7 +68,7 @@ internal sealed class TableRewriter(TableSession session, TableMetadata source, 
     private async Task<byte[]> CopyAsync(List<LiveFile> group, SnapshotChange change, CancellationToken cancellationToken)
     {
         var shredder = new RowShredder(new(target.Schema, target.SchemaId), target.Spec, RowRules.ForStoredRows);
-        var files = new OpenFiles(session, target);
+        var files = new OpenDataFiles(session, target);
         var entries = new List<AvroRow>();
         files.Uploaded += (_, description) =>
         {

@@ -11,7 +11,7 @@ using ActorBroker.Connectors.Iceberg.Tables;
 
 namespace ActorBroker.Connectors.Iceberg.Verification;
 
-/// <summary>Reads a mirror's rows, or all versions in a table of DebeziumTransform's changes, for a comparison with the source.</summary>
+/// <summary>Reads a mirror's rows, or all versions in a table of changes, for a comparison with the source.</summary>
 internal sealed class IcebergCopy : ICopyTable
 {
     private const string Cdc = "_cdc";
@@ -36,7 +36,7 @@ internal sealed class IcebergCopy : ICopyTable
             : throw new NotSupportedException("The sink does not write the topic's records to exactly one table.");
         if (!options.Mirrors && RecordFields.Find(sample.Value, Cdc, "op").Value is null)
         {
-            throw new NotSupportedException($"The sink appends to {table} without DebeziumTransform, so the current rows are unknown.");
+            throw new NotSupportedException($"The sink appends to {table} without the field _cdc.op, so the current rows are unknown.");
         }
 
         var fields = RecordFields.Of(sample.Value).ToList();

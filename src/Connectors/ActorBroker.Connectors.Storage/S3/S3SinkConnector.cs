@@ -1,46 +1,40 @@
 using ActorBroker.Connect;
-using ActorBroker.Connectors.Storage.Formats;
+using ActorBroker.Connectors.Storage.Buckets;
 using ActorBroker.Connectors.Storage.Writing;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Network.Outbound;
+using ActorBroker.S3;
 
 namespace ActorBroker.Connectors.Storage.S3;
 
 [Plugin("io.confluent.connect.s3.S3SinkConnector")]
-internal sealed class S3SinkConnector : StorageSink<S3SinkOptions>
+internal sealed class S3SinkConnector : BucketSink<S3SinkOptions>
 {
-    private const int MaxPartBytes = 512 << 20;
     private const string Sts = S3SinkOptions.Sts;
-    private const string Endpoint = "Expected an http:// or https:// URL without credentials or a query.";
+
+    protected override int? GzipLevel => Options.Compression == "gzip" ? Options.CompressionLevel : null;
 
     public override FileLayout CreateLayout()
     {
         CheckSettings();
-        var hasDeadLetters = Worker("errors.deadletterqueue.topic.name").Length > 0
-            && Worker("errors.tolerance").Equals("all", StringComparison.OrdinalIgnoreCase);
-        return new(Options, CreateFormat(Options.Format, "", "value"))
-        {
-            Keys = Options.StoreKeys ? CreateFormat(Options.KeysFormat, ".keys", "key") : null,
-            Headers = Options.StoreHeaders ? CreateFormat(Options.HeadersFormat, ".headers", "headers") : null,
-            TombstoneDirectory = StoragePath.CheckSetting("tombstone.encoded.partition", Options.TombstoneDirectory),
-            ReportsIgnoredTombstones = Options.ReportTombstones && hasDeadLetters,
-            PartBytes = Math.Min(Options.PartBytes, MaxPartBytes),
-        };
-
-        string Worker(string setting) => Context.ConnectorSettings.GetValueOrDefault(setting)?.Trim() ?? "";
+        return CreateLayout(Options.Format, Options.KeysFormat, Options.HeadersFormat, Options.PartBytes);
     }
 
     public override IStagingStore CreateStore(FileLayout layout) => CreateStore(layout, Context.CreateStoreHttp());
 
-    public S3Store CreateStore(FileLayout layout, OutboundHttp outbound) =>
-        new(Options, CreateClientOptions(), layout, outbound, Context.Logger);
-
-    private static bool IsName(string text, string punctuation) =>
-        text is [not '.', ..] && text.All(letter => char.IsAsciiLetterOrDigit(letter) || punctuation.Contains(letter));
-
-    private static bool IsEndpoint(string text) => text.Length == 0
-        || (Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "", Query: "" });
+    public IStagingStore CreateStore(FileLayout layout, OutboundHttp outbound)
+    {
+        outbound = WithProxy(outbound, Options.ProxyUrl, Options.ProxyUser, Options.ProxyPassword);
+        var connection = new S3Connection(CreateClientOptions(), outbound, config =>
+        {
+            config.ForcePathStyle = Options.PathStyle && !Options.Accelerate;
+            config.UseAccelerateEndpoint = Options.Accelerate;
+        });
+        var client = new S3BucketClient(Options.Bucket, connection) { Acl = Options.Acl };
+        var firstMs = (long)Options.RequestBackoff.TotalMilliseconds;
+        return CreateStore(layout, client, $"bucket {Options.Bucket}", Options.Retries, new(firstMs, 32 * firstMs));
+    }
 
     private void CheckSettings()
     {
@@ -63,15 +57,8 @@ internal sealed class S3SinkConnector : StorageSink<S3SinkOptions>
             (Options.TrustStorePassword == "" || Options.TrustStore != "", "s3.ssl.truststore.password",
                 "It needs s3.ssl.truststore.location."),
             .. CredentialChecks(),
-            (IsName("x" + Options.BytesExtension, "-._"), "format.bytearray.extension", "Expected an extension, such as .bin."),
-            (Options.Compression == "none" || StorageSinkOptions.SimpleName(Options.Format) is "JsonFormat" or "ByteArrayFormat",
-                "s3.compression.type", "It applies only to JSON and byte files. Use avro.codec or parquet.codec."),
         ];
-        var errors = from check in checks where !check.Valid select new PluginSettingError(check.Setting, check.Message);
-        if (errors.Any())
-        {
-            throw new PluginSettingsException([.. errors]);
-        }
+        Require(Options.Format, "s3.compression.type", checks);
     }
 
     private (bool Valid, string Setting, string Message)[] CredentialChecks()
@@ -121,26 +108,10 @@ internal sealed class S3SinkConnector : StorageSink<S3SinkOptions>
             StsEndpoint = Text(Options.StsUrl),
             TrustStore = FileOf("s3.ssl.truststore.location", Options.TrustStore),
             TrustStorePassword = Hidden(Options.TrustStorePassword),
+            SendChecksum = Options.SendDigest,
             Encryption = Text(Options.Encryption),
             KmsKeyId = Text(Options.KmsKey),
             StorageClass = Text(Options.StorageClass),
         };
-    }
-
-    private OutputFormat CreateFormat(string javaClass, string infix, string column)
-    {
-        int? gzipLevel = Options.Compression == "gzip" ? Options.CompressionLevel : null;
-        var codec = Options.ParquetCodec switch { "none" or "uncompressed" => "", "gzip" => ".gz", "brotli" => ".br", var id => "." + id };
-
-        // Bound options are trimmed, and a separator is often white space.
-        var separator = Context.ConnectorSettings.GetValueOrDefault("format.bytearray.separator") ?? Options.BytesSeparator ?? "\n";
-        var format = StorageSinkOptions.SimpleName(javaClass) switch
-        {
-            "JsonFormat" => Options.JsonFormat(gzipLevel),
-            "AvroFormat" => Options.AvroFormat(),
-            "ParquetFormat" => Options.ParquetFormat(codec + ".parquet", column, Context),
-            _ => LineFileEncoder.Bytes(Options.BytesExtension, separator, gzipLevel),
-        };
-        return format with { Extension = infix + format.Extension };
     }
 }

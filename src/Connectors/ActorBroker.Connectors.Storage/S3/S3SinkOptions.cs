@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connectors.Storage.Buckets;
 using ActorBroker.Connectors.Storage.Writing;
 
 namespace ActorBroker.Connectors.Storage.S3;
@@ -12,7 +13,7 @@ namespace ActorBroker.Connectors.Storage.S3;
 [IgnoredSettings("It needs s3.object.tagging=true.", "s3.object.behavior.on.tagging.error", "s3.object.tagging.key.value.pairs")]
 [IgnoredSettings(IgnoreReasons.Tuning, "s3.elastic.buffer.*", "s3.http.send.expect.continue", "max.files.scan.limit",
     "max.write.duration.ms", Sts + "region")]
-internal sealed class S3SinkOptions : StorageSinkOptions
+internal sealed class S3SinkOptions : BucketSinkOptions
 {
     public const string RoleProvider = "io.confluent.connect.s3.auth.AwsAssumeRoleCredentialsProvider";
     public const string Sts = "s3.credentials.provider.sts.";
@@ -113,10 +114,6 @@ internal sealed class S3SinkOptions : StorageSinkOptions
     [Setting("s3.storage.class", "The storage class of the files, such as STANDARD_IA. Empty for the bucket's default.", Group = "Objects")]
     public string StorageClass { get; init; } = "";
 
-    [Setting("enable.conditional.writes", "Whether existing objects are kept if offsets repeat. With false, they are overwritten.",
-        Group = "Objects")]
-    public bool KeepsObjects { get; init; } = true;
-
     [Setting("s3.acl.canned", "The canned ACL of new objects.", Group = "Objects", OneOf =
     [
         "", "private", "public-read", "public-read-write", "authenticated-read", "log-delivery-write", "bucket-owner-read",
@@ -136,28 +133,9 @@ internal sealed class S3SinkOptions : StorageSinkOptions
     [Setting("s3.compression.level", "The gzip level. -1: zlib's default.", Min = -1, Max = 9, Group = "Format")]
     public int CompressionLevel { get; init; } = -1;
 
-    [Setting("format.bytearray.extension", "The extension of byte files.", Group = "Format", Importance = SettingImportance.Low)]
-    public string BytesExtension { get; init; } = ".bin";
-
-    [Setting("format.bytearray.separator", "What follows each record in byte files. The default is a newline.", Group = "Format",
-        Importance = SettingImportance.Low)]
-    public string? BytesSeparator { get; init; }
-
-    [Setting("store.kafka.keys", "Whether keys are written to .keys files.", Group = "Format")]
-    public bool StoreKeys { get; init; }
-
     [Setting("keys.format.class", "The format of key files.", OneOf = [Json, Avro, Parquet, Bytes], Group = "Format")]
     public string KeysFormat { get; init; } = Avro;
 
-    [Setting("store.kafka.headers", "Whether headers are written to .headers files.", Group = "Format")]
-    public bool StoreHeaders { get; init; }
-
     [Setting("headers.format.class", "The format of header files.", OneOf = [Json, Avro, Parquet], Group = "Format")]
     public string HeadersFormat { get; init; } = Avro;
-
-    [Setting("tombstone.encoded.partition", "The directory for the keys of tombstones.", Group = "Layout")]
-    public string TombstoneDirectory { get; init; } = "tombstone";
-
-    [Setting("report.null.values.to.dlq", "Whether ignored tombstones go to the dead-letter topic, if there is one.", Group = "Format")]
-    public bool ReportTombstones { get; init; } = true;
 }

@@ -6,7 +6,7 @@ namespace ActorBroker.Connectors.Storage.Writing;
 /// <param name="Path">Where the file is published. Empty in a listing of the connector's own staging directory.</param>
 /// <param name="Id">The multipart upload id or the temporary path.</param>
 /// <param name="Length">The bytes uploaded.</param>
-/// <param name="Parts">The ETags of an S3 upload.</param>
+/// <param name="Parts">The ETags of an S3 upload, or the names of Azure's blocks.</param>
 internal sealed record StagedFile(string Path, string Id, long Length, string[] Parts);
 
 /// <summary>

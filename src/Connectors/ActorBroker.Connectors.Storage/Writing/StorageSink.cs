@@ -96,7 +96,7 @@ internal abstract class StorageSink<TOptions> : SinkConnector<TOptions>
         layout = CreateLayout();
         if (Options.Tombstones == StoredTombstones.Write && layout.Keys is null)
         {
-            throw new PluginSettingsException("behavior.on.null.values", "Writing tombstones needs the S3 sink's store.kafka.keys=true.");
+            throw new PluginSettingsException("behavior.on.null.values", "Writing tombstones needs store.kafka.keys=true (S3 or Azure).");
         }
     }
 

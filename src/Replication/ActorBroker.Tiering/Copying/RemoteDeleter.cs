@@ -1,6 +1,6 @@
 using ActorBroker.Model;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Tiering.Format;
-using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Copying;
 

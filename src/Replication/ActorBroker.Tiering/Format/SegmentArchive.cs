@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Model;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Records;
 using ActorBroker.Tiering.Metrics;
 using ActorBroker.Tiering.Stores;

@@ -1,7 +1,7 @@
 using ActorBroker.Model;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Storage.Epochs;
 using ActorBroker.Storage.Segments;
-using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Format;
 

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Records;
 using ActorBroker.Storage.Epochs;
 using ActorBroker.Storage.Segments;
-using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Format;
 

@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Records;
-using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Format;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using ActorBroker.Metadata;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Replicas.Partitions;
-using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Reading;
 

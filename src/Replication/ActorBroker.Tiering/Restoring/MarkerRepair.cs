@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Records;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Tiering.Format;

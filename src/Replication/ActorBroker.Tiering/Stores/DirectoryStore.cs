@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Tiering.Stores;

@@ -1,3 +1,5 @@
+using ActorBroker.ObjectStorage;
+
 namespace ActorBroker.Tiering.Stores;
 
 /// <summary>Gives every request a timeout and a uniform error, and records its outcome in <see cref="RemoteStoreHealth"/>.</summary>

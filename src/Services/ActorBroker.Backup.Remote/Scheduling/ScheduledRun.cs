@@ -28,8 +28,9 @@ internal sealed class ScheduledRun(ServiceContext context, Func<IReadOnlyList<Ex
         var (options, tiering) = (context.Options.Backup, context.Options.Tiering);
         var exclude = options.Exclude is null ? null : new Regex($"^(?:{options.Exclude})$", RegexOptions.NonBacktracking);
         var maxAge = options.RetentionMs < 0 ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds(options.RetentionMs);
-        using var store = BackupStore.Open(location, options.S3, context.Time, context.Node.Keys);
-        using var tiered = options.RefersToTieredSegments ? BackupStore.Open(tiering.Store!, tiering.S3, context.Time) : null;
+        using var store = BackupStore.Open(location, options.S3, options.Azure, context.Time, context.Node.Keys);
+        using var tiered =
+            options.RefersToTieredSegments ? BackupStore.Open(tiering.Store!, tiering.S3, tiering.Azure, context.Time) : null;
         using var client = new BatchClient(new ClientOptions
         {
             BootstrapServers = context.Self.BootstrapServers, Connect = context.Self.Connect, ClientId = "actorbroker-backup",

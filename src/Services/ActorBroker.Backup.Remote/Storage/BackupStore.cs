@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization.Metadata;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Backup.Remote.Storage;
@@ -20,8 +21,8 @@ internal sealed class BackupStore(IObjectStore store, string location, TimeProvi
     /// <summary>Gets the keys of the manifests.</summary>
     public KeyRing Keys { get; private init; } = KeyRing.Empty;
 
-    public static BackupStore Open(string location, S3Options s3, TimeProvider time, KeyRing? keys = null) =>
-        new(ObjectStores.OpenWithTimeout(location, s3, RequestTimeout, time), location, time) { Keys = keys ?? KeyRing.Empty };
+    public static BackupStore Open(string location, S3Options s3, AzureBlobOptions azure, TimeProvider time, KeyRing? keys = null) =>
+        new(ObjectStores.OpenWithTimeout(location, s3, azure, RequestTimeout, time), location, time) { Keys = keys ?? KeyRing.Empty };
 
     public string NameOf(string key) => $"{location.TrimEnd('/')}/{key}";
 

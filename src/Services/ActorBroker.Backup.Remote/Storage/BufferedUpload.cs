@@ -1,6 +1,6 @@
 using System.Buffers;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Records;
-using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Backup.Remote.Storage;
 

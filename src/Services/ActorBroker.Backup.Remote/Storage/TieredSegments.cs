@@ -2,10 +2,10 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Records;
 using ActorBroker.Tiering.Format;
 using ActorBroker.Tiering.Restoring;
-using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Backup.Remote.Storage;
 

@@ -3,6 +3,7 @@ using ActorBroker.Connect;
 using ActorBroker.Connect.Testing;
 using ActorBroker.Connectors.Storage.Hdfs;
 using ActorBroker.Connectors.Storage.S3;
+using ActorBroker.Connectors.Storage.Writing;
 using ActorBroker.Connectors.Tests.Storage;
 using ActorBroker.Network.Outbound;
 
@@ -114,7 +115,7 @@ public sealed class OutboundHttpTests : IAsyncLifetime
 
     private static OutboundHttp Forbidding(string range) => new() { Guard = new AddressGuard().Add([range], Reason) };
 
-    private S3Store S3(OutboundHttp outbound, string proxyUrl = "")
+    private IStagingStore S3(OutboundHttp outbound, string proxyUrl = "")
     {
         var connector = PluginHarness.Create<S3SinkConnector>(SinkGroup.Settings(
             $"store.url={server.Url}", $"s3.proxy.url={proxyUrl}", "s3.bucket.name=bucket", "aws.access.key.id=id",

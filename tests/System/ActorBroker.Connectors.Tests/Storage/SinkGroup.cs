@@ -52,6 +52,8 @@ internal sealed class SinkGroup(Dictionary<string, string?> settings) : TimeProv
         var member = newest = new Member(this);
         member.Sink = settings.ContainsKey("hdfs.url")
             ? Intercept(PluginHarness.Create<Connectors.Storage.Hdfs.HdfsSinkConnector>(settings, context), member)
+            : settings.ContainsKey("azblob.account.name")
+            ? Intercept(PluginHarness.Create<Connectors.Storage.AzureBlob.AzureBlobSinkConnector>(settings, context), member)
             : Intercept(PluginHarness.Create<S3SinkConnector>(settings, context), member);
         member.Sink.Initialize(settings, context);
         await member.Sink.StartAsync(member, default);

@@ -167,6 +167,39 @@ public sealed class StorageSinkTests
     }
 
     [Theory]
+    [InlineData(16_777_217, false, "{a:16777217}")]
+    [InlineData(1, true, "{a:1,b:true}")]
+    public async Task AProjectionChangesNoValueOfADatabase(int number, bool hasMoreColumns, string second)
+    {
+        var current = ConnectSchema.Struct([new("a", ConnectSchema.Float32)]) with { Name = "t.Value", Version = 2 };
+        ConnectField[] fields = [new("a", ConnectSchema.Int32), new("b", ConnectSchema.Boolean)];
+        var older = ConnectSchema.Struct(fields[..(hasMoreColumns ? 2 : 1)]) with { Name = "t.Value", Version = 1 };
+        ConnectData[] values =
+            [new ConnectStruct(current, [0.5f]), new ConnectStruct(older, hasMoreColumns ? [number, true] : [number]), "another type"];
+        await using var task = await store.Group("schema.compatibility=BACKWARD").JoinAsync();
+
+        await task.WriteAsync(values.Select((value, i) => Entry(i, value)));
+
+        Assert.Equal(["{a:0.5}", second], Contents.Select(text => text.Replace("\"", "")));
+    }
+
+    [Theory]
+    [InlineData("json.JsonFormat", 0)]
+    [InlineData("parquet.ParquetFormat", 0)]
+    [InlineData("avro.AvroFormat", 3)]
+    public async Task OnlyADatabasesNullIsNotReplacedWithTheDefault(string format, int maxInSchema)
+    {
+        var plain = ConnectSchema.Struct([new("a", ConnectSchema.String.Optional() with { Default = "fallback" })]);
+        await using var task = await store.Group(
+            $"format.class=io.confluent.connect.s3.format.{format}", "flush.size=1", "parquet.codec=none").JoinAsync();
+
+        await task.WriteAsync(Entry(0, new ConnectStruct(plain with { Name = "t.Value" })), Entry(1, new ConnectStruct(plain)));
+
+        var counts = store.Files.Values.Select(static file => file.AsSpan().Count("fallback"u8)).ToList();
+        Assert.InRange(counts[0], 0, Math.Min(maxInSchema, counts[1] - 1));
+    }
+
+    [Theory]
     [InlineData("aws.access.key.id=", "aws.secret.access.key=")]
     [InlineData("s3.region=x.invalid/")]
     [InlineData("s3.bucket.name=b/prefix")]

@@ -6,10 +6,12 @@ using ActorBroker.Testing;
 namespace ActorBroker.Tiering.Tests.Backups;
 
 /// <summary>The commands of an operator whose backups are in one store.</summary>
-/// <param name="s3">The settings under <c>backup.s3</c>.</param>
+/// <param name="s3">The settings under <c>backup.s3</c> or <c>backup.azure</c>.</param>
 internal sealed class BackupCommands(string store, params (string Name, string Value)[] s3)
 {
     public string Store => store;
+
+    private string Provider => store.Split(':')[0];
 
     public static async Task ProduceAsync(TestKafka kafka, string topic, params string[] values)
     {
@@ -39,7 +41,7 @@ internal sealed class BackupCommands(string store, params (string Name, string V
 
     public TestKafkaOptions Schedule(TestKafkaOptions options, string interval = "100ms")
     {
-        Array.ForEach(s3, setting => options.Config($"backup.s3.{setting.Name}", setting.Value));
+        Array.ForEach(s3, setting => options.Config($"backup.{Provider}.{setting.Name}", setting.Value));
         return options.Config("backup.store", store).Config("backup.interval", interval);
     }
 
@@ -74,7 +76,7 @@ internal sealed class BackupCommands(string store, params (string Name, string V
     private List<string> Arguments(string line, TestKafka? kafka) =>
     [
         .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries), "--store", store,
-        .. s3.SelectMany(static setting => new[] { "--s3", $"{setting.Name}={setting.Value}" }),
+        .. s3.SelectMany(setting => new[] { $"--{Provider}", $"{setting.Name}={setting.Value}" }),
         .. kafka is null ? [] : new[] { "--bootstrap-server", kafka.BootstrapServers },
     ];
 }

@@ -5,6 +5,7 @@ using ActorBroker.Backup.Remote.Storage;
 using ActorBroker.Cli.Backups;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Testing;
 using ActorBroker.Tiering.Stores;
 using static ActorBroker.Tiering.Tests.Backups.BackupCommands;

@@ -101,3 +101,11 @@ public sealed class S3BackupTests(BucketFixture fixture) : BackupStoreContract, 
         Assert.DoesNotContain("hunter2", error);
     }
 }
+
+[Trait("Category", "Server")]
+public sealed class AzureBackupTests(AzuriteFixture fixture) : BackupStoreContract, IClassFixture<AzuriteFixture>
+{
+    private protected override BackupCommands Backups { get; } = new(
+        $"azure://{AzuriteServer.Container}/backups/{Guid.NewGuid():N}", ("endpoint", fixture.Server.Url),
+        ("account-name", AzuriteServer.Account), ("account-key", AzuriteServer.Key));
+}

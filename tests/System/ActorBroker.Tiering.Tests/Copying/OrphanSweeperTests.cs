@@ -1,4 +1,5 @@
 using ActorBroker.Metadata;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Tiering.Format;
 using ActorBroker.Tiering.Stores;
 

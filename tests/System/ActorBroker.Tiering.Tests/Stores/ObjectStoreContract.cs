@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using ActorBroker.Tiering.Stores;
+using ActorBroker.ObjectStorage;
 
 namespace ActorBroker.Tiering.Tests.Stores;
 

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Text;
 using ActorBroker.Model;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Tiering.Format;
-using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Tests.Stores;
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ActorBroker.Harness.Servers;
 using ActorBroker.Model.Options;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Tests.Stores;
@@ -130,7 +131,7 @@ public sealed class S3CompatibilityTests : IDisposable
         new() { Endpoint = server.Url, AccessKey = new("key"), SecretKey = new("secret") };
 
     internal static IObjectStore Open(S3Options options) =>
-        ObjectStores.OpenWithTimeout("s3://records", options, Eventually.Deadline, TimeProvider.System);
+        ObjectStores.OpenWithTimeout("s3://records", options, new(), Eventually.Deadline, TimeProvider.System);
 
     internal static async Task<string> FailureOfAsync(IObjectStore store) =>
         (await Assert.ThrowsAsync<ObjectStoreException>(() => store.PutAsync("a", ObjectContent.Of([1]), default))).Message;

@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Model.Options;
+using ActorBroker.ObjectStorage;
 using ActorBroker.Tiering.Stores;
 
 namespace ActorBroker.Tiering.Tests.Stores;

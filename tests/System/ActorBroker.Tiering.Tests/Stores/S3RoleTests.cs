@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ActorBroker.Harness.Servers;
 using ActorBroker.Model.Options;
-using ActorBroker.Tiering.Stores;
+using ActorBroker.ObjectStorage;
 using static ActorBroker.Tiering.Tests.Stores.S3CompatibilityTests;
 
 namespace ActorBroker.Tiering.Tests.Stores;

@@ -77,6 +77,7 @@ public sealed class StoreHealthTests
 
     [Theory]
     [InlineData("tiering.store", "relative/path", "absolute path")]
+    [InlineData("tiering.store", "azure://records", "account's name")]
     [InlineData("tiering.store", "s3://", "s3://BUCKET")]
     [InlineData("tiering.store", "s3://key:hunter2@bucket", "s3://BUCKET")]
     [InlineData("tiering.s3.endpoint", "http://key:hunter2@127.0.0.1:1", "without credentials")]

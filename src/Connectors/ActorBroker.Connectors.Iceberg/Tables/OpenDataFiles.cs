@@ -6,7 +6,7 @@ namespace ActorBroker.Connectors.Iceberg.Tables;
 
 /// <summary>The data files that are being built for a table, one for each partition.</summary>
 /// <param name="basis">The metadata whose partition spec the files have.</param>
-internal sealed class OpenFiles(TableSession session, TableMetadata basis)
+internal sealed class OpenDataFiles(TableSession session, TableMetadata basis)
 {
     private const int CheckBytes = 256 << 10;
 

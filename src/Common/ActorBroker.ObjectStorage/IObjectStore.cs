@@ -1,7 +1,6 @@
-namespace ActorBroker.Tiering.Stores;
+namespace ActorBroker.ObjectStorage;
 
 /// <summary>A bucket or a directory. Keys are relative and separated by '/'. Implementations are thread-safe.</summary>
-/// <remarks><see cref="MonitoredStore"/> adds timeouts, and turns every failure into an <see cref="ObjectStoreException"/>.</remarks>
 internal interface IObjectStore : IDisposable
 {
     /// <summary>The size limit of <see cref="GetAsync"/>.</summary>

@@ -1,7 +1,7 @@
 using System.Buffers;
 using ActorBroker.Records;
 
-namespace ActorBroker.Tiering.Stores;
+namespace ActorBroker.ObjectStorage;
 
 /// <summary>Fills the whole buffer with the bytes at a position.</summary>
 internal delegate void ContentReader(Span<byte> buffer, long position);
@@ -15,6 +15,28 @@ internal sealed record ObjectContent(long Size, uint Crc, ContentReader Read)
 
     /// <summary>Gets the callback that restarts the timeout.</summary>
     public Action? OnProgress { get; init; }
+
+    /// <summary>Gets whether the object is deleted soon, so that it gets no storage class with a minimum duration.</summary>
+    public bool IsTemporary { get; init; }
+
+    /// <summary>Creates the content of several arrays without copying them.</summary>
+    public static ObjectContent Join(IEnumerable<byte[]> segments)
+    {
+        byte[][] parts = [.. segments.Where(static segment => segment.Length > 0)];
+        var size = 0L;
+        var ends = Array.ConvertAll(parts, part => size += part.Length);
+        return new(size, parts.Aggregate(0u, static (crc, part) => Crc32C.Append(crc, part)), (buffer, position) =>
+        {
+            for (var index = Math.Abs(Array.BinarySearch(ends, position) + 1); !buffer.IsEmpty; index++)
+            {
+                var rest = parts[index].AsSpan()[^(int)(ends[index] - position)..];
+                var count = Math.Min(rest.Length, buffer.Length);
+                rest[..count].CopyTo(buffer);
+                buffer = buffer[count..];
+                position += count;
+            }
+        });
+    }
 
     public static ObjectContent Of(byte[] bytes) =>
         new(bytes.Length, Crc32C.Compute(bytes), (buffer, position) => bytes.AsSpan((int)position, buffer.Length).CopyTo(buffer));

@@ -1,4 +1,4 @@
-namespace ActorBroker.Tiering.Stores;
+namespace ActorBroker.ObjectStorage;
 
 /// <summary>A request to the store failed. This is not an <see cref="IOException"/>, which would take a log directory offline.</summary>
 internal class ObjectStoreException(string message, Exception? inner = null) : Exception(message, inner)
