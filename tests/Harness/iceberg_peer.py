@@ -7,6 +7,7 @@
 CATALOG_JSON has the properties of a REST catalog. With {}, TABLE is the location of a metadata file.
 """
 import json
+import struct
 import sys
 import time
 from typing import Any
@@ -33,6 +34,12 @@ def internal(column: Any) -> list[Any]:
     return list(column.to_pylist())
 
 
+def read_bound(kind: Any, stored: bytes) -> Any:
+    """A file from before a column's promotion has the bounds of the narrower type."""
+    narrow = {"long": "<i", "double": "<f"}.get(str(kind))
+    return struct.unpack(narrow, stored)[0] if narrow and len(stored) == 4 else from_bytes(kind, stored)
+
+
 def audit(table: Any, file: Any, rows: Any) -> None:
     """Recomputes what a manifest says about a file's top-level columns."""
     assert file.record_count == rows.num_rows, f"{file.file_path}: wrong record count"
@@ -47,8 +54,8 @@ def audit(table: Any, file: Any, rows: Any) -> None:
         assert nans == len(values) - values.count(None) - len(ordered), f"{where}: wrong NaN count"
         if ordered and str(field.field_type) != "uuid":
             lower, upper = (bounds.get(field.field_id) for bounds in (file.lower_bounds, file.upper_bounds))
-            assert from_bytes(field.field_type, lower) <= min(ordered), f"{where}: wrong lower bound"
-            assert upper is None or from_bytes(field.field_type, upper) >= max(ordered), f"{where}: wrong upper bound"
+            assert read_bound(field.field_type, lower) <= min(ordered), f"{where}: wrong lower bound"
+            assert upper is None or read_bound(field.field_type, upper) >= max(ordered), f"{where}: wrong upper bound"
     for index, part in enumerate(table.specs()[file.spec_id].fields):
         source = table.schema().find_field(part.source_id)
         found = set(map(part.transform.transform(source.field_type), internal(rows[source.name])))
