@@ -93,6 +93,11 @@ internal sealed class ConnectJsonReader
             (ConnectType.Float32, JsonTokenType.Number) => reader.GetSingle() is not 0 and var number ? number : 0f,
             (ConnectType.Int64, JsonTokenType.Number) when KeepsLargeIntegers && schema is null => JacksonInput.ReadDecimal(ref reader),
             ( <= ConnectType.Int64, JsonTokenType.Number) => JavaNumbers.FromInteger(ReadInteger(ref reader), type),
+
+            // Kafka writes these as text, and reads them as 0.
+            (ConnectType.Float32 or ConnectType.Float64, JsonTokenType.String)
+                when JacksonInput.ReadString(ref reader) is ("NaN" or "Infinity" or "-Infinity") and var special =>
+                JavaNumbers.TryParse(special, type),
             ( <= ConnectType.Float64, _) => Skip(ref reader, JavaNumbers.FromInteger(0, type)),
             (ConnectType.Boolean, _) => Skip(ref reader, ConnectValues.Box(token == JsonTokenType.True)),
             (ConnectType.Array, _) => ReadArray(ref reader, schema?.ValueSchema),

@@ -33,6 +33,10 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
     private const string PositionKey = "position";
     private const string FingerprintKey = "fingerprint";
     private const string PrivateFingerprintKey = PositionMember.PrivatePrefix + FingerprintKey;
+
+    // An offset at the start of a file has no fingerprint, so it names the end of the file before.
+    private const string PreviousFingerprintKey = PositionMember.PrivatePrefix + "previous.fingerprint";
+    private const string PreviousPositionKey = PositionMember.PrivatePrefix + "previous.position";
     private const int RecordOverheadChars = 64;
     private const int UnfinishedPolls = 5;
 
@@ -142,6 +146,18 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
 
         var lines = new FileLineBuffer(detected ?? encoding);
         var start = FindStart(file, lines);
+        if (start > 0 && Fingerprint is null && Options.StoresFingerprint != false)
+        {
+            yield return TakeBatch(MoveTo(file, start.Value));
+        }
+
+        if (offset?.GetValueOrDefault(PreviousPositionKey) is long end && offset[PreviousFingerprintKey] is long previous
+            && FindRotated(end, previous) is [_, _, ..])
+        {
+            offset = new Dictionary<string, object?> { [PositionKey] = end, [FingerprintKey] = previous };
+            start = null;
+        }
+
         file.Seek(lines.Position = start ?? 0);
         while (start is not null && file.Read(lines.GetMemory(MaxBytes).Span) is { } count)
         {
@@ -172,9 +188,7 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
         }
 
         var position = offset is null ? 0 : PositionOf(offset);
-        var rotated = position > 0 && Fingerprint is not null
-            ? RotatedFiles.FindFrom(Context.ResolvePath(FileSetting.Name, FileName), path => HasOffset(path, position))
-            : [];
+        var rotated = position > 0 && Fingerprint is { } fingerprint ? FindRotated(position, fingerprint) : [];
         foreach (var batch in rotated.SelectMany((path, index) => ReadRotated(path, index == 0 ? position : 0, task)))
         {
             cancellation.ThrowIfCancellationRequested();
@@ -195,13 +209,14 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
         yield return TakeBatch(MoveTo(file, 0));
     }
 
-    private bool HasOffset(string path, long position)
-    {
-        using var stream = TryOpen(path);
-        var file = stream is null ? null : new TailedFile(stream.SafeFileHandle);
-        file?.ReadHead();
-        return file?.Length >= position && file.FingerprintAt(position) == Fingerprint;
-    }
+    private List<string> FindRotated(long position, long fingerprint) =>
+        RotatedFiles.FindFrom(Context.ResolvePath(FileSetting.Name, FileName), path =>
+        {
+            using var stream = TryOpen(path);
+            var file = stream is null ? null : new TailedFile(stream.SafeFileHandle);
+            file?.ReadHead();
+            return file?.Length >= position && file.FingerprintAt(position) == fingerprint;
+        });
 
     /// <summary>Reads the rest of a rotated file. Its offsets have its fingerprint, by which a restarted task finds it again.</summary>
     private IEnumerable<SourceBatch> ReadRotated(string path, long position, SourceTaskContext task)
@@ -312,6 +327,12 @@ internal sealed class FileStreamSource : SourceConnector<FileSourceOptions>
         if (Options.StoresFingerprint != false)
         {
             next[Options.StoresFingerprint is null ? PrivateFingerprintKey : FingerprintKey] = file.FingerprintAt(position);
+        }
+
+        if (position == 0 && Fingerprint is { } previous && PositionOf(offset!) is > 0 and var end)
+        {
+            next[PreviousFingerprintKey] = previous;
+            next[PreviousPositionKey] = end;
         }
 
         return new SourcePosition(Partition, offset = next);

@@ -15,6 +15,8 @@ internal static partial class EpochMicros
     /// <summary>The 400 years after which the Gregorian calendar repeats.</summary>
     public const long Cycle = 146_097 * Day;
 
+    private const string RoundTripShape = "0000-00-00T00:00:00.0000000Z";
+
     public static bool IsInfinite(long micros) => micros is long.MaxValue or long.MinValue;
 
     public static long FloorDivide(long value, long unit) => (value / unit) - (value % unit < 0 ? 1 : 0);
@@ -54,6 +56,20 @@ internal static partial class EpochMicros
     /// <summary>Parses an ISO date or timestamp. The result is in UTC if the text has an offset, and local otherwise.</summary>
     public static bool TryParse(string text, out long micros, out bool hasOffset)
     {
+        // The round-trip format has a fast parser, and CDC's instants differ from it only in the length of their fraction.
+        if (text is [.., 'Z'] && text.Length is 20 or (> 21 and < 28))
+        {
+            Span<char> padded = stackalloc char[RoundTripShape.Length];
+            RoundTripShape.CopyTo(padded);
+            text.AsSpan(..^1).CopyTo(padded);
+            if (DateTimeOffset.TryParseExact(padded, "O", CultureInfo.InvariantCulture, DateTimeStyles.None, out var instant))
+            {
+                micros = From(instant.UtcDateTime);
+                hasOffset = true;
+                return true;
+            }
+        }
+
         (micros, hasOffset) = (text == "infinity" ? long.MaxValue : long.MinValue, false);
         if (IsoTimestamp().Match(text) is not { Success: true, Groups: var parts })
         {

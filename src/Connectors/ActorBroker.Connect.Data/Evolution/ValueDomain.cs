@@ -135,6 +135,9 @@ internal readonly record struct ValueDomain(DomainKind Kind, int Size = 0, int S
         (DomainKind.Float, double number) when Size == 64 || (float)number == number || double.IsNaN(number) => true,
         (DomainKind.Decimal, ConnectDecimal number) when number.Scale >= 0 && number.Scale <= Scale
             && number.Unscaled.GetBitLength() <= (Size + (long)number.Scale) * 3 => true,
+        // Readers widen a float, and would see 19.489999771118164.
+        (DomainKind.Float, not double) when Size == 32 && CanonicalText.OfNumber(value) is var text =>
+            text == CanonicalText.OfNumber((double)float.Parse(text, CultureInfo.InvariantCulture)),
         _ => HoldsDigits(CanonicalText.OfNumber(value)),
     };
 

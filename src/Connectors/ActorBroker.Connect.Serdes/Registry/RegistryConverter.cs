@@ -170,7 +170,9 @@ internal abstract class RegistryConverter<TOptions>(SchemaFormat format) : Recor
                 if (isRelaxed)
                 {
                     throw new FormatException(
-                        $"{error.Message.TrimEnd('.')}. To accept the table's migration, set the subject's compatibility to NONE", error);
+                        "The registry rejects the table's migration. Set the compatibility of its subject, by default "
+                            + $"{topic}-{(IsKey ? "key" : "value")}, to NONE, and restart the task. {error.Message}",
+                        error);
                 }
             }
         }

@@ -16,6 +16,7 @@ internal sealed class MySqlDatabase : SqlDatabase
 
     private readonly MySqlConnectionStringBuilder settings;
     private readonly bool isSource;
+    private string keyCollation = "utf8mb4_bin";
 
     public MySqlDatabase(JdbcUrl url, JdbcOptions options, PluginContext context, bool isSource)
         : base(options, context)
@@ -118,7 +119,7 @@ internal sealed class MySqlDatabase : SqlDatabase
         SqlKind.Uuid => "CHAR(36)",
         SqlKind.Json when !isKey => "JSON",
         // The default collation would merge keys that differ in case.
-        _ => isKey ? "VARCHAR(255) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin" : "LONGTEXT CHARACTER SET utf8mb4",
+        _ => isKey ? $"VARCHAR(255) CHARACTER SET utf8mb4 COLLATE {keyCollation}" : "LONGTEXT CHARACTER SET utf8mb4",
     };
 
     public override async Task<List<SqlTableEntry>> ListTablesAsync(CancellationToken cancellationToken)
@@ -221,8 +222,17 @@ internal sealed class MySqlDatabase : SqlDatabase
         return new MySqlConnection(settings.ConnectionString);
     }
 
+    protected override async Task InitializeAsync(CancellationToken cancellationToken)
+    {
+        await SetSessionAsync(cancellationToken);
+
+        // Unlike utf8mb4_bin, these keep keys apart that differ in trailing spaces.
+        const string Sql = "SHOW COLLATION WHERE Collation IN ('utf8mb4_0900_bin', 'utf8mb4_nopad_bin')";
+        keyCollation = !isSource && await QueryAsync(Sql, [], cancellationToken) is [[var name, ..], ..] ? name : keyCollation;
+    }
+
     // A source stops reading while Kafka is slow. A sink must not truncate values, and the driver escapes with backslashes.
-    protected override Task InitializeAsync(CancellationToken cancellationToken) => ExecuteAsync(
+    private Task<int> SetSessionAsync(CancellationToken cancellationToken) => ExecuteAsync(
         "SET time_zone = '+00:00', autocommit = 1, "
             + (isSource
                 ? $"net_write_timeout = 600, lock_wait_timeout = CAST(LEAST(@@lock_wait_timeout, {SourceLockTimeoutSeconds}) AS UNSIGNED)"

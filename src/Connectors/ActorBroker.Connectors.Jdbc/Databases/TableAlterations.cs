@@ -22,6 +22,9 @@ internal abstract class TableAlterations(SqlDatabase database)
 
     public virtual Task EndAsync(SqlTableName table, CancellationToken cancellationToken) => database.CommitAsync(cancellationToken);
 
+    /// <summary>Adds the lock timeout to DDL that runs without <see cref="BeginAsync"/>.</summary>
+    public virtual string LimitWait(string sql) => sql;
+
     public abstract Task<string> ChangeTypeAsync(
         SqlTableName table, SqlColumn column, SqlColumn wider, bool isKey, CancellationToken cancellationToken);
 
@@ -35,6 +38,8 @@ internal abstract class TableAlterations(SqlDatabase database)
 
 internal sealed class PostgresAlterations(SqlDatabase database) : TableAlterations(database)
 {
+    public override string LimitWait(string sql) => $"SELECT set_config('lock_timeout', '{LockTimeoutSeconds}s', true); {sql}";
+
     public override Task BeginAsync(SqlTableName table, CancellationToken cancellationToken) => Database.ExecuteAsync(
         $"BEGIN; SET LOCAL lock_timeout = '{LockTimeoutSeconds}s'; SET LOCAL DateStyle = ISO; SET LOCAL extra_float_digits = 3; "
             + $"LOCK TABLE {Database.Quote(table)}",
@@ -71,6 +76,8 @@ internal sealed class PostgresAlterations(SqlDatabase database) : TableAlteratio
 internal sealed class MySqlAlterations(SqlDatabase database) : TableAlterations(database)
 {
     private const string NotNull = " NOT NULL";
+
+    public override string LimitWait(string sql) => $"SET lock_wait_timeout = {LockTimeoutSeconds}; {sql}; SET lock_wait_timeout = DEFAULT";
 
     public override async Task BeginAsync(SqlTableName table, CancellationToken cancellationToken)
     {

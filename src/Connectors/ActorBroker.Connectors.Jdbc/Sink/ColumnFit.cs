@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorBroker.Connect;
@@ -33,6 +34,12 @@ internal sealed partial class ColumnFit
         domain = database is SqliteDatabase ? column.Unit?.Domain ?? (column.IsNumber ? Float64 : null) : DomainOf(size, scale);
         maxLength = domain?.Kind == DomainKind.Text ? size ?? maxLength : maxLength;
     }
+
+    /// <summary>Gets whether the column has a precision that the sink never creates, so that its owner has chosen it.</summary>
+    public bool HasChosenPrecision => database is MySqlDatabase
+        ? column is { Kind: SqlKind.Decimal, Precision: not 65 } or { Kind: SqlKind.ZonedTimestamp }
+            or { Kind: SqlKind.Time or SqlKind.Timestamp, Precision: not 3 }
+        : column.DeclaredType.Contains('(');
 
     /// <param name="isChange">Whether the field is a column of a change event, whose text is text even if it looks like a number.</param>
     public bool Holds(JdbcField field, bool isChange) => FindMisfit(field, isChange) is null;
@@ -70,11 +77,21 @@ internal sealed partial class ColumnFit
     [GeneratedRegex(@"\(([0-9]{1,9})(?:,(-?[0-9]{1,4}))?\)")]
     private static partial Regex Digits();
 
-    private static bool IsJson(string text)
+    /// <param name="hasDoubles">Whether the column reads numbers as doubles or 64-bit integers, as MySQL's does.</param>
+    private static bool HoldsJson(string text, bool hasDoubles)
     {
         try
         {
-            JsonDocument.Parse(text).Dispose();
+            var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), new JsonReaderOptions { MaxDepth = int.MaxValue });
+            while (reader.Read())
+            {
+                if (hasDoubles && reader is { TokenType: JsonTokenType.Number, ValueSpan.Length: > 15 } && !reader.TryGetInt64(out _)
+                    && !reader.TryGetUInt64(out _) && !Float64.Holds(null, ConnectDecimal.Parse(Encoding.UTF8.GetString(reader.ValueSpan))))
+                {
+                    return false;
+                }
+            }
+
             return true;
         }
         catch (JsonException)
@@ -124,8 +141,9 @@ internal sealed partial class ColumnFit
 
     private bool HoldsText(ConnectSchema? schema, string text, bool isChange) => column switch
     {
-        { Kind: SqlKind.Json } => !isChange || LogicalTypes.KindOf(schema) == LogicalKind.Json || IsJson(text),
-        { CastType: "uuid" } => !isChange || Guid.TryParse(text, out _),
+        { Kind: SqlKind.Json } when database is MySqlDatabase => !isChange || HoldsJson(text, hasDoubles: true),
+        { Kind: SqlKind.Json } => !isChange || LogicalTypes.KindOf(schema) == LogicalKind.Json || HoldsJson(text, hasDoubles: false),
+        { CastType: "uuid" } => !isChange || !options.AutoEvolve || (Guid.TryParse(text, out var uuid) && uuid.ToString() == text),
         _ => text.Length <= maxLength || (isChange ? text : text.TrimEnd(' ')).EnumerateRunes().Count() <= maxLength,
     };
 
@@ -133,10 +151,10 @@ internal sealed partial class ColumnFit
     {
         if (value is string text)
         {
-            if (!ConnectDecimal.TryParse(text, out var parsed))
+            if (numbers.Kind == DomainKind.Boolean || !ConnectDecimal.TryParse(text, out var parsed))
             {
                 var isWord = numbers.Kind == DomainKind.Boolean
-                    ? bool.TryParse(text, out _)
+                    ? text is "true" or "false"
                     : !column.IsInteger && text is "NaN" or "NAN" or "Infinity" or "-Infinity";
                 return isChange && options.AutoEvolve && !isWord ? ValueDomain.Text : null;
             }

@@ -143,14 +143,11 @@ internal sealed class JdbcCopyTable : ICopyTable
         layout = null;
     }
 
-    /// <summary>A column that was widened to text has its older numbers and booleans in the database's spelling.</summary>
-    private string? TextOf(object? value, SqlColumn column) => StoredText.Of(value, column) switch
-    {
-        var text when column.Kind != SqlKind.Text || !(column.IsDocumentField || decimalFields.Contains(column.Name)) => text,
-        "true" => "1",
-        "false" => "0",
-        var text => ConnectDecimal.TryParse(text, out _) ? CanonicalText.OfDigits(text!) : text,
-    };
+    /// <summary>A decimal column that was widened to text has its older numbers with fewer zeros.</summary>
+    private string? TextOf(object? value, SqlColumn column) =>
+        value is string text && column is { Kind: SqlKind.Text, IsDocumentField: false } && decimalFields.Contains(column.Name)
+            ? CanonicalText.OfDigits(text)
+            : StoredText.Of(value, column);
 
     private SqlColumn? Find(string field) => table is null ? null : SqlColumn.Find(table.Columns, database.NormalizeName(field));
 

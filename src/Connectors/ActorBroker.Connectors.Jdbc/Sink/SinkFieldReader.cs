@@ -1,4 +1,5 @@
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Evolution;
 
 namespace ActorBroker.Connectors.Jdbc.Sink;
 
@@ -48,9 +49,20 @@ internal sealed class SinkFieldReader(JdbcSinkOptions options)
 
         foreach (var field in Expand(value))
         {
-            if (!IsKey(field.Name) && (options.IncludedFields.Count == 0 || options.IncludedFields.Contains(field.Name)))
+            if (options.IncludedFields.Count > 0 && !options.IncludedFields.Contains(field.Name))
+            {
+                continue;
+            }
+
+            if (!IsKey(field.Name))
             {
                 Fields.Add(field);
+            }
+            else if (IsWholeRow && field is { Name: "id", Value: not null } && options.KeyMode == JdbcKeyMode.RecordKey
+                && CanonicalText.Of(field.Schema, field.Value) != CanonicalText.Of(Fields[0].Schema, Fields[0].Value))
+            {
+                // The key calls the document's _id "id", and the document has another field of that name.
+                Fields.Add(field with { Name = "document_id" });
             }
         }
 

@@ -129,7 +129,7 @@ internal sealed class SinkRowMapper
             var fits = field.Value is null
                 ? column.IsNullable || column.IsAutoIncrement || field.Schema is null || !editor.MayAllowNull
                 : encoder.Placeholder.Matches(field.Value) || fit.Holds(field, reader.IsChange)
-                    || (index >= layout.Write.KeyCount && fit.Rounds(field) && AllowRounding(layout.Write.Table, column, field));
+                    || (index >= layout.Write.KeyCount && fit.Rounds(field) && AllowRounding(layout.Write.Table, column, field, fit));
             if (!fits)
             {
                 return index;
@@ -140,9 +140,10 @@ internal sealed class SinkRowMapper
     }
 
     /// <summary>A table that its owner has declared for an application's records may be meant to round them.</summary>
-    private bool AllowRounding(SqlTableName table, SqlColumn column, JdbcField field)
+    private bool AllowRounding(SqlTableName table, SqlColumn column, JdbcField field, ColumnFit fit)
     {
-        if (options.Rounds is not null || ((options.AutoCreate || options.AutoEvolve) && field.Schema is not null) || reader.IsChange)
+        var followsRecords = (options.AutoCreate || options.AutoEvolve) && field.Schema is not null && !fit.HasChosenPrecision;
+        if (options.Rounds is not null || followsRecords || reader.IsChange)
         {
             return options.Rounds == true;
         }
@@ -295,7 +296,8 @@ internal sealed class SinkRowMapper
         var names = write.Keys.Select(static column => column.Name);
         return database.CanUpsert(table, table.UniqueKeys.Find(key => key.Columns.SetEquals(names)) ?? throw new InvalidOperationException(
             $"An upsert into {table.Name} needs a primary key or unique index on ({string.Join(", ", names)}). "
-            + "Add one, or change pk.fields."));
+            + "Change pk.fields, or drop an outdated primary key and run: CREATE UNIQUE INDEX "
+            + $"{database.Quote(table.Name.Name + "_key")} ON {database.Quote(table.Name)} ({database.Quote(write.Keys)})"));
     }
 
     /// <param name="Sources">For each column that has a field, the position of that field. Further columns get NULL.</param>

@@ -75,6 +75,7 @@ internal sealed class SinkTableEditor(JdbcSinkOptions options, SqlDatabase datab
         // One malformed record must not remove a limit that the table's owner has chosen.
         if (!options.AutoEvolve || field.Schema is null || !(reader.IsChange || fit.Rounds(field)))
         {
+            misfit += !isKey && fit.Rounds(field) ? " Only rounding.enabled=true lets it round." : "";
             throw new ConnectDataException($"{misfit} {(options.AutoEvolve ? "Run" : "Set auto.evolve=true, or run")}: {sql}");
         }
 
@@ -125,7 +126,7 @@ internal sealed class SinkTableEditor(JdbcSinkOptions options, SqlDatabase datab
         DbException? failure = null;
         try
         {
-            await database.ExecuteAsync(sql, [], cancellationToken);
+            await database.ExecuteAsync(alterations.LimitWait(sql), [], cancellationToken);
         }
         catch (DbException error) when (!database.IsTransient(error) && !database.IsFatalRow(error))
         {

@@ -89,6 +89,8 @@ internal sealed class SinkValueEncoder(JdbcSinkOptions options, SqlDatabase data
         { } value when column.Kind == SqlKind.Text && PostgresLiterals.Of(value, column.CastType) is { } literal => literal,
         string text => EncodeText(field, text, column),
         sbyte or short or int or long => EncodeInteger(field, Convert.ToInt64(field.Value, CultureInfo.InvariantCulture), column),
+        // The booleans from before such a column became text are 1 and 0.
+        bool flag when column is { IsDocumentField: true, Kind: SqlKind.Text } && database is not PostgresSqlDatabase => flag ? 1L : 0L,
         bool flag => column.Kind is SqlKind.Text or SqlKind.Json ? (flag ? "true" : "false") : (flag ? 1L : 0L),
         float number when column.Kind == SqlKind.Float32 && database is not SqliteDatabase => EncodeFloat(number, column),
         // Through text, so that 0.1f does not become 0.10000000149.

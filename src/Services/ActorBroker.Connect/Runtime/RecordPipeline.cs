@@ -108,7 +108,7 @@ internal sealed class RecordPipeline : IAsyncDisposable
     }
 
     /// <summary>Deserializes a consumed record.</summary>
-    public async ValueTask<ConnectRecord> ReadAsync(ConsumeResult record, CancellationToken cancellation)
+    public async ValueTask<ConnectRecord> ReadAsync(ConsumeResult record, CancellationToken cancellation, bool readsHeaders = true)
     {
         var topic = record.Partition.Topic;
         step = KeyStep;
@@ -116,7 +116,7 @@ internal sealed class RecordPipeline : IAsyncDisposable
         step = ValueStep;
         var value = await ReadAsync(values, record, isKey: false, cancellation);
         step = HeaderStep;
-        var read = record.Headers.Count == 0 ? [] : new ConnectHeader[record.Headers.Count];
+        var read = !readsHeaders || record.Headers.Count == 0 ? [] : new ConnectHeader[record.Headers.Count];
         for (var i = 0; i < read.Length; i++)
         {
             read[i] = new ConnectHeader(record.Headers[i].Key, await headers.ReadAsync(topic, record.Headers[i].Value, cancellation));

@@ -155,6 +155,23 @@ public sealed class FileStreamTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_bare_position_and_the_start_of_an_empty_file_both_survive_a_rotation()
+    {
+        File.WriteAllText(path, "old\n");
+        source.SetOffset(new(Partition, new Dictionary<string, object?> { ["position"] = 4 }));
+        await source.ReadBatchAsync();
+        File.Copy(path, path + ".2");
+        File.WriteAllText(path, "");
+        await source.ReadBatchAsync();
+        await source.CommitAsync();
+        await source.StopAsync();
+
+        File.WriteAllText(path + ".1", "between\n");
+        File.WriteAllText(path, "new\n");
+        await ExpectAsync("between", "new");
+    }
+
+    [Fact]
     public async Task A_Java_position_in_characters_repeats_whole_lines_and_leaves_no_gap()
     {
         const string Read = "über\nzwölf\n";

@@ -97,6 +97,37 @@ public abstract class JdbcEvolutionTests(TestDatabase database) : JdbcTestBase(d
         Assert.Contains($";{LongPrice};{long.MaxValue}", await ValuesAsync("v"));
     }
 
+    [Fact]
+    public async Task A_decimal_is_not_stored_in_a_float()
+    {
+        await using var sink = Sink(Evolving);
+        await sink.WriteAsync(Change(1, ("v", ConnectSchema.Float32, 1.5f)));
+        await sink.WriteAsync(Change(2, ("v", ConnectSchema.Decimal(2), ConnectDecimal.Parse("19.49"))));
+        await sink.WriteAsync(Change(3, ("v", ConnectSchema.Decimal(2), LongPrice)));
+
+        Assert.Equal($"1.5;19.49;{LongPrice}", await ValuesAsync("v"));
+    }
+
+    [Fact]
+    public async Task Keys_that_differ_in_a_trailing_space_and_a_documents_own_id_are_kept()
+    {
+        var document = Fields(("id", ConnectSchema.Int32, 77)) with { IsWholeRow = true };
+        await using var sink = Sink(Evolving);
+        await sink.WriteAsync(document with { Key = "a" }, document with { Key = "a " });
+
+        Assert.Equal("a|77;a |77", await ValuesAsync("id, document_id"));
+    }
+
+    [Fact]
+    public async Task A_precision_that_the_owner_chose_for_an_applications_records_stays()
+    {
+        await SqlAsync("CREATE TABLE @t (id INT PRIMARY KEY, v DECIMAL(9,1))");
+        await using var sink = Sink(Evolving);
+        await sink.WriteAsync(Fields(("v", ConnectSchema.Float64, 1.26)));
+
+        Assert.Equal(Database is SqliteTestDatabase ? "1.26" : "1.3", await ValuesAsync("v"));
+    }
+
     private Task<string> ValuesAsync(string columns) => SqlAsync($"SELECT {columns} FROM @t ORDER BY id");
 
     private ConnectRecord Change(int id, params (string, ConnectSchema, object?)[] fields)

@@ -102,6 +102,16 @@ public sealed class JdbcPostgresTests(PostgresTestDatabase database) : JdbcSourc
     }
 
     [Fact]
+    public async Task A_new_column_does_not_queue_behind_a_long_reader()
+    {
+        await SqlAsync("CREATE TABLE @t (id int)");
+        await using var reader = await Database.OpenAsync($"BEGIN; SELECT FROM {Table}");
+        await using var sink = Sink("auto.evolve=true");
+
+        await Assert.ThrowsAsync<RetriableConnectException>(() => sink.WriteAsync(Row(1, "a")).WaitAsync(Eventually.Deadline));
+    }
+
+    [Fact]
     public async Task Each_batch_is_a_statement_so_that_statement_timeout_does_not_limit_the_table()
     {
         await using var source = Source("batch.max.rows=2|query=SELECT statement_timestamp()::text AS id FROM generate_series(1, 6)");

@@ -90,7 +90,7 @@ public sealed class VerifyTests(MatrixServers servers) : IClassFixture<MatrixSer
             CREATE TABLE t (id date, k numeric(5,2), a real, b float8, c numeric, d timestamptz, e timestamp, f time, g interval, h jsonb,
                 i uuid, j bytea, l text[], m bit(9), o point, p bool, q char(4), large text, n int DEFAULT 10, PRIMARY KEY (id, k));
             ALTER TABLE t ALTER large SET STORAGE EXTERNAL;
-            INSERT INTO t VALUES ('2024-05-06', 1.5, 0.1, 1e300, 1.50, now(), now(), '01:02:03.5', '3 days', '{"b": 1.0, "a": "é"}',
+            INSERT INTO t VALUES ('2024-05-06', 1.5, 0.1, 'NaN', 1.50, now(), now(), '01:02:03.5', '3 days', '{"b": 1.0, "a": "é"}',
                 gen_random_uuid(), '\x00ff', '{a,"b c",NULL}', '000000101', '(1,2)', true, 'x', repeat('x', 9000), NULL)
             """,
             both: $"key.converter={converter} value.converter={converter}");
@@ -145,6 +145,46 @@ public sealed class VerifyTests(MatrixServers servers) : IClassFixture<MatrixSer
         await SqlAsync("UPDATE t SET n = 1; CREATE TABLE heap (a int)");
 
         Assert.Matches("^incomplete; public.heap was not compared: it has no key.*; sink is behind", await VerifyAsync());
+    }
+
+    [Fact]
+    public async Task A_repair_leaves_a_copy_alone_that_a_skipped_table_also_fills()
+    {
+        await StartAsync(Rows, source: "table.include.list=public.t,public.u", sink: "topics=p.public.t,p.public.u");
+        await SqlAsync("CREATE TABLE u (id int); INSERT INTO copy VALUES (777)");
+
+        Assert.Contains("public.t was not compared: it shares the table copy", await VerifyAsync(repair: true));
+        Assert.Equal("101", (await SqlAsync("SELECT count(*) FROM copy")).Trim());
+    }
+
+    [Fact]
+    public async Task A_repair_loses_no_row_of_a_copy_that_ignores_case()
+    {
+        await StartAsync("""
+            CREATE EXTENSION citext; CREATE TABLE copy (id citext PRIMARY KEY);
+            CREATE TABLE t (id text PRIMARY KEY); INSERT INTO t SELECT 'k' || id FROM generate_series(1, 600) id
+            """);
+        await SqlAsync("UPDATE copy SET id = upper(id)");
+
+        Assert.EndsWith("; equal", await VerifyAsync(repair: true));
+    }
+
+    [Fact]
+    public async Task The_copy_of_a_table_that_never_had_a_row_is_read()
+    {
+        await StartAsync("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE copy (LIKE t INCLUDING ALL)");
+        await SqlAsync("INSERT INTO copy VALUES (7)");
+
+        Assert.Equal("copy extra 7; different", await VerifyAsync());
+    }
+
+    [Fact]
+    public async Task Events_from_before_a_new_primary_key_still_count()
+    {
+        await StartAsync(Rows);
+        await SqlAsync("ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id, name)");
+
+        Assert.Equal("equal", await VerifyAsync());
     }
 
     [Fact]

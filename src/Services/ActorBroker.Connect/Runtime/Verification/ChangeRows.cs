@@ -52,6 +52,24 @@ internal sealed class ChangeRows(ConnectRecord? sample, UnavailableValue? placeh
         var (value, hint) => [CanonicalText.Of(Choose(key.Schema, hint), value)],
     };
 
+    /// <summary>Gives an event from before a change of the primary key the present key. Returns null if it cannot have one.</summary>
+    public ComparedRow? ReadWithPresentKey(ConnectRecord record)
+    {
+        var row = Read(record);
+        if (sample?.Key.Schema is not { Fields: [_, ..] fields }
+            || (row.Key.Length == fields.Length && HasFields(record.Key.Value, fields)))
+        {
+            return row;
+        }
+
+        var places = fields.Select(field => Array.IndexOf(row.Columns, field.Name)).ToList();
+        return row.Values is { } values && !places.Contains(-1) ? row with { Key = [.. places.Select(place => values[place])] }
+            : row.Key.Length == fields.Length ? row
+            : null;
+
+        static bool HasFields(object? key, IEnumerable<ConnectField> fields) => fields.All(field => Member(key, field.Name) is not null);
+    }
+
     public ComparedRow Read(ConnectRecord record)
     {
         var key = ReadKey(record.Key);

@@ -17,6 +17,9 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
     private ISourceTables tables = null!;
     private bool isComplete = true;
 
+    /// <summary>Whether every table's destinations are known, so that an extra row is not another table's.</summary>
+    private bool mayDelete = true;
+
     /// <summary>Identifies the notices that the source's task had before any table was read.</summary>
     private long mark;
 
@@ -76,6 +79,7 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
         foreach (var table in all.Where(one => IsSelected(one) || source.Spec.Pipeline.Transforms.Count > 0 || IsCopied(one)))
         {
             await TryAsync(table, async () => plans.Add(await planner.PlanAsync(tables, table, IsSelected(table), cancellation)));
+            mayDelete &= plans is [.., var last] && last.Table == table;
         }
 
         // The rows of the other table would look like extra rows, which a repair deletes.
@@ -88,10 +92,12 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
 
         foreach (var plan in plans.ToList())
         {
-            if (DestinationsOf(plan).FirstOrDefault(name => shared[name] > 1) is { } destination)
+            var reason = TablePlanner.ReasonToSkip(plan.Table) ?? DestinationsOf(plan).Where(name => shared[name] > 1)
+                .Select(static name => $"it shares {name} with another table").FirstOrDefault();
+            if (reason is not null)
             {
                 plans.Remove(plan);
-                await WarnAsync($"{plan.Table.Name} was not compared: it shares {destination} with another table.");
+                await WarnAsync($"{plan.Table.Name} was not compared: {reason}.");
             }
         }
 
@@ -114,7 +120,7 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
             {
                 await using var comparison = new TableVerification(job, source, plan, topics);
                 await comparison.ReadAsync(tables, cancellation);
-                job.Begin($"{(job.Repairs && !isRecheck ? "Repairing" : "Comparing")} {plan.Table.Name}");
+                job.Begin($"Comparing {plan.Table.Name}");
                 var differences = 0L;
                 foreach (var target in comparison.Targets)
                 {
@@ -124,6 +130,7 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
                 if (differences > 0)
                 {
                     differing.Add(plan);
+                    await (job.Repairs && !isRecheck ? RepairAsync(plan, comparison) : Task.CompletedTask);
                 }
                 else if (job.IgnoredColumns is [])
                 {
@@ -183,9 +190,10 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
         PlannedTable plan, TableVerification comparison, (string? Sink, string Name, RowComparison Rows) target, bool isRecheck)
     {
         var (table, count) = (plan.Table, 0L);
-        foreach (var batch in target.Rows.FindDifferences(cancellation).Chunk(RepairBatchKeys))
+        foreach (var difference in target.Rows.FindDifferences(cancellation))
         {
-            foreach (var difference in batch.Take((int)Math.Max(job.MaxListed - count, 0)))
+            job.Rows = ++count;
+            if (count <= job.MaxListed)
             {
                 var line = CreateEvent("difference");
                 line["kind"] = $"{difference.Kind}".ToLowerInvariant();
@@ -193,15 +201,6 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
                 line["columns"] = new JsonArray([.. difference.Columns.Select(static name => (JsonNode)name)]);
                 await job.ReportAsync(line);
             }
-
-            var keys = batch.Where(one => one.Kind != DifferenceKind.Extra || plan.KeepsKeys).Select(static one => one.Key)
-                .Where(key => key.Length == table.KeySchema!.Fields.Length).ToList();
-            if (job.Repairs && !isRecheck && keys.Count > 0)
-            {
-                await job.Task.RecaptureAsync(table.Name, keys, cancellation);
-            }
-
-            job.Rows = count += batch.Length;
         }
 
         var summary = CreateEvent("comparison");
@@ -220,6 +219,31 @@ internal sealed class PipelineVerifier(TaskRuntime runtime, VerifyJob job, Cance
             ["target"] = target.Name,
             ["after_repair"] = isRecheck,
         };
+    }
+
+    /// <summary>Deletes come first. To a copy that ignores case, the extra key "K" and the missing key "k" are one row.</summary>
+    private async Task RepairAsync(PlannedTable plan, TableVerification comparison)
+    {
+        job.Begin($"Repairing {plan.Table.Name}");
+        var differences = comparison.Targets.SelectMany(target => target.Rows.FindDifferences(cancellation));
+        var isLeftOut = false;
+        foreach (var isExtra in (bool[])[true, false])
+        {
+            foreach (var batch in differences.Where(one => (one.Kind == DifferenceKind.Extra) == isExtra).Chunk(RepairBatchKeys))
+            {
+                var keys = batch.Select(static one => one.Key)
+                    .Where(key => key.Length == plan.Table.KeySchema!.Fields.Length && !key.Contains(null));
+                List<string?[]> usable = !isExtra || (mayDelete && plan.KeepsKeys) ? [.. keys] : [];
+                await job.Task.RecaptureAsync(plan.Table.Name, usable, cancellation);
+                isLeftOut |= usable.Count < batch.Length;
+                job.Rows += usable.Count;
+            }
+        }
+
+        if (isLeftOut)
+        {
+            await WarnAsync($"Some extra rows were not deleted, because their keys may not be those of {plan.Table.Name}.");
+        }
     }
 
     /// <summary>A table that cannot be compared does not stop the others.</summary>

@@ -52,7 +52,11 @@ internal sealed class RowComparison(SpillSpace space, IReadOnlySet<string> ignor
         spill.Add((byte)digest.KeyHash, digest.Bytes);
     }
 
-    public IEnumerable<RowDifference> FindDifferences(CancellationToken cancellation) => FindDifferences(spill, 1, cancellation);
+    public IEnumerable<RowDifference> FindDifferences(CancellationToken cancellation)
+    {
+        InFlight = 0;
+        return FindDifferences(spill, 1, cancellation);
+    }
 
     public void Dispose() => spill.Dispose();
 
@@ -152,7 +156,7 @@ internal sealed class RowComparison(SpillSpace space, IReadOnlySet<string> ignor
         foreach (var cell in expected.Cells)
         {
             var isEqual = found.Find(cell.Column, position++) is { } value
-                ? value == cell.Value || value == CellDigest.Unavailable
+                ? value == cell.Value
                 : cell.IsDefault || (IsTopic && !HasDocuments && HasUnderOldName(found, cell.Value, expected));
             if (!isEqual)
             {

@@ -5,20 +5,20 @@ namespace ActorBroker.Connect.Runtime;
 /// <summary>Finds a table's topic and copies, by passing one of its rows through the connectors' transforms.</summary>
 internal sealed class TablePlanner(VerifyJob job, InspectedConnector source, List<InspectedConnector> sinks, TopicScanner topics)
 {
+    public static string? ReasonToSkip(SourceTable table) =>
+        table.SkipReason ?? (table.KeySchema is null ? "it has no key; set message.key.columns" : null);
+
     /// <param name="isSelected">Whether the table is compared. Others are planned only to see whether they share a destination.</param>
     /// <exception cref="NotSupportedException">The table cannot be compared.</exception>
     public async Task<PlannedTable> PlanAsync(ISourceTables tables, SourceTable table, bool isSelected, CancellationToken cancellation)
     {
-        if ((table.SkipReason ?? (table.KeySchema is null ? "it has no key; set message.key.columns" : null)) is { } reason)
-        {
-            throw new NotSupportedException(reason);
-        }
-
-        var original = await tables.ReadAsync(table, cancellation).SelectMany(static batch => batch)
+        var isReadable = ReasonToSkip(table) is null;
+        var original = !isReadable ? null : await tables.ReadAsync(table, cancellation).SelectMany(static batch => batch)
             .FirstOrDefaultAsync(record => source.Pipeline.Apply(record) is not null, cancellation);
         var sample = source.Pipeline.Apply(original);
-        var topic = sample?.Topic ?? RouteWithoutRow(table);
-        if (isSelected)
+        var routed = sample ?? source.Pipeline.Apply(RoutingProbe.Create(table, source.Spec.Plugin.Entry.Name.Contains(".mongodb.")));
+        var topic = routed?.Topic ?? table.Topic;
+        if (isSelected && isReadable)
         {
             job.DemandRead(topic);
             sample ??= await ReadFirstRowAsync(topic, cancellation);
@@ -30,9 +30,11 @@ internal sealed class TablePlanner(VerifyJob job, InspectedConnector source, Lis
             KeepsKeys = original is null || ChangeRows.IsDocument(original)
                 || keys.ReadKey(original.Key).SequenceEqual(keys.ReadKey(sample!.Key)),
         };
-        foreach (var sink in sinks.Where(sink => sample is not null && sink.Reads(topic)))
+        foreach (var sink in sinks.Where(sink => routed is not null && sink.Reads(topic)))
         {
-            var received = await TableVerification.RelayAsync(source, sample!, sink, new(), cancellation)
+            var received = (sample is null
+                    ? sink.Pipeline.Apply(routed)
+                    : await TableVerification.RelayAsync(source, sample, sink, new(), cancellation))
                 ?? throw new NotSupportedException($"the transforms of {sink.Spec.Name} drop its rows");
             await using var copy = await ((IVerifiableSink)sink.Plugin).OpenCopyAsync(received, cancellation);
             plan.Copies.Add((sink, copy.Name, received));
@@ -42,19 +44,6 @@ internal sealed class TablePlanner(VerifyJob job, InspectedConnector source, Lis
         return plan;
 
         IEnumerable<string> MetadataOf(ConnectRecord? record) => original is null ? [] : ChangeRows.FindMetadata(original, record!);
-    }
-
-    private string RouteWithoutRow(SourceTable table)
-    {
-        try
-        {
-            var empty = new ConnectStruct(ConnectSchema.Struct());
-            return source.Pipeline.Apply(new() { Topic = table.Topic, Value = empty })?.Topic ?? table.Topic;
-        }
-        catch (ConnectDataException)
-        {
-            throw new NotSupportedException("it is empty, and the transforms need a row to name its topic");
-        }
     }
 
     private async Task<ConnectRecord?> ReadFirstRowAsync(string topic, CancellationToken cancellation)

@@ -163,7 +163,8 @@ internal sealed class TableVerification(VerifyJob job, InspectedConnector source
                 version = Math.Max(version + 1, consumed.TimestampMs << SequenceBits);
                 try
                 {
-                    Observe(await source.Pipeline.ReadAsync(consumed, cancellation), rows, version, consumed.Offset >= range.Settled);
+                    var record = await source.Pipeline.ReadAsync(consumed, cancellation, readsHeaders: false);
+                    Observe(record, rows, version, consumed.Offset >= range.Settled);
                 }
                 catch (Exception error) when (error is ConnectDataException or JsonException)
                 {
@@ -190,12 +191,11 @@ internal sealed class TableVerification(VerifyJob job, InspectedConnector source
                 ? throw new NotSupportedException("it was truncated during the comparison")
                 : Math.Max(topic.TruncatedAt, version);
         }
-        else if (record.Key.Value is not null)
+        else if (record.Key.Value is not null && rows.ReadWithPresentKey(record) is { } row)
         {
-            var row = rows.Read(record) with { Version = version };
-
             // MongoDB's update can lack the document, which is then unknown.
-            topic.Add(isInFlight || (operation == "u" && row.Values is null) ? RowRole.InFlight : RowRole.Found, row);
+            var isUnknown = isInFlight || (operation == "u" && row.Values is null);
+            topic.Add(isUnknown ? RowRole.InFlight : RowRole.Found, row with { Version = version });
         }
     }
 
