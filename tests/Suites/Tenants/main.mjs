@@ -78,6 +78,12 @@ async function run(names, { node, red, blue, offenders, notes }) {
     }
 
     const busy = await bystander.measure(options.seconds * (names.length > 1 ? 3 : 1), () => names.every(name => states[name]?.isOver));
+
+    // The offenders have a low priority, so on a busy machine they may not have started yet.
+    while (!names.some(name => states[name]?.done > 0 || states[name]?.isOver)) {
+        await bystander.measure(1);
+    }
+
     notes.push(`p99 ${busy.toFixed(1)} ms, quiet ${quiet.toFixed(1)} ms; MiB: ${await node.describeMemory()}`);
     notes.push(...names.map(name => `${name}: ${states[name]?.done} done; ${states[name]?.refusals.slice(0, 2).join(" | ")}`));
     await useEveryPort(blue);

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using System.Net.Sockets;
+using System.Text;
 using ActorBroker.Connect;
 using MySqlConnector;
 
@@ -99,6 +100,9 @@ internal sealed class MySqlDatabase : SqlDatabase
     public override string Literal(object value) => value switch
     {
         byte[] bytes => $"(x'{Convert.ToHexString(bytes)}')",
+        // MySQL parses the expression again in each session, whose sql_mode may read its escapes differently.
+        string text when text.AsSpan().ContainsAny('\'', '\\') =>
+            $"(CONVERT(x'{Convert.ToHexString(Encoding.UTF8.GetBytes(text))}' USING utf8mb4))",
         string text => $"('{MySqlHelper.EscapeString(text)}')",
         _ => ToText(value),
     };

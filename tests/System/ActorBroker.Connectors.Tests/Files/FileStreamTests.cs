@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Testing;
 using ActorBroker.Connectors.Files;
@@ -168,6 +169,20 @@ public sealed class FileStreamTests : IAsyncLifetime
 
         File.WriteAllText(path + ".1", "between\n");
         File.WriteAllText(path, "new\n");
+        await ExpectAsync("between", "new");
+    }
+
+    [Theory]
+    [InlineData("""{"position":4,"__actorbroker.fingerprint":17148296}""")]
+    [InlineData("""{"position":0,"__actorbroker.previous.position":4,"__actorbroker.previous.fingerprint":17148296}""")]
+    public async Task The_offsets_of_0_6_0_find_their_rotated_file(string stored)
+    {
+        File.WriteAllText(path + ".2", "old\n");
+        File.WriteAllText(path + ".1", "between\n");
+        File.WriteAllText(path, "new\n");
+        var offset = JsonNode.Parse(stored)!.AsObject().ToDictionary(one => one.Key, object? (one) => (long)one.Value!);
+        source.SetOffset(new(Partition, offset));
+
         await ExpectAsync("between", "new");
     }
 

@@ -149,7 +149,9 @@ public sealed class MySqlTestDatabase : TestDatabase
 
     public override string Serial => "INT AUTO_INCREMENT PRIMARY KEY";
 
-    private MySqlServer Server { get; } = new("--default-time-zone=+05:45", "--sql-mode=ANSI_QUOTES,NO_BACKSLASH_ESCAPES");
+    // A hash join would compute most of the tests' endless query before it sends a row.
+    private MySqlServer Server { get; } =
+        new("--default-time-zone=+05:45", "--sql-mode=ANSI_QUOTES,NO_BACKSLASH_ESCAPES", "--optimizer-switch=block_nested_loop=off");
 
     private string Login => $"Server=127.0.0.1;Port={Server.Port};User=root;Pooling=false";
 

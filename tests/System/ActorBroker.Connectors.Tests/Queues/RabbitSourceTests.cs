@@ -133,6 +133,7 @@ public sealed class RabbitSourceTests(QueueServers servers)
         await using var source = Source();
         Assert.Equal("a", await ReadAsync(source, 1));
         await source.CommitAsync();
+        Assert.Equal(1L, source.GetOffset(new Dictionary<string, object?> { ["virtual_host"] = "/", ["stream"] = queue })!["offset"]);
         await SendAsync("b");
         Assert.Equal("b", await ReadAsync(source, 1));
         await source.StopAsync();

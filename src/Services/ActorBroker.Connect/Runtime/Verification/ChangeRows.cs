@@ -56,7 +56,7 @@ internal sealed class ChangeRows(ConnectRecord? sample, UnavailableValue? placeh
     public ComparedRow? ReadWithPresentKey(ConnectRecord record)
     {
         var row = Read(record);
-        if (sample?.Key.Schema is not { Fields: [_, ..] fields }
+        if (sample?.Key.Schema is not { Fields: [_, ..] fields } || record.Key.Schema == sample.Key.Schema
             || (row.Key.Length == fields.Length && HasFields(record.Key.Value, fields)))
         {
             return row;
