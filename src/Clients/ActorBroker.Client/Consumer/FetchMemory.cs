@@ -2,7 +2,7 @@ using ActorBroker.Model.Budgets;
 
 namespace ActorBroker.Client;
 
-/// <summary>Charges a consumer inside a node for the records that it buffers, so that an idle consumer costs nothing. Thread-safe.</summary>
+/// <summary>Charges a consumer inside a node for the records that it buffers, so that an idle one costs nothing. Thread-safe.</summary>
 internal sealed class FetchMemory
 {
     private const int MinFetchBytes = 16 << 10;

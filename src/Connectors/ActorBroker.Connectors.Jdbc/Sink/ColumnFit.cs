@@ -135,7 +135,8 @@ internal sealed partial class ColumnFit
         _ when column.IsArray && field.Value is string and ['{', ..] => null,
         ({ IsNumber: true } numbers, var value) => FindNumberMisfit(numbers, field.Schema, value, isChange),
         ({ Kind: DomainKind.Text }, string text) => HoldsText(field.Schema, text, isChange) ? null : ValueDomain.Text,
-        ({ Kind: DomainKind.Text }, var value) => isChange && options.AutoEvolve && value is byte[] ? new(DomainKind.Bytes) : null,
+        ({ Kind: DomainKind.Text }, byte[]) when isChange && options.AutoEvolve => new(DomainKind.Bytes),
+        ({ Kind: DomainKind.Text }, _) => null,
         ({ } times, var value) => FindTimeMisfit(times, field, value, isChange),
     };
 
