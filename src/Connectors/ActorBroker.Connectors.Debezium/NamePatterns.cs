@@ -33,10 +33,10 @@ internal sealed partial class NamePatterns(string setting, string? list)
     }
 
     /// <summary>Combines the two lists of columns. An exclusion of any of a column's names applies.</summary>
-    public static ColumnTest ColumnFilter(string? include, string? exclude)
+    public static ColumnTest ColumnFilter(string? include, string? exclude, bool inherits)
     {
         var includes = Filter("column", include, exclude);
-        return Split(include).Any() ? names => includes(names[0]) : names => names.All(includes);
+        return !inherits || Split(include).Any() ? names => includes(names[0]) : names => names.All(includes);
     }
 
     public bool Matches(string name) => IndexOf(name) >= 0;

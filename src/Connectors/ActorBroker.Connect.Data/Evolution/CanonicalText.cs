@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using ActorBroker.Connect.Data.Debezium;
 
 namespace ActorBroker.Connect.Data.Evolution;
@@ -9,7 +10,7 @@ namespace ActorBroker.Connect.Data.Evolution;
 /// Gives each value one text, whatever its type's width, unit or encoding, so that a widened value still equals its original. The
 /// integer 5 and the decimal 5.00 are <c>5</c>, true is <c>1</c>, a date and its midnight are <c>2024-05-06</c>, and bytes are base64.
 /// </summary>
-internal static class CanonicalText
+internal static partial class CanonicalText
 {
     private const int MaxPlainScale = 20_000;
 
@@ -93,10 +94,21 @@ internal static class CanonicalText
         JsonValueKind.Object => "{" + string.Join(',', json.EnumerateObject().Reverse().DistinctBy(static one => one.Name)
             .Select(static one => $"\"{JsonEncodedText.Encode(one.Name)}\":{OfJson(one.Value)}").Order(StringComparer.Ordinal)) + "}",
         JsonValueKind.Array => $"[{string.Join(',', json.EnumerateArray().Select(OfJson))}]",
-        JsonValueKind.String => $"\"{JsonEncodedText.Encode(json.GetString()!)}\"",
-        JsonValueKind.Number => OfDigits(json.GetRawText()),
+        JsonValueKind.String => $"\"{JsonEncodedText.Encode(TrimFraction(json.GetString()!))}\"",
+        JsonValueKind.Number => OfJsonNumber(OfDigits(json.GetRawText())),
         _ => json.GetRawText(),
     };
+
+    // MySQL's stream has all digits of a double's binary fraction, and its snapshot the fewest that identify it.
+    private static string OfJsonNumber(string digits) =>
+        digits.Length > 17 && double.TryParse(digits, CultureInfo.InvariantCulture, out var number) && Math.Abs(number) is < 1e15 or > 1e20
+        && OfDigits(number.ToString("E800", CultureInfo.InvariantCulture)) == digits ? OfNumber(number) : digits;
+
+    // Its snapshot also pads the fraction of a time within JSON to six digits.
+    private static string TrimFraction(string text) => PaddedTime().IsMatch(text) ? text.TrimEnd('0').TrimEnd('.') : text;
+
+    [GeneratedRegex(@"^(\d{4}-\d\d-\d\d |-?\d?)\d\d:\d\d:\d\d\.\d{5}0\z")]
+    private static partial Regex PaddedTime();
 
     private static string OfUnscaled(string base64, int scale) =>
         OfNumber(ConnectDecimal.FromBytes(Convert.FromBase64String(base64), scale));

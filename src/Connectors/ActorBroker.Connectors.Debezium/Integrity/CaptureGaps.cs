@@ -17,8 +17,10 @@ internal sealed class CaptureGaps(CaptureOptions options, PluginContext context)
     public const string Replaced = "It was replaced by a rename or a swap, and the log has no events for the new rows.";
     public const string PartitionChanged = "A partition was dropped, truncated, attached or rebuilt without events for its rows.";
     public const string Rewritten = "ALTER TABLE filled, converted or renamed a column, or changed the key, without events for the rows.";
+    public const string NullInKey = "A row has NULL in its unique key, so its record has no key. Add a primary key.";
     public const string PositionLost = "The position in the log was lost, so changes are missing. A new snapshot does not show deletes.";
 
+    private const string LossPrefix = "Values are lost: ";
     private const string TooMany = "More tables have changes without events than the status can list.";
     private const int MaxEntries = 32;
 
@@ -74,6 +76,9 @@ internal sealed class CaptureGaps(CaptureOptions options, PluginContext context)
         }
     }
 
+    /// <summary>Adds an entry that no verification removes, because it reads the table with the same loss.</summary>
+    public void AddLoss(string table, string reason) => Add(table, LossPrefix + reason);
+
     /// <summary>Returns a mark that covers the entries so far.</summary>
     public long Mark() => epoch++;
 
@@ -82,7 +87,7 @@ internal sealed class CaptureGaps(CaptureOptions options, PluginContext context)
     public void Resolve(string? table, long mark)
     {
         var covered = seenAt.Where(one => one.Value <= mark && mark >> 32 == epoch >> 32).Select(static one => one.Key);
-        foreach (var entry in covered.Where(one => table is null || one.Table == table).ToList())
+        foreach (var entry in covered.Where(one => (table is null || one.Table == table) && !IsLoss(one.Reason)).ToList())
         {
             seenAt.Remove(entry);
             Publish(entry.Table);
@@ -101,6 +106,8 @@ internal sealed class CaptureGaps(CaptureOptions options, PluginContext context)
         return offset;
     }
 
+    private static bool IsLoss(string reason) => reason.StartsWith(LossPrefix, StringComparison.Ordinal);
+
     private void Publish(string table)
     {
         json = seenAt.Count == 0 ? null : JsonSerializer.Serialize(seenAt.Keys.Select(static one => new[] { one.Table, one.Reason }));
@@ -108,6 +115,11 @@ internal sealed class CaptureGaps(CaptureOptions options, PluginContext context)
         var reasons = string.Join(' ', seenAt.Keys.Where(one => one.Table == table).Select(static one => one.Reason));
         var command = $"actorbroker connectors verify {context.ConnectorName} --repair";
         var advice = table == AllTables ? $"Run {command}." : $"Run {command}, or add it to {CaptureOptions.IgnoredGapsSetting}.";
+        if (seenAt.Keys.Any(one => one.Table == table && IsLoss(one.Reason)))
+        {
+            advice = $"Then run {command}, and add it to {CaptureOptions.IgnoredGapsSetting} once to remove this entry.";
+        }
+
         task?.SetProblem(table == AllTables ? "all tables" : table, reasons == "" ? null : $"{reasons} {advice}");
     }
 }

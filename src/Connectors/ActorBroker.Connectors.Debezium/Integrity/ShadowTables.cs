@@ -37,7 +37,7 @@ internal static partial class ShadowTables
         """, RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex ToolCopy();
 
-    [GeneratedRegex("^((?<origin>.+)_(new|old|tmp|temp|shadow)|(tmp|temp|shadow)_(?<origin>.+))$", RegexOptions.ExplicitCapture)]
+    [GeneratedRegex("^(?<origin>.+)_(new|old|shadow)$", RegexOptions.ExplicitCapture)]
     private static partial Regex ManualCopy();
 
     // pg_repack, and MongoDB's $out, mapReduce, renameCollection and convertToCapped.

@@ -25,10 +25,11 @@ internal static class VerifiedRows
     public static NotSupportedException InexactKey(string column) =>
         new($"The records do not have the exact value of the key column {column}. Request an incremental snapshot instead.");
 
-    /// <exception cref="NotSupportedException">A key has another number of fields.</exception>
-    public static void CheckKeys(IReadOnlyList<string?[]> keys, int fields)
+    /// <exception cref="NotSupportedException">A key does not fit the schema.</exception>
+    public static void CheckKeys(IReadOnlyList<string?[]> keys, ConnectSchema? schema)
     {
-        if (fields == 0 || keys.Any(key => key.Length != fields))
+        if (schema is not { Fields: var fields }
+            || keys.Any(key => key.Length != fields.Length || key.Where((text, at) => text is null && !fields[at].Schema.IsOptional).Any()))
         {
             throw new NotSupportedException("The table's key has changed.");
         }

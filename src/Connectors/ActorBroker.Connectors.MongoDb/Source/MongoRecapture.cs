@@ -72,7 +72,7 @@ internal sealed class MongoRecapture(MongoCapture capture)
     private async Task ReadAsync(CaptureRequest request, long position, CancellationToken cancellationToken)
     {
         var collection = capture.Find(MongoName.Parse(request.Table!)) ?? throw new NotSupportedException("It is not captured.");
-        VerifiedRows.CheckKeys(request.Keys, 1);
+        VerifiedRows.CheckKeys(request.Keys, collection.Key);
         var keys = request.Keys.Select(static key => CandidatesOf(key[0])).ToList();
         var time = Math.Min(position, await capture.Connection.GetOperationTimeAsync(cancellationToken));
         var documents = await new PointInTimeReader(capture.Connection, collection.Name, time).FindAsync(

@@ -16,7 +16,7 @@ internal sealed class CapturedCollection
         Topic = settings.Topic(settings.Options.TopicPrefix, name.Database, name.Collection);
         var schemaName = settings.Options.SchemaNames.AdjustSchema(Topic);
         (Key, Envelope) = (MongoSchemas.Key(schemaName + ".Key"), MongoSchemas.Value(schemaName + ".Envelope"));
-        var exclusions = settings.Fields.Where(static rule => rule.NewName is null);
+        var exclusions = settings.Fields.Where(rule => rule.NewName is null && settings.Options.InheritsRules);
         var origins = ShadowTables.NamesOf(name.Database, name.Collection).Skip(1).Select(MongoName.Parse);
         var inherited = ShadowTables.IsAnonymous(FullName)
             ? exclusions.SelectMany(static rule => rule.BindToAnyCollection())

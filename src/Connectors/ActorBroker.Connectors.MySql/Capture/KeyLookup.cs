@@ -21,7 +21,7 @@ internal sealed class KeyLookup
         this.settings = settings;
         this.table = table;
         Columns = [.. settings.KeyOf(table.Definition).Select(table.Definition.IndexOf)];
-        VerifiedRows.CheckKeys(keys, Columns.Length);
+        VerifiedRows.CheckKeys(keys, table.KeySchema);
         cells = [.. keys.Select(key => key.Select((text, part) => text is null ? null : CellOf(ColumnOf(part), text)).ToArray())];
     }
 

@@ -33,7 +33,8 @@ internal sealed class KeyEditor(MySqlTable original, TableEdit[] edits, Func<str
         // As in Debezium, an older unique key does not replace a dropped primary key.
         var previous = Map(original.Key, newNameOf);
         var substitute = edited.Key.Count > 0 ? null : unique.Skip(original.IsKeySubstitute ? 0 : inherited)
-            .Where(key => edited.AreRequired(key.Columns)).OrderByDescending(key => key.Columns.SequenceEqual(previous)).FirstOrDefault();
+            .Where(key => edited.AreRequired(key.Columns) || (original.HasNullableKey && key.Columns.SequenceEqual(previous)))
+            .OrderByDescending(key => key.Columns.SequenceEqual(previous)).FirstOrDefault();
         return edited with
         {
             Key = substitute?.Columns ?? edited.Key,

@@ -78,6 +78,9 @@ internal sealed record MySqlTable(MySqlTableName Name, string Charset, IReadOnly
     /// <summary>Gets the tables that this one was copied or renamed from. Rules that hide their columns apply here too.</summary>
     public IReadOnlyList<string> Origins { get; init; } = [];
 
+    /// <summary>Gets whether an older history has chosen a key that allows NULL. It stays, because sinks depend on it.</summary>
+    public bool HasNullableKey => !AreRequired(Key);
+
     /// <summary>Returns a column's qualified name, followed by the other names that rules may use for it.</summary>
     public string[] NamesOf(MySqlColumn column) =>
     [

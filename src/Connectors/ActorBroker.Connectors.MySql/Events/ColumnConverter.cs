@@ -22,7 +22,7 @@ internal sealed class ColumnConverter
     public ColumnConverter(MySqlCdcSettings settings, MySqlTable definition, MySqlColumn column)
     {
         var table = definition.Name;
-        var names = definition.NamesOf(column);
+        var names = settings.Options.InheritsRules ? definition.NamesOf(column) : [$"{table}.{column.Name}"];
         tableId = table.ToString();
         (this.settings, id, maskedLength) = (settings, $"{table}.{column.Name}", column.Length ?? int.MaxValue);
         Mapping = MySqlMapping.Of(settings.Booleans.Apply(column, id), settings.Modes)
@@ -73,7 +73,7 @@ internal sealed class ColumnConverter
                 return value ?? zeroDate;
             }
 
-            settings.Gaps.Add(tableId, $"A date in {id} has a zero month or day, and was delivered like 0000-00-00. Correct the date.");
+            settings.Gaps.AddLoss(tableId, $"a date in {id} has a zero month or day, and was delivered like 0000-00-00. Correct the date.");
             return zeroDate;
         }
         catch (Exception error) when (IsConversionError(error))
@@ -87,7 +87,7 @@ internal sealed class ColumnConverter
             {
                 hasWarned = true;
                 settings.Logger.ValueNotConverted(id, reason);
-                settings.Gaps.Add(tableId, $"A value of {id} was delivered as null. {reason}");
+                settings.Gaps.AddLoss(tableId, $"a value of {id} was delivered as null. {reason}");
             }
 
             return null;

@@ -1,5 +1,6 @@
 using ActorBroker.Connect;
 using ActorBroker.Connectors.Debezium;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.MySql.Ddl;
 using ActorBroker.Connectors.MySql.Settings;
 
@@ -10,6 +11,8 @@ internal sealed class TableConverter
 {
     private readonly int[] keyColumns;
     private readonly int[] valueColumns;
+    private readonly CaptureGaps gaps;
+    private readonly bool hasNullableKey;
     private readonly ConnectSchema keySchema;
     private readonly ConnectSchema valueSchema;
     private readonly bool rowIsValue;
@@ -20,12 +23,19 @@ internal sealed class TableConverter
         (Definition, Id) = (table, table.Name.ToString());
         Topic = settings.Topic(settings.Options.TopicPrefix, table.Name.Database, table.Name.Table);
         IsSignalTable = Id == settings.Options.SignalTable;
+        gaps = settings.Gaps;
+        hasNullableKey = table.HasNullableKey && ReferenceEquals(settings.KeyOf(table), table.Key);
         keyColumns = [.. settings.KeyOf(table).Select(table.IndexOf)];
         valueColumns = [.. Enumerable.Range(0, table.Columns.Count)
             .Where(index => IsSignalTable || settings.IncludesColumn(table.NamesOf(table.Columns[index])))];
         HashSet<int> needed = [.. keyColumns, .. valueColumns, .. table.Key.Select(table.IndexOf), table.IndexOf(alsoNeeded ?? "")];
         Columns =
             [.. table.Columns.Select((column, index) => needed.Contains(index) ? new ColumnConverter(settings, table, column) : null)];
+        foreach (var index in keyColumns.Where(index => Columns[index]!.IsMasked || !valueColumns.Contains(index)))
+        {
+            settings.Logger.KeyNotHidden($"{Id}.{table.Columns[index].Name}");
+        }
+
         rowIsValue = valueColumns.Length == Columns.Length && !Columns.Any(static column => column!.IsMasked);
 
         var name = settings.Options.SchemaNames.AdjustSchema(Topic);
@@ -48,10 +58,10 @@ internal sealed class TableConverter
 
     public ConnectSchema Envelope { get; }
 
-    public ConnectSchema? KeySchema => keyColumns.Length == 0 ? null : keySchema;
+    public ConnectSchema? KeySchema => keyColumns.Length == 0 || hasNullableKey ? null : keySchema;
 
     public ConnectStruct? Key(object?[]? row) =>
-        row is null || keyColumns.Length == 0 ? null : new(keySchema, Pick(row, keyColumns, masks: false));
+        row is null || keyColumns.Length == 0 || ReportNullKey(row) ? null : new(keySchema, Pick(row, keyColumns, masks: false));
 
     public ConnectStruct? Value(object?[]? row) =>
         row is null ? null : new(valueSchema, rowIsValue ? row : Pick(row, valueColumns, masks: true));
@@ -65,6 +75,21 @@ internal sealed class TableConverter
         $"a row of table {Id}" + (keyColumns.Length == 0 ? "" : " with " + string.Join(", ", keyColumns.Select(index =>
         FormattableString.Invariant(
             $"{Definition.Columns[index].Name}={(row[index] is byte[] bytes ? Convert.ToHexString(bytes) : row[index])}"))));
+
+    /// <summary>Returns whether the key has a NULL. Such rows would share a key, and compaction would keep only one.</summary>
+    private bool ReportNullKey(object?[] row)
+    {
+        foreach (var column in hasNullableKey ? keyColumns : [])
+        {
+            if (row[column] is null)
+            {
+                gaps.Add(Id, CaptureGaps.NullInKey);
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private static bool Differ(int[] columns, object?[] before, object?[] after)
     {

@@ -59,9 +59,9 @@ internal static class TableChangeJson
             throw new JsonException($"The key of {name} names an unknown column.");
         }
 
-        // An older history can have a unique key with NULLs, which does not identify a row.
-        var isKeyed = definition.Key.Count > 0 && definition.AreRequired(definition.Key);
-        return new(type, name, isKeyed ? definition : definition with { Key = [], IsKeySubstitute = false }, previous);
+        // Debezium's history does not mark a unique key, but only that can have an optional column.
+        var isSubstitute = definition.Key.Count > 0 && (definition.IsKeySubstitute || definition.HasNullableKey);
+        return new(type, name, definition with { IsKeySubstitute = isSubstitute }, previous);
     }
 
     public static JsonElement? Member(JsonElement json, string name) =>

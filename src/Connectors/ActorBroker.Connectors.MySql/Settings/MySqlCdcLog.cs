@@ -39,4 +39,8 @@ internal static partial class MySqlCdcLog
 
     [LoggerMessage(7671, LogLevel.Warning, "The column {Column} is not masked, because only text can be")]
     public static partial void ColumnNotMasked(this ILogger logger, string column);
+
+    [LoggerMessage(7672, LogLevel.Warning,
+        "Column {Column} is masked or excluded, but the records' keys still have it. Choose another key with message.key.columns")]
+    public static partial void KeyNotHidden(this ILogger logger, string column);
 }

@@ -41,7 +41,7 @@ internal sealed partial class MySqlCdcSettings
         excludedSources = new("gtid.source.excludes", options.ExcludedSources);
         customKeys = [.. (options.KeyColumns ?? "").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Select(ParseKey)];
-        IncludesColumn = NamePatterns.ColumnFilter(options.IncludedColumns, options.ExcludedColumns);
+        IncludesColumn = NamePatterns.ColumnFilter(options.IncludedColumns, options.ExcludedColumns, options.InheritsRules);
         TableOrder = new("table.include.list", options.IncludedTables);
         SnapshotTables = new("snapshot.include.collection.list", options.SnapshotTables);
         DescribedColumns = new("column.propagate.source.type", options.DescribedColumns);

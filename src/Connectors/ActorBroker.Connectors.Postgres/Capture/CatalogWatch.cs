@@ -29,10 +29,14 @@ internal sealed class CatalogWatch(CdcSettings settings, SourceTaskContext task)
             relpersistence = 'p' AND (c.oid IN (TABLE listed) OR nspname = ANY ($2::name[])
                 OR c.oid IN (SELECT member FROM tree WHERE root IN (TABLE listed))
                 OR c.oid IN (SELECT root FROM tree WHERE member IN (TABLE listed))
-                OR EXISTS (SELECT FROM pg_publication WHERE pubname = $1 AND puballtables))
+                OR EXISTS (SELECT FROM pg_publication WHERE pubname = $1 AND puballtables)),
+            live::int, 65535 & hashtext(concat(names, (SELECT conkey FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'))),
+            computed, EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p' AND condeferrable)
         FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, LATERAL (
             SELECT max(attnum) FILTER (WHERE atthasmissing) AS filled, 65535 & hashtext(string_agg(
-                CASE WHEN atttypid IN (20, 21, 23) THEN '' ELSE atttypid || ':' || atttypmod END, ',' ORDER BY attnum)) AS types
+                CASE WHEN atttypid IN (20, 21, 23) THEN '' ELSE atttypid || ':' || atttypmod END, ',' ORDER BY attnum)) AS types,
+                count(*) AS live, array_agg(attname ORDER BY attnum) AS names,
+                array_agg(attname::text) FILTER (WHERE attgenerated <> '') AS computed
             FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) a
         WHERE relkind IN ('r', 'p') AND nspname !~ '^pg_' AND nspname <> 'information_schema' AND relname <> 'spatial_ref_sys'
         ORDER BY c.oid
@@ -67,7 +71,20 @@ internal sealed class CatalogWatch(CdcSettings settings, SourceTaskContext task)
 
         known = current;
         existing = [.. all.Select(static table => table.Name.Oid)];
-        ReportUnpublished([.. current.Where(static table => !table.Value.IsPublished).Select(static table => table.Key)]);
+        captured.RemoveAll(table => settings.Gaps.Ignores(table.Name.Id));
+        Report(
+            $"publication {publication}",
+            captured.Where(static table => !table.State.IsPublished).Select(static table => table.Name.Id),
+            "The changes are not published. Add each table with ALTER PUBLICATION, make it LOGGED, or exclude it.");
+        Report(
+            "generated columns",
+            captured.SelectMany(static table => table.Generated.Select(table.Name.NamesOf))
+                .Where(names => settings.IncludesColumn(names)).Select(static names => names[0]),
+            "Changes lack their values, so copies become stale. Add them to column.exclude.list.");
+        Report(
+            "deferrable primary keys",
+            captured.Where(static table => table.IsDeferrable).Select(static table => table.Name.Id),
+            $"An update that shifts keys can remove rows from copies. If there is none, set {CaptureOptions.IgnoredGapsSetting}.");
         var stored = offset.Tables;
         offset.Tables = Encode(current);
 
@@ -77,11 +94,17 @@ internal sealed class CatalogWatch(CdcSettings settings, SourceTaskContext task)
         return stored != offset.Tables || settings.Gaps.HasChanged;
     }
 
-    private static (PgTableName Name, TableState State) Read(Npgsql.NpgsqlDataReader row)
+    private static (PgTableName Name, TableState State, string[] Generated, bool IsDeferrable) Read(Npgsql.NpgsqlDataReader row)
     {
         var name = new PgTableName(row.GetFieldValue<uint>(2), row.GetString(0), row.GetString(1));
         var file = row.GetFieldValue<uint>(3);
-        return (name, new(name.Oid, file, row.GetInt32(4), row.GetInt32(5), row.GetInt32(6), row[7] as string[] ?? [], row.GetBoolean(8)));
+        var state = new TableState(
+            name.Oid, file, row.GetInt32(4), row.GetInt32(5), row.GetInt32(6), row[7] as string[] ?? [], row.GetBoolean(8))
+        {
+            Dropped = row.GetInt32(4) - row.GetInt32(9),
+            Names = row.GetInt32(10),
+        };
+        return (name, state, row[11] as string[] ?? [], row.GetBoolean(12));
     }
 
     /// <returns>Null if the state is too large for an offset.</returns>
@@ -129,19 +152,21 @@ internal sealed class CatalogWatch(CdcSettings settings, SourceTaskContext task)
     {
         var hasAttached = after.Partitions.Except(before.Partitions)
             .Any(partition => uint.TryParse(partition.Split(':')[0], out var oid) && existing.Contains(oid));
+        var isRenamed = (before.Columns, before.Dropped) == (after.Columns, after.Dropped) && before.Names != after.Names;
+        var mayBeAddedAgain = after.Columns > before.Columns && after.Dropped > before.Dropped;
         return before.Oid != after.Oid ? CaptureGaps.Replaced
             : hasAttached || before.Partitions.Except(after.Partitions).Any() ? CaptureGaps.PartitionChanged
             : after.FilledColumn > before.Columns || (before.File != after.File && before.Types != after.Types) ? CaptureGaps.Rewritten
+            : isRenamed || mayBeAddedAgain ? CaptureGaps.Rewritten
             : after.IsPublished && !before.IsPublished ? "Its changes were not published for some time."
             : null;
     }
 
-    private void ReportUnpublished(List<string> tables)
+    private void Report(string subject, IEnumerable<string> affected, string problem)
     {
-        tables.RemoveAll(settings.Gaps.Ignores);
-        var names = string.Join(", ", tables.Take(MaxNamedTables)) + (tables.Count > MaxNamedTables ? " and others" : "");
-        task.SetProblem($"publication {settings.Options.PublicationName}", tables.Count == 0 ? null
-            : $"It lacks the changes of {names}. Add each table with ALTER PUBLICATION, make it LOGGED, or exclude it.");
+        var all = affected.ToList();
+        var names = string.Join(", ", all.Take(MaxNamedTables)) + (all.Count > MaxNamedTables ? " and others" : "");
+        task.SetProblem(subject, all.Count == 0 ? null : $"{names}. {problem}");
     }
 
     /// <summary>What the offset stores about a table.</summary>
@@ -149,5 +174,12 @@ internal sealed class CatalogWatch(CdcSettings settings, SourceTaskContext task)
     /// <param name="FilledColumn">The last column that was added with a value for the existing rows.</param>
     /// <param name="Types">A hash of the columns' types.</param>
     /// <param name="Partitions">The OID and the file of each partition.</param>
-    private sealed record TableState(uint Oid, uint File, int Columns, int FilledColumn, int Types, string[] Partitions, bool IsPublished);
+    private sealed record TableState(uint Oid, uint File, int Columns, int FilledColumn, int Types, string[] Partitions, bool IsPublished)
+    {
+        /// <summary>Gets the number of dropped columns.</summary>
+        public int Dropped { get; init; }
+
+        /// <summary>Gets a hash of the columns' names and of the primary key.</summary>
+        public int Names { get; init; }
+    }
 }

@@ -21,7 +21,7 @@ internal sealed class PgKeyLookup(CdcSettings settings, CapturedTable table)
             throw new NotSupportedException("Row-level security may hide rows, which would count as deleted. Give the role BYPASSRLS.");
         }
 
-        VerifiedRows.CheckKeys(request.Keys, columns.Length);
+        VerifiedRows.CheckKeys(request.Keys, table.KeySchema);
         var keys = request.Keys.Select(key => key.Select((text, part) => TextOf(columns[part], text)).ToArray()).ToList();
         var scan = new TableScan(session, table, []) { Filter = Condition(keys), Parameters = keys.SelectMany(Enumerable.OfType<string>) };
         var chunk = new IncrementalChunk(table, Array.ConvertAll(columns, static column => column.Name), visibility, lsn: 0);

@@ -16,14 +16,15 @@ internal sealed class PgSourceTables(CdcSettings settings) : ISourceTables
             CASE WHEN relkind = 'r' AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = c.oid)
                     THEN 'the changes of its child tables have other topics'
                 WHEN p.pubname IS NULL AND (relkind = 'p' OR relispartition)
-                    THEN 'its changes are published under the name of its parent or its partitions' END
+                    THEN 'its changes are published under the name of its parent or its partitions' END,
+            ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid) UNION SELECT relid::oid FROM pg_partition_tree(c.oid))
         FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
         LEFT JOIN pg_publication_tables p ON (pubname, schemaname, tablename) = ($1, nspname, relname) WHERE relkind IN ('r', 'p')
         """;
 
     private const string UnpublishedColumnsQuery = """
         SELECT attname::text FROM pg_attribute LEFT JOIN pg_publication_tables p ON (pubname, schemaname, tablename) = ($2, $3, $4)
-        WHERE attrelid = $1 AND (attgenerated <> '' OR NOT (to_jsonb(p) -> 'attnames') ? attname)
+        WHERE attrelid = $1 AND attgenerated = '' AND NOT (to_jsonb(p) -> 'attnames') ? attname
         """;
 
     private readonly CdcOptions options = settings.Options;
@@ -36,13 +37,21 @@ internal sealed class PgSourceTables(CdcSettings settings) : ISourceTables
         names = (await PgCatalog.ListAsync(session)).FindAll(name => name.Id != options.SignalTable);
         var facts = (await session.QueryAsync(
             FactsQuery,
-            static row => (row.GetFieldValue<uint>(0), (row.GetInt64(1), row.GetBoolean(2), row[3] as string)),
+            static row => ((uint)row[0], (row.GetInt64(1), row.GetBoolean(2), Reason: row[3] as string, row[4] as uint[])),
             options.PublicationName)).ToDictionary();
+        names.RemoveAll(name => !settings.Includes(name.Schema, name.Name) || ShadowTables.IsTemporary(name.Id));
+        var compared = names.Select(static name => name.Oid).Where(oid => facts.GetValueOrDefault(oid).Reason is null).ToHashSet();
         List<SourceTable> tables = [];
-        foreach (var name in names.Where(name => settings.Includes(name.Schema, name.Name) && !ShadowTables.IsTemporary(name.Id)))
+        foreach (var name in names)
         {
             var table = new CapturedTable(settings, catalog.Mapper, await catalog.DescribeAsync(name));
-            var (rows, isFiltered, reason) = facts.GetValueOrDefault(name.Oid);
+            var (rows, isFiltered, reason, relatives) = facts.GetValueOrDefault(name.Oid);
+            if (reason is not null && compared.Overlaps(relatives ?? []))
+            {
+                // Its rows are compared under the name of its parent or its partitions.
+                continue;
+            }
+
             isFiltered |= options.SelectOverrides.ContainsKey(name.Id);
             tables.Add(new(name.Id, table.Topic, table.KeySchema)
             {
@@ -88,7 +97,7 @@ internal sealed class PgSourceTables(CdcSettings settings) : ISourceTables
 
     public ValueTask DisposeAsync() => default;
 
-    /// <summary>Returns a table with the columns that its changes have.</summary>
+    /// <summary>Returns a table without the columns that the publication's column list leaves out.</summary>
     private async Task<CapturedTable> DescribeAsync(PgSession session, PgTableName name)
     {
         var catalog = await PgCatalog.LoadAsync(session, settings);

@@ -15,11 +15,10 @@ internal sealed class PgCatalog(PgSession session, PgTypeMapper mapper)
 
     private const string KeyQuery = """
         SELECT ARRAY(SELECT attname::text FROM unnest(indkey) WITH ORDINALITY k(number, place)
-                     JOIN pg_attribute ON attrelid = indrelid AND attnum = number WHERE place <= indnkeyatts ORDER BY place)
+                     JOIN pg_attribute ON attrelid = indrelid AND attnum = number WHERE place <= indnkeyatts ORDER BY place),
+                     (to_jsonb(pg_index) ->> 'indnullsnotdistinct')::bool IS TRUE
         FROM pg_index JOIN pg_class c ON c.oid = indexrelid
         WHERE indrelid = $1 AND indisunique AND indisvalid AND indexprs IS NULL AND indpred IS NULL
-            AND ((to_jsonb(pg_index) ->> 'indnullsnotdistinct')::bool OR NOT EXISTS (SELECT FROM pg_attribute
-                WHERE attrelid = indrelid AND attnum = ANY (indkey[0:indnkeyatts - 1]) AND NOT attnotnull))
         ORDER BY indisprimary DESC, indisreplident DESC, relname LIMIT 1
         """;
 
@@ -90,7 +89,10 @@ internal sealed class PgCatalog(PgSession session, PgTypeMapper mapper)
             columns.Add(new(name, await TypeAsync(type), modifier, isNullable, expression));
         }
 
-        return new(table, [.. columns], await session.ScalarAsync<string[]>(KeyQuery, table.Oid) ?? []);
+        var (key, isNullUnique) = (await session.QueryAsync(
+            KeyQuery, static row => (row.GetFieldValue<string[]>(0), row.GetBoolean(1)), table.Oid)).FirstOrDefault(([], true));
+        var found = new PgTable(table, [.. columns], key);
+        return found with { HasNullableKey = !isNullUnique && !found.CanPageBy(key) };
     }
 
     /// <summary>Adds nullability, defaults and the key's order from the catalog, which may be newer than the relation.</summary>

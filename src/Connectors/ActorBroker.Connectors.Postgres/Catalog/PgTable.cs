@@ -22,6 +22,9 @@ internal sealed record PgTable(PgTableName Name, PgColumn[] Columns, string[] Un
     /// <summary>Gets whether the columns come from the stream rather than from the catalog.</summary>
     public bool IsStreamed { get; init; }
 
+    /// <summary>Gets whether several rows can have NULL in <see cref="UniqueKey"/>.</summary>
+    public bool HasNullableKey { get; init; }
+
     public int IndexOf(string column) => Array.FindIndex(Columns, candidate => candidate.Name == column);
 
     /// <summary>Returns whether a scan can be ordered by these columns and resumed after any row.</summary>

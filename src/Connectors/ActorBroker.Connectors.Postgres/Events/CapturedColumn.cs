@@ -46,7 +46,7 @@ internal sealed class CapturedColumn
             schema = schema.WithParameter(TypeParameter + "name", column.Name);
         }
 
-        var names = table.Name.NamesOf(column.Name);
+        var names = settings.Options.InheritsRules ? table.Name.NamesOf(column.Name) : [id];
         mask = Array.Find(settings.Masks, candidate =>
             (mapping.Fallback is string || (mapping.Fallback is byte[] && candidate.Truncates)) && names.Any(candidate.Columns.Matches));
         if (mask is null or { Truncates: true } && Array.Exists(settings.Masks, other => !other.Truncates && other.Columns.Matches(id)))
@@ -60,6 +60,8 @@ internal sealed class CapturedColumn
     public ConnectField KeyField { get; private set; }
 
     public ConnectField ValueField { get; private set; }
+
+    public bool IsMasked => mask is not null;
 
     public void MakeOptional()
     {
@@ -85,7 +87,7 @@ internal sealed class CapturedColumn
             {
                 hasWarned = true;
                 settings.Logger.ValueNotConverted(id, reason);
-                settings.Gaps.Add(tableId, $"A value of {id} was delivered as null. {reason}");
+                settings.Gaps.AddLoss(tableId, $"a value of {id} was delivered as null. {reason}");
             }
 
             return null;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Connect;
 using ActorBroker.Connect.Data;
+using ActorBroker.Connectors.Debezium.Integrity;
 using ActorBroker.Connectors.Postgres.Catalog;
 using ActorBroker.Connectors.Postgres.Settings;
 using ActorBroker.Connectors.Postgres.Types;
@@ -12,6 +13,8 @@ internal sealed class CapturedTable
 {
     private readonly string schemaName;
     private readonly int[] valueColumns;
+    private readonly CaptureGaps gaps;
+    private readonly bool hasNullableKey;
     private ConnectSchema keySchema;
     private ConnectSchema valueSchema;
 
@@ -21,6 +24,8 @@ internal sealed class CapturedTable
         Topic = settings.Topic(settings.Options.TopicPrefix, Name.Schema, Name.Name);
         schemaName = settings.SchemaName(Topic);
         IsSignalTable = Name.Id == settings.Options.SignalTable;
+        gaps = settings.Gaps;
+        hasNullableKey = table.HasNullableKey && !settings.CustomKeys.Any(key => key.Tables.Matches(Name.Id));
         KeyColumns = ChooseKey(settings, table);
         Columns = new CapturedColumn?[table.Columns.Length];
         var included = new List<int>();
@@ -41,6 +46,11 @@ internal sealed class CapturedTable
         }
 
         valueColumns = [.. included];
+        foreach (var index in KeyColumns.Where(index => Columns[index]!.IsMasked || !valueColumns.Contains(index)))
+        {
+            settings.Logger.KeyNotHidden($"{Name.Id}.{table.Columns[index].Name}");
+        }
+
         BuildSchemas();
     }
 
@@ -57,7 +67,7 @@ internal sealed class CapturedTable
 
     public int[] KeyColumns { get; }
 
-    public ConnectSchema? KeySchema => KeyColumns.Length == 0 ? null : keySchema;
+    public ConnectSchema? KeySchema => KeyColumns.Length == 0 || hasNullableKey ? null : keySchema;
 
     public ConnectSchema Envelope { get; private set; }
 
@@ -76,7 +86,7 @@ internal sealed class CapturedTable
 
     public ConnectStruct? Key(object?[]? row)
     {
-        if (row is null || KeyColumns.Length == 0)
+        if (row is null || KeyColumns.Length == 0 || ReportNullKey(row))
         {
             return null;
         }
@@ -122,6 +132,21 @@ internal sealed class CapturedTable
     public bool LacksKey(object?[] before) => Array.Exists(KeyColumns, column => before[column] == CapturedColumn.Absent);
 
     public bool ValueChanged(object?[] before, object?[] after) => Differ(valueColumns, before, after);
+
+    /// <summary>Returns whether the key has a NULL. Such rows would share a key, and compaction would keep only one.</summary>
+    private bool ReportNullKey(object?[] row)
+    {
+        foreach (var column in hasNullableKey ? KeyColumns : [])
+        {
+            if (row[column] is null)
+            {
+                gaps.Add(Name.Id, CaptureGaps.NullInKey);
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private static bool Differ(int[] columns, object?[] before, object?[] after) =>
         Array.Exists(columns, column => !ConnectValueComparer.Instance.Equals(before[column], after[column]));

@@ -77,4 +77,8 @@ internal static partial class CdcLog
     [LoggerMessage(7539, LogLevel.Warning,
         "Column {Column} is not masked because its type {Type} is not captured as a string. Hide it with column.exclude.list")]
     public static partial void ColumnNotMasked(this ILogger logger, string column, string type);
+
+    [LoggerMessage(7518, LogLevel.Warning,
+        "Column {Column} is masked or excluded, but the records' keys still have it. Choose another key with message.key.columns")]
+    public static partial void KeyNotHidden(this ILogger logger, string column);
 }

@@ -24,7 +24,7 @@ internal sealed partial class CdcSettings
         Requests = new(Gaps, streams: options.SnapshotMode != "initial_only");
         includesSchema = NamePatterns.Filter("schema", options.IncludedSchemas, options.ExcludedSchemas);
         includesTable = NamePatterns.Filter("table", options.IncludedTables, options.ExcludedTables);
-        IncludesColumn = NamePatterns.ColumnFilter(options.IncludedColumns, options.ExcludedColumns);
+        IncludesColumn = NamePatterns.ColumnFilter(options.IncludedColumns, options.ExcludedColumns, options.InheritsRules);
         IncludesMessage = NamePatterns.Filter("message.prefix", options.IncludedMessages, options.ExcludedMessages);
         TableOrder = new("table.include.list", options.IncludedTables);
         SnapshotTables = new("snapshot.include.collection.list", options.SnapshotTables);

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Evolution;
 using ActorBroker.Connectors.Tests.Debezium;
 
 namespace ActorBroker.Connectors.Tests.MySql;
@@ -118,11 +119,7 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
         await SqlAsync(Child + "ON DELETE CASCADE)");
         await StartAsync();
         await RestartAsync();
-        var entries = Source.Journal("history").Entries;
-        var older = entries.Select(static entry => Encoding.UTF8.GetString(entry).Replace("uniqueKeys", "x").Replace("foreignKeys", "y"))
-            .Select(Encoding.UTF8.GetBytes).ToList();
-        entries.Clear();
-        await Source.Journal("history").AppendAsync(older, default);
+        await EditHistoryAsync(static entry => entry.Replace("uniqueKeys", "x").Replace("foreignKeys", "y"));
         EditOffset(("binlog_server", null), ("binlog_created", null));
         await SqlAsync("INSERT INTO t VALUES (1, 'a'); DELETE FROM t");
 
@@ -292,6 +289,27 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
         Assert.Equal(["c 1|a", "d 2|null"], records.Select(static record => $"{Envelope(record)["op"]} {Show(Row(record))}"));
     }
 
+    [Fact]
+    public async Task A_nullable_key_of_an_older_history_stays_for_the_rows_that_have_it()
+    {
+        await SqlAsync("CREATE TABLE u (a INT UNIQUE)");
+        await StartAsync();
+        await RestartAsync();
+        await EditHistoryAsync(static entry => entry.Replace("uniqueKeys", "x").Replace("ColumnNames\":[]", "ColumnNames\":[\"a\"]"));
+        await SqlAsync("INSERT INTO u VALUES (1); ALTER TABLE u ADD b INT; INSERT INTO u (a) VALUES (2), (NULL)");
+
+        Assert.Equal(["1", "2", "null"], (await TakeAsync(3)).Select(static record => Show(record.Key.Value)));
+        Assert.StartsWith("A row has NULL", Source.Problems[$"{Database}.u"]);
+    }
+
+    private async Task EditHistoryAsync(Func<string, string> edit)
+    {
+        var journal = Source.Journal("history");
+        var edited = journal.Entries.Select(entry => Encoding.UTF8.GetBytes(edit(Encoding.UTF8.GetString(entry)))).ToList();
+        journal.Entries.Clear();
+        await journal.AppendAsync(edited, default);
+    }
+
     private void EditOffset(params (string Name, object? Value)[] members) => Source.SetOffset(new(
         Partition,
         members.ToDictionary().UnionBy(Source.GetOffset(Partition)!, static one => one.Key).ToDictionary()));
@@ -329,6 +347,17 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
             await SqlAsync("INSERT INTO u VALUES (JSON_ARRAY(TIMESTAMP '2001-02-03 04:05:06.5', TIME '01:00:00.0012'))");
 
             await ExpectAsync("""c ["2001-02-03 04:05:06.5","01:00:00.0012"]""");
+        }
+
+        [Fact]
+        public async Task Streamed_JSON_compares_equal_to_scanned_JSON()
+        {
+            await StartAsync();
+            await SqlAsync("CREATE TABLE u (n INT PRIMARY KEY, j JSON)");
+            await SqlAsync("INSERT INTO u VALUES (1, JSON_ARRAY(1e-7, 123456789.1e0, 1e30, NOW(), TIME '01:00:00.5'))");
+            ConnectRecord[] both = [.. await TakeAsync(1), .. await VerifiedSource.ScanAsync(CreateConnector(), $"{Database}.u")];
+
+            Assert.Equal(CanonicalText.OfJson((string)Row(both[0])["j"]!), CanonicalText.OfJson((string)Row(both[1])["j"]!));
         }
 
         [Fact]

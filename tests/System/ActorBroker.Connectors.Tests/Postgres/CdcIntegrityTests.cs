@@ -1,3 +1,4 @@
+using ActorBroker.Connect;
 using ActorBroker.Connectors.Tests.Debezium;
 
 namespace ActorBroker.Connectors.Tests.Postgres;
@@ -13,6 +14,10 @@ public sealed class CdcIntegrityTests(CdcServer server) : CdcTestBase(server)
     [InlineData("SELECT", "ALTER TABLE t ADD w int DEFAULT 4", "public.t", "filled")]
     [InlineData("SELECT", "ALTER TABLE t ALTER v TYPE int USING length(v)", "public.t", "converted")]
     [InlineData("SELECT", "ALTER TABLE t SET UNLOGGED", "publication dbz_publication", "public.t")]
+    [InlineData("SELECT", "ALTER TABLE t DROP v, ADD v text", "public.t", "filled")]
+    [InlineData("SELECT", "ALTER TABLE t RENAME id TO n", "public.t", "renamed")]
+    [InlineData("ALTER TABLE t ADD g int GENERATED ALWAYS AS (-id) STORED", "SELECT", "generated columns", "public.t.g")]
+    [InlineData("CREATE TABLE p (id int PRIMARY KEY DEFERRABLE)", "SELECT", "deferrable primary keys", "public.p")]
     [InlineData(Parted, "ALTER TABLE p DETACH PARTITION p1", "public.p", "partition")]
     [InlineData(Parted, "TRUNCATE p1", "public.p", "partition")]
     [InlineData(Parted, "CREATE TABLE p2 PARTITION OF p FOR VALUES IN (1); ALTER TABLE t ALTER id TYPE bigint", "", "")]
@@ -70,12 +75,51 @@ public sealed class CdcIntegrityTests(CdcServer server) : CdcTestBase(server)
     }
 
     [Fact]
-    public async Task A_unique_index_with_nulls_is_not_the_key()
+    public async Task A_row_with_null_in_its_unique_key_has_no_key()
     {
-        await SqlAsync("CREATE TABLE u (a int UNIQUE, b int NOT NULL, UNIQUE (b) INCLUDE (a)); INSERT INTO u VALUES (NULL, 2)");
+        await SqlAsync("CREATE TABLE u (a int UNIQUE); INSERT INTO u VALUES (2)");
 
-        Assert.Equal("{b:2}", Json(Assert.Single(await SnapshotAsync()).Key));
-        Assert.Null(Assert.Single(await ChangesAsync("ALTER TABLE u ALTER b DROP NOT NULL; INSERT INTO u DEFAULT VALUES")).Key.Value);
+        Assert.Equal("{a:2}", Json(Assert.Single(await SnapshotAsync()).Key));
+        Assert.Null(Assert.Single(await ChangesAsync("INSERT INTO u VALUES (NULL)")).Key.Value);
+        Assert.Contains("NULL", Source.Problems["public.u"]);
+    }
+
+    [Fact]
+    public async Task A_verification_does_not_clear_a_lost_value()
+    {
+        await SqlAsync("ALTER TABLE t ADD n numeric(3); INSERT INTO t VALUES (1, '', 'NaN')");
+        await Source.ServeAsync(static async source => source.OnVerified(null, await source.CatchUpAsync(default)));
+        await Source.CatchUpAsync();
+
+        Assert.Contains("public.t.n was delivered as null", Source.Problems["public.t"]);
+    }
+
+    [Fact]
+    public async Task Hiding_a_key_column_logs_a_warning()
+    {
+        Set("column.exclude.list=public.t.id");
+        await SnapshotAsync();
+
+        Assert.Contains("public.t.id is masked or excluded", Log);
+    }
+
+    [Fact]
+    public async Task A_null_key_fails_its_repair_but_not_the_task()
+    {
+        await SnapshotAsync();
+
+        await Assert.ThrowsAsync<NotSupportedException>(() => Source.RecaptureAsync("public.t", new string?[1]));
+        Assert.Equal("c1", Brief(await ChangesAsync("INSERT INTO t VALUES (1)")));
+    }
+
+    [Fact]
+    public async Task A_partitioned_table_is_verified_under_its_published_name()
+    {
+        await SqlAsync(Parted);
+        await SnapshotAsync();
+        await using var tables = await ((IVerifiableSource)Create()).OpenTablesAsync(default);
+
+        Assert.Equal(["public.p1", "public.t"], (await tables.ListAsync(default)).Select(static table => table.SkipReason ?? table.Name));
     }
 
     [Fact]
@@ -85,6 +129,9 @@ public sealed class CdcIntegrityTests(CdcServer server) : CdcTestBase(server)
         await SnapshotAsync();
 
         Assert.Equal("c1", Brief(await ChangesAsync("CREATE TABLE pgosc_st_t_0a1b2c AS SELECT 1 AS id, 'secret' AS v")));
+        await CommitAndStopAsync();
+        Set("shadow.tables.inherit.rules=false");
+        Assert.Equal("c2,open", Brief(await ChangesAsync("INSERT INTO pgosc_st_t_0a1b2c VALUES (2, 'open')")));
     }
 
     [Fact]
