@@ -18,7 +18,6 @@ from typing import Any
 
 from fault_pipeline import Cluster, Pipeline, Report, restart
 from fault_servers import S3, TIMEOUT_SECONDS, Process, new_port, wait_for
-
 from pipelines.iceberg import PEER
 
 ROWS = 3000

@@ -157,14 +157,15 @@ class PostgresPipeline(Pipeline):
         self.kill(self.source)
 
     def reject_row(self) -> None:
-        """The target rejects a change. The sink must stop at it, and continue with it once the constraint is gone."""
+        """The target rejects a change. The sink must suspend its partition, and continue by itself once the constraint is gone."""
         self.target.sql(f"ALTER TABLE accounts ADD CONSTRAINT small CHECK (amount < {BAD_AMOUNT // 2}) NOT VALID")
         update = "UPDATE accounts SET amount = amount + {}, version = version + 1 WHERE id = 1 RETURNING version"
         self.source.sql(update.format(BAD_AMOUNT))
-        self.wait_for_halt("jdbc", "of accounts-")
+        wait_for("a suspended partition", lambda: any(
+            task["state"] == "RUNNING" and "of accounts-" in task.get("trace", "") for task in self.cluster.tasks_of("jdbc")))
         version, = self.source.sql(update.format(-BAD_AMOUNT))
         self.target.sql("ALTER TABLE accounts DROP CONSTRAINT small")
-        self.cluster.connect("POST", "/connectors/jdbc/restart?includeTasks=true&onlyFailed=true")
+        
         # Later changes to that account must have arrived before the constraint can return.
         wait_for("the account to recover", lambda: self.target.sql(f"SELECT 1 FROM accounts WHERE id = 1 AND version >= {version}"))
 
