@@ -92,7 +92,8 @@ internal sealed class TableMetadata
         var added = schema.ToJson();
         added["schema-id"] = Items("schemas").Select(static old => (int)old["schema-id"]!).DefaultIfEmpty().Max() + 1;
         added["identifier-field-ids"] = new JsonArray(
-            [.. schema.Flatten().IntersectBy(identifiers, static one => one.Path).Select(static one => (JsonNode)one.Field.Id)]);
+            [.. schema.Flatten().Where(one => IdentifierIds.Contains(one.Field.Id) || identifiers.Contains(one.Path))
+                .Select(static one => (JsonNode)one.Field.Id)]);
         json["schemas"] = new JsonArray(added);
         json["current-schema-id"] = (int)added["schema-id"]!;
         json["last-column-id"] = lastId;

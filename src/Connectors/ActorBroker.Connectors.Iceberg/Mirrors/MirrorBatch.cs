@@ -52,6 +52,7 @@ internal sealed class MirrorBatch(TableSession session, TableMetadata basis, Row
         await session.ReloadAsync(cancellationToken);
         for (var attempt = 1; new SnapshotChange("append") is var change && prepare(change); attempt++)
         {
+            change.Properties[KeyColumnChange.Property] = string.Join(',', keys.Projection.Flatten().Select(static one => one.Field.Id));
             var head = session.Parent?.Id;
             var editor = new ManifestEditor(session, change, basis, cancellationToken);
             try

@@ -12,6 +12,7 @@ namespace ActorBroker.Connectors.Iceberg.Sink;
 internal sealed class TableWriter
 {
     private const int MaxKnownSchemas = 100;
+    private const string RouteProperty = "actorbroker.route";
 
     private readonly Lakehouse lake;
     private readonly bool isForDeadLetters;
@@ -30,6 +31,7 @@ internal sealed class TableWriter
     private OpenDataFiles? files;
     private MirrorBatch? mirror;
     private string[]? declaredKey;
+    private string? route;
 
     public TableWriter(Lakehouse lake, TableName name, TableSession? session)
     {
@@ -85,6 +87,11 @@ internal sealed class TableWriter
         if (operation == RowOperation.Delete && Session is null && lake.Options.CreatesTables)
         {
             return 0;
+        }
+
+        if (changes is not null && !await TryPrepareMirrorAsync(record, cancellationToken))
+        {
+            return null;
         }
 
         var partial = changes is null ? null : PartialRow.Of(record.Value, changes.Placeholder, basis?.Schema);
@@ -145,8 +152,13 @@ internal sealed class TableWriter
                 Advance(committed, cursor);
             }
 
+            if (route is not null)
+            {
+                change.Properties[RouteProperty] = route;
+            }
+
             Session.SetOffsets(change, committed);
-            return true;
+            return route is null || (Session.Metadata.Property(RouteProperty) ?? route) == route;
         }
 
         // Other tasks raise the timestamp, which a topic's partitions share. Those of release 0.5.0 drop the epoch.
@@ -186,6 +198,35 @@ internal sealed class TableWriter
             throw new NotSupportedException(
                 $"The table {Name} is written as {format}. Set iceberg.tables.write-props.write.format.default=parquet.");
         }
+    }
+
+    /// <summary>Checks a record's route and key against the table's. Returns false if the earlier rows must be committed first.</summary>
+    private async ValueTask<bool> TryPrepareMirrorAsync(ConnectRecord record, CancellationToken cancellationToken)
+    {
+        if (lake.Options.IsDynamic && record.Value.Schema is { IsChangeEvent: true })
+        {
+            var given = ColumnValues.NameOf(RecordFields.Find(record.Value, lake.Options.RouteField.Split('.')).Value);
+            route ??= basis?.Property(RouteProperty) ?? given;
+            if (given != route)
+            {
+                throw new ConnectDataException(
+                    $"The table mirrors {route}, from which {given} differs only in case. Give that topic another cdc.target.pattern.");
+            }
+        }
+
+        var columns = basis?.Schema.Fields.Select(static field => field.Name);
+        var names = columns is null ? [] : declaredKey ?? RowKeys.NamesOf(RowKeys.AsRow(record.Key, columns));
+        if (names.AsSpan().SequenceEqual(mirror?.KeyNames))
+        {
+            return true;
+        }
+
+        while (!HasRows && await new KeyColumnChange(Session!, rules).ApplyAsync(names, record.Value, cancellationToken))
+        {
+            Use(Session!.Metadata);
+        }
+
+        return !HasRows;
     }
 
     private void Use(TableMetadata metadata)

@@ -55,7 +55,8 @@ internal sealed class Lakehouse : IDisposable
     public void ReportUnavailable(TableName table, string column) => Task?.SetProblem(
         $"column {column} of {table}",
         $"A change lacked an unchanged value of the column {column}, and {table} has no earlier row with its key. Restore the value with "
-        + "'actorbroker connectors verify --repair'. To prevent this, set REPLICA IDENTITY FULL on the source table.");
+        + $"'actorbroker connectors verify SOURCE --sink {Context.ConnectorName} --repair', and restart the task to clear this notice. "
+        + "To prevent this, set REPLICA IDENTITY FULL on the source table.");
 
     public void Dispose()
     {

@@ -179,6 +179,37 @@ public sealed class IcebergMirrorTests : IDisposable
         ];
     }
 
+    [Fact]
+    public async Task ARenamedKeyColumnKeepsItsRows()
+    {
+        await using var sink = lake.Sink(Upsert, Evolve);
+        await sink.WriteAsync(Put(1, "a"), Put(2, "a"), Change(("ref", ConnectSchema.Int32, 1), ("v", ConnectSchema.String, "b")));
+        Assert.Equal("ref:int! v:string", lake.Columns());
+
+        // Parquet.Net shows the name that each file was written with.
+        Assert.Equal(["id=2 v=a", "ref=1 v=b"], await lake.CurrentRowsAsync());
+    }
+
+    [Theory]
+    [InlineData("code")]
+    [InlineData("v")]
+    public async Task ANewKeyColumnThatRowsLackIsRejected(string name)
+    {
+        await using var sink = lake.Sink(Upsert, Evolve);
+        await sink.WriteAsync(Change(("id", ConnectSchema.Int32, 1)), Put(2, "a"));
+        var error = await Assert.ThrowsAsync<ConnectDataException>(() => sink.WriteAsync(Change((name, ConnectSchema.String, "x"))));
+        Assert.Contains($"column {name} is new in the key", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task TablesThatDifferInCaseDoNotOverwriteEachOther()
+    {
+        await using var sink = lake.Sink(Upsert, "iceberg.tables=", "iceberg.tables.dynamic-enabled=true", "iceberg.tables.route-field=v");
+        await sink.WriteAsync(Put(1, "db.T"));
+        await Assert.ThrowsAsync<ConnectDataException>(() => sink.WriteAsync(Put(1, "db.t")));
+        Assert.Equal(["id=1 v=db.T"], await lake.CurrentRowsAsync());
+    }
+
     private static ConnectRecord Put(int id, string? value)
     {
         var record = Change(("id", ConnectSchema.Int32, id), ("v", ConnectSchema.String.Optional(), value));

@@ -1,5 +1,7 @@
+using System.IO.Compression;
 using System.Security.Cryptography;
 using ActorBroker.Connect;
+using ActorBroker.Connect.Data.Debezium;
 using ActorBroker.Harness.Servers;
 using static ActorBroker.Connectors.Tests.Iceberg.TestLake;
 
@@ -51,6 +53,38 @@ public sealed class IcebergStoreTests : IDisposable
             $"iceberg.catalog.adls.connection-string.{AzuriteServer.Account}={server.Url}",
             $"iceberg.catalog.adls.auth.shared-key.account.key={AzuriteServer.Key}");
         Assert.Contains((await server.ReadAllAsync("lake/db/t/data")).Keys, static name => name.Contains("deletes"));
+    }
+
+    /// <summary>The fixture has the first four records: a position delete, a unit, and both properties with offsets.</summary>
+    [Fact]
+    public async Task AStoredMirrorContinues()
+    {
+        using var server = new ScriptedS3();
+
+        // These files are so small that every range is the whole object.
+        server.Script = call => call.Method == "GET" ? new(206, server.Objects[call.Key]) : null;
+        string[] settings =
+            [.. InS3(server.Url), Upsert, "iceberg.tables=", "iceberg.tables.dynamic-enabled=true", "iceberg.tables.route-field=to"];
+        var fixture = $"{Checkout.Root}/tests/System/ActorBroker.Connectors.Tests/Iceberg/mirror-1.zip";
+        await using var archive = await ZipFile.OpenReadAsync(fixture);
+        foreach (var entry in archive.Entries)
+        {
+            await using var content = await entry.OpenAsync();
+            await content.ReadExactlyAsync(server.Objects[entry.FullName] = new byte[entry.Length]);
+        }
+
+        lake.Pointers[Table] = $"s3://{S3Server.Bucket}/{server.Objects.Keys.Single(static key => key.Contains("/00002-"))}";
+        await using var sink = lake.Sink(settings);
+        await sink.WriteAsync(
+            At(0, 0) with { Topic = "early" }, At(1, 0), At(2, 0), At(1, 0), At(2, 3_000_000, DebeziumNames.MicroTime));
+
+        await using var connector = lake.Create(settings);
+        await using var copy = await connector.OpenCopyAsync(At(0, 0), default);
+        var rows = await copy.ReadAsync(default).SelectMany(static batch => batch).OrderBy(static row => row.Key[0]).ToListAsync();
+        Assert.Equal(["00:00:01", "00:00:02", "00:00:03"], rows.Select(static row => row.Values![1]));
+
+        static ConnectRecord At(int id, long time, string unit = DebeziumNames.Time) => Change(
+            ("id", ConnectSchema.Int32, id), ("at", ConnectSchema.Int64 with { Name = unit }, time), ("to", ConnectSchema.String, Table));
     }
 
     private static string[] InS3(string url) =>
