@@ -47,6 +47,20 @@ public sealed class SchemaHistoryFormatTests
         AssertWrites([new("depot", "bins", Ddl, new("CREATE", table.Name, table))]);
     }
 
+    [Fact]
+    public void The_frozen_keys_and_former_names_are_read_without_loss()
+    {
+        var entry = Entry.Replace("\"position\": 2,", """ "position": 2, "formerNames": ["kind"], """).Replace("\"attributes\"", """
+            "uniqueKeys": [{"name": "code", "columns": ["code"]}], "origins": ["depot.boxes"], "foreignKeys": [{"name": "up",
+            "parentDatabase": "depot", "parentTable": "racks", "parentColumns": ["id"], "onDelete": "CASCADE", "onUpdate": null}],
+            "attributes"
+            """);
+        history.Recover(Encoding.UTF8.GetBytes(entry), Position);
+
+        var table = Assert.Single(history.Catalog.Tables);
+        AssertWrites([new("depot", "bins", Ddl, new("CREATE", table.Name, table))], entry);
+    }
+
     [Theory]
     [InlineData("""
         {"ts_sec":5,"file":"b.000002","pos":40,"gtids":"0-1-8","server_id":1,"event":2,"row":3,"partial_gtid":"0-1-9",

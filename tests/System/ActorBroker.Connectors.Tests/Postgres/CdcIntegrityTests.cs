@@ -104,6 +104,25 @@ public sealed class CdcIntegrityTests(CdcServer server) : CdcTestBase(server)
     }
 
     [Fact]
+    public async Task The_frozen_members_of_an_offset_are_read()
+    {
+        await SnapshotAsync();
+        await StopAsync();
+        Source.SetOffset(new(Partition, new Dictionary<string, object?>(Source.GetOffset(Partition)!)
+        {
+            ["unlogged_changes"] = """[["public.u","A stored reason."]]""",
+
+            // The table public.t, with the OID 1.
+            ["captured_tables"] = "G34AABwJduyEG8fgTiBuS335iFrElMX2h8Pbbcc0SnoKHT3ZNKFWN1EiISSlCCUAN1klWD+Dw8jIAjza"
+                + "o9iVIfCwsdaqZoIJUy1dOFIwL0SU9Llvcq5QppMCM50yJV2Gw1T7fw==",
+        }));
+        await Source.CatchUpAsync();
+
+        Assert.StartsWith("A stored reason.", Source.Problems["public.u"]);
+        Assert.Contains("swap", Source.Problems["public.t"]);
+    }
+
+    [Fact]
     public async Task A_null_key_fails_its_repair_but_not_the_task()
     {
         await SnapshotAsync();
