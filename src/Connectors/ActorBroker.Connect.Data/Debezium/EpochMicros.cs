@@ -15,6 +15,9 @@ internal static partial class EpochMicros
     /// <summary>The 400 years after which the Gregorian calendar repeats.</summary>
     public const long Cycle = 146_097 * Day;
 
+    public const string SqlTimePattern = " HH:mm:ss.FFFFFF";
+
+    private const int DateLength = 10;
     private const string RoundTripShape = "0000-00-00T00:00:00.0000000Z";
 
     public static bool IsInfinite(long micros) => micros is long.MaxValue or long.MinValue;
@@ -37,6 +40,15 @@ internal static partial class EpochMicros
         if (IsInfinite(micros))
         {
             return micros > 0 ? "infinity" : "-infinity";
+        }
+
+        // The round-trip format is much faster than a custom one.
+        if (timePattern is "" or SqlTimePattern && FitsDateTime(micros))
+        {
+            Span<char> text = stackalloc char[RoundTripShape.Length];
+            ToDateTime(micros).TryFormat(text, out _, "O", CultureInfo.InvariantCulture);
+            text[DateLength] = ' ';
+            return new(timePattern is "" ? text[..DateLength] : text[..^1].TrimEnd('0').TrimEnd('.'));
         }
 
         var time = ToDateTime(micros % Cycle);

@@ -69,7 +69,7 @@ internal static partial class CanonicalText
     }
 
     public static string OfTimestamp(long micros) =>
-        EpochMicros.ToDateText(micros, micros % EpochMicros.Day == 0 ? "" : " HH:mm:ss.FFFFFF");
+        EpochMicros.ToDateText(micros, micros % EpochMicros.Day == 0 ? "" : EpochMicros.SqlTimePattern);
 
     /// <summary>Returns JSON without white space and with sorted members. Other text is returned as it is.</summary>
     public static string OfJson(string text)

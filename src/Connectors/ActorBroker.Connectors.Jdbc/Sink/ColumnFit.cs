@@ -184,6 +184,11 @@ internal sealed partial class ColumnFit
     private ValueDomain? FindTimeMisfit(ValueDomain times, JdbcField field, object value, bool isChange)
     {
         var given = ValueDomain.Of(field.Schema, value);
+        if (given == times)
+        {
+            return null;
+        }
+
         if ((given.HasDate || given.IsTime) && given.HasDate != times.HasDate)
         {
             return given;
