@@ -10,8 +10,15 @@ internal sealed class RetainedConnection : IAsyncDisposable
 
     public async ValueTask KeepAsync(IAsyncDisposable connection)
     {
-        await (Interlocked.Exchange(ref kept, connection)?.DisposeAsync() ?? default).ConfigureAwait(false);
-        await (isDisposed ? ReleaseAsync() : default).ConfigureAwait(false);
+        if (Interlocked.Exchange(ref kept, connection) is { } earlier)
+        {
+            await earlier.DisposeAsync().ConfigureAwait(false);
+        }
+
+        if (isDisposed)
+        {
+            await ReleaseAsync().ConfigureAwait(false);
+        }
     }
 
     public ValueTask ReleaseAsync() => Take()?.DisposeAsync() ?? default;

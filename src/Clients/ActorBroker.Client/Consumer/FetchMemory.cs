@@ -1,8 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Model.Budgets;
 
 namespace ActorBroker.Client;
 
 /// <summary>Charges a consumer inside a node for the records that it buffers, so that an idle one costs nothing. Thread-safe.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The lease ends when the consumer stops.")]
 internal sealed class FetchMemory
 {
     private const int MinFetchBytes = 16 << 10;

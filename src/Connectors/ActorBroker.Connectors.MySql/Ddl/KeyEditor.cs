@@ -30,11 +30,12 @@ internal sealed class KeyEditor(MySqlTable original, TableEdit[] edits, Func<str
         var inherited = unique.Count;
         AddUniqueKeys(unique);
 
-        // As in Debezium, an older unique key does not replace a dropped primary key.
+        // As in Debezium, an older unique key does not replace a dropped primary key. One that allows NULL is the last
+        // choice, and keys only the rows that have a value.
         var previous = Map(original.Key, newNameOf);
         var substitute = edited.Key.Count > 0 ? null : unique.Skip(original.IsKeySubstitute ? 0 : inherited)
-            .Where(key => edited.AreRequired(key.Columns) || (original.HasNullableKey && key.Columns.SequenceEqual(previous)))
-            .OrderByDescending(key => key.Columns.SequenceEqual(previous)).FirstOrDefault();
+            .OrderByDescending(key => key.Columns.SequenceEqual(previous)).ThenByDescending(key => edited.AreRequired(key.Columns))
+            .FirstOrDefault();
         return edited with
         {
             Key = substitute?.Columns ?? edited.Key,

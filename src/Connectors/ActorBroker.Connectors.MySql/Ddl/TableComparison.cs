@@ -7,8 +7,7 @@ internal static class TableComparison
     public static MySqlTable Merge(MySqlTable known, MySqlTable actual)
     {
         var hasPrimaryKey = actual is { Key.Count: > 0, IsKeySubstitute: false };
-        var isUnique = (known.HasNullableKey || actual.AreRequired(known.Key))
-            && actual.UniqueKeys!.Any(key => key.Columns.SequenceEqual(known.Key));
+        var isUnique = actual.UniqueKeys!.Any(key => key.Columns.SequenceEqual(known.Key));
         var keepsKey = known.Key.SequenceEqual(actual.Key, StringComparer.OrdinalIgnoreCase)
             || (!hasPrimaryKey && (known.Key.Count == 0 || isUnique));
 

@@ -57,9 +57,9 @@ internal sealed class TaskUnit(ConnectWorker worker, UnitId id) : SupervisedUnit
 
     public async ValueTask DisposeAsync()
     {
-        await (handle?.Retained.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (handle?.Retained.DisposeAsync().AsTask() ?? Task.CompletedTask).ConfigureAwait(false);
         handle?.Dispose();
-        await (lease?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (lease?.DisposeAsync().AsTask() ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
     protected override bool IsOutdated(StoredConnector known, StoredConnector current) =>

@@ -67,12 +67,12 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
     }
 
     [Theory]
-    [InlineData("a INT, b INT, UNIQUE (a)", "DO 0", "null")]
+    [InlineData("a INT, b INT, UNIQUE (a)", "DO 0", "1")]
     [InlineData("a INT UNIQUE, b INT NOT NULL UNIQUE", "DO 0", "2")]
     [InlineData("a INT NOT NULL, b INT, UNIQUE k (a)", "DROP INDEX k ON u", "null")]
-    [InlineData("a INT NOT NULL UNIQUE, b INT", "ALTER TABLE u MODIFY a INT NULL", "null")]
+    [InlineData("a INT NOT NULL UNIQUE, b INT", "ALTER TABLE u MODIFY a INT NULL", "1")]
     [InlineData("a INT NOT NULL UNIQUE, b INT NOT NULL UNIQUE", "ALTER TABLE u RENAME KEY a TO k; ALTER TABLE u DROP KEY k", "2")]
-    public async Task Only_a_unique_key_without_nulls_replaces_a_primary_key(string columns, string change, string key)
+    public async Task A_unique_key_replaces_a_primary_key_and_one_without_nulls_comes_first(string columns, string change, string key)
     {
         await SqlAsync($"CREATE TABLE u ({columns})");
         await StartAsync();
@@ -295,7 +295,7 @@ public abstract class BinlogIntegrityTests(BinlogServers servers, bool isMariaDb
         await SqlAsync("CREATE TABLE u (a INT UNIQUE)");
         await StartAsync();
         await RestartAsync();
-        await EditHistoryAsync(static entry => entry.Replace("uniqueKeys", "x").Replace("ColumnNames\":[]", "ColumnNames\":[\"a\"]"));
+        await EditHistoryAsync(static entry => entry.Replace("uniqueKeys", "x").Replace("keyIsSubstitute", "y"));
         await SqlAsync("INSERT INTO u VALUES (1); ALTER TABLE u ADD b INT; INSERT INTO u (a) VALUES (2), (NULL)");
 
         Assert.Equal(["1", "2", "null"], (await TakeAsync(3)).Select(static record => Show(record.Key.Value)));

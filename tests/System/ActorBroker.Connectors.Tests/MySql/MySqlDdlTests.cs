@@ -26,7 +26,7 @@ public sealed class MySqlDdlTests
         { "CREATE DEFINER = x PROCEDURE p() BEGIN DROP TABLE t; END", Unchanged },
         { "DROP TEMPORARY TABLE t", Unchanged },
         { "GRANT CREATE, DROP ON t TO 'it''s", Unchanged },
-        { "CREATE OR REPLACE TABLE t (2x LONG VARBINARY, f BIT(3) DEFAULT 5, UNIQUE (f))", "2x LONG VARBINARY, f BIT=101" },
+        { "CREATE OR REPLACE TABLE t (2x LONG VARBINARY, f BIT(3) DEFAULT 5, UNIQUE (f))", "2x LONG VARBINARY, f BIT*=101" },
         { "CREATE OR REPLACE TABLE t (a INT) SELECT 1 AS b", "unknown" },
         { "CREATE OR REPLACE TABLE t (a INT NOT NULL UNIQUE KEY, b INT); -- no primary key", "a INT*!, b INT" },
         { "/* 1 */ alter table `d` . t # 2\n add c long varchar comment 'not null, (', add d serial",
