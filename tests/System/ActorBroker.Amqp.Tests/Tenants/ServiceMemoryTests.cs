@@ -19,7 +19,8 @@ public sealed class ServiceMemoryTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        cluster = await AmqpCluster.StartAsync(1, options => options.Config("limits.memory", "128MiB").Topic("rows", 1).Http = true);
+        cluster = await AmqpCluster.StartAsync(1, options => options.Config("limits.memory", "128MiB")
+            .Topic("rows", 1).Topic("later", 1).Http = true);
         Http.BaseAddress = cluster.Kafka.Nodes[0].HttpAddress;
         await (await cluster.ConnectAsync()).DisposeAsync();
     }
@@ -67,13 +68,18 @@ public sealed class ServiceMemoryTests : IAsyncLifetime
         using var created = await Http.PutAsJsonAsync("connect/connectors/many/config", settings);
         Assert.True(created.IsSuccessStatusCode, await created.Content.ReadAsStringAsync());
         await Eventually.Holds(async () => (await Http.GetStringAsync("connect/connectors/many/status")).Contains("of 40 tasks run"));
+        await Eventually.Holds(AllRunAsync);
 
         using var others = Budget.Lease("User:other", MemoryUse.Queries);
-        others.Add(26 * MiB);
+        others.Add((Budget.SharedBytes * 5 / 4) - Budget.UsedBytes);
         settings["kafka.topic"] = "later";
         (await Http.PutAsJsonAsync("connect/connectors/many/config", settings)).EnsureSuccessStatusCode();
 
         await cluster.Kafka.ExpectAsync("later", _ => true, Eventually.Deadline);
+        await Eventually.Holds(AllRunAsync);
+
+        async Task<bool> AllRunAsync() => (await Http.GetFromJsonAsync<JsonObject>("connect/connectors/many/status"))!["tasks"]!.AsArray()
+            .All(task => (string?)task!["state"] == "RUNNING");
     }
 
     [Fact]
