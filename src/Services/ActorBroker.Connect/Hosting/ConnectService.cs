@@ -94,7 +94,11 @@ internal sealed class ConnectService : ConnectApiService, IInventorySource, ISta
             CallAsync = (worker, call, cancellation) => WorkerPeers.CallAsync(Context, NodeOf(worker), UnitsPath, call, cancellation),
             CallSourceAsync = (worker, call, timeoutMs, cancellation) =>
                 WorkerPeers.CallAsync(Context, NodeOf(worker), RunningSource.Path, call, cancellation, timeoutMs: timeoutMs),
-            Space = new(Context.Options.Storage.DataDirs[0], 4 * Context.Options.Storage.MinFreeBytes),
+
+            // A test broker keeps its data directory in memory.
+            Space = new(
+                Context.Options.Storage.DataDirs.FirstOrDefault(Directory.Exists, Path.GetTempPath()),
+                4 * Context.Options.Storage.MinFreeBytes),
         };
         var loggers = new WorkerLoggers(Context.Loggers);
         store = new TopicWorkerStore(Context, WorkerPrefix + Context.NodeId, loggers.Get(WorkerLoggers.Category));

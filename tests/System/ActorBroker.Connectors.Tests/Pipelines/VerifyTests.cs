@@ -188,6 +188,15 @@ public sealed class VerifyTests(MatrixServers servers) : IClassFixture<MatrixSer
     }
 
     [Fact]
+    public async Task A_table_of_several_chunks_is_compared_on_disk()
+    {
+        await StartAsync(Rows.Replace("100", "21000"));
+        await SqlAsync("DELETE FROM copy WHERE id = 10001");
+
+        Assert.Equal("copy missing 10001; different", await VerifyAsync());
+    }
+
+    [Fact]
     public async Task The_caller_needs_its_own_permissions()
     {
         await StartAsync(Rows, user: "admin", configure: options => options.User("admin", "secret").User("bob", "secret")

@@ -48,6 +48,9 @@ internal sealed class TopicScanner(ClientAccess access) : IDisposable
             ["auto.offset.reset"] = "earliest",
             ["allow.auto.create.topics"] = "false",
             ["receive.buffer.bytes"] = "-1",
+
+            // Larger responses go to the large object heap, which only a full collection frees.
+            ["max.partition.fetch.bytes"] = "80000",
         };
         string? broken = null;
         await using var consumer =
