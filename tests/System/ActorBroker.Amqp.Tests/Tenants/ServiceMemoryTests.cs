@@ -36,7 +36,9 @@ public sealed class ServiceMemoryTests : IAsyncLifetime
     {
         await SqlAsync("CREATE STREAM s (text STRING) WITH (KAFKA_TOPIC='rows', VALUE_FORMAT='JSON');");
         var properties = new JsonObject { ["auto.offset.reset"] = "earliest" };
-        var query = new { sql = "SELECT * FROM s EMIT CHANGES LIMIT 1;", properties };
+
+        // Six result rows with the whole text would exceed the share of queries, which is an error by design.
+        var query = new { sql = "SELECT LEN(text) FROM s EMIT CHANGES LIMIT 1;", properties };
         List<HttpResponseMessage> streams = [];
         for (var index = 0; index < 26; index++)
         {
@@ -51,7 +53,8 @@ public sealed class ServiceMemoryTests : IAsyncLifetime
         await producer.ProduceAsync(new("rows", null, $$"""{"text":"{{text}}"}"""));
 
         var bodies = await Task.WhenAll(streams.Select(one => one.Content.ReadAsStringAsync())).WaitAsync(Eventually.Deadline);
-        Assert.All(bodies, body => Assert.InRange(body.Length, text.Length, 2 * text.Length));
+        Assert.All(bodies[..6], body => Assert.Contains($"[{text.Length}]", body));
+        Assert.All(bodies[6..], body => Assert.InRange(body.Length, text.Length, 2 * text.Length));
         await Eventually.Holds(() => Budget.BytesOf(MemoryUse.Deliveries) == 0);
     }
 
