@@ -185,6 +185,19 @@ public sealed class LogDirectory : IDisposable
         }
     }
 
+    /// <summary>Runs a periodic checkpoint, unless no log has changed since its last run.</summary>
+    internal void WriteIfChanged(DirectoryScans scan, Action<LogDirectory> write)
+    {
+        // A caller that finds no change must still wait for a write in progress.
+        lock (checkpointGate)
+        {
+            if (State.Scans.TryBegin(scan))
+            {
+                write(this);
+            }
+        }
+    }
+
     /// <summary>Replaces the checkpoint of recovery points, and with it that of compactions.</summary>
     internal void WriteRecoveryPoints(IReadOnlyCollection<PartitionLog> logs)
     {
@@ -235,6 +248,8 @@ public sealed class LogDirectory : IDisposable
                 return;
             }
 
+            // The next scan repeats a write that failed, or whose entries were outdated.
+            State.Scans.Request(DirectoryScans.Checkpoints);
             entries.Sort(static (left, right) =>
             {
                 var byTopic = string.CompareOrdinal(left.Key.Topic, right.Key.Topic);

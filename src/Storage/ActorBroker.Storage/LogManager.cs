@@ -171,7 +171,7 @@ public sealed class LogManager : IDisposable
                 return GetOrCreate(partition, topicId, config, isNew);
             }
 
-            logs[partition] = log;
+            Register(log);
             return log;
         }
     }
@@ -180,14 +180,14 @@ public sealed class LogManager : IDisposable
     public void Delete(PartitionLog log)
     {
         CancelMove(log.Partition);
-        logs.TryRemove(new KeyValuePair<TopicPartition, PartitionLog>(log.Partition, log));
+        Unregister(log);
         log.Delete();
     }
 
     /// <summary>Sets a log's files aside: the metadata has no such replica on this node. Called by its writer.</summary>
     public void MarkStray(PartitionLog log)
     {
-        logs.TryRemove(new KeyValuePair<TopicPartition, PartitionLog>(log.Partition, log));
+        Unregister(log);
         try
         {
             log.MarkStray();
@@ -216,7 +216,7 @@ public sealed class LogManager : IDisposable
 
             var state = left.Leave();
             var log = PartitionLog.Open(left.Directory, partition, left.TopicId, config, state, out var report);
-            logs[partition] = log;
+            Register(log);
             LogLoader.ReportFindings(log, listener);
             listener.LogLoaded(left.Directory.Path, partition, 1, 1, report);
             return log;
@@ -266,7 +266,8 @@ public sealed class LogManager : IDisposable
         move.Target.Flush();
         // The copy first, and on disk: after a crash in between there are two logs that hold the same, and the next start keeps one of them.
         move.Target.TakeUsualName();
-        logs[move.Target.Partition] = move.Target;
+        Register(move.Target);
+        Unregister(move.Source);
         futures.Remove(move.Target.Partition);
         try
         {
@@ -289,9 +290,9 @@ public sealed class LogManager : IDisposable
         {
             directory.Use(d =>
             {
-                if (d.State.HasFlushIntervals)
+                if (d.State.Scans.TryBegin(DirectoryScans.IntervalFlushes))
                 {
-                    LogsOf(d).FindAll(log => log.IsFlushDue(nowMs)).ForEach(log => flushes.RequestFlush(log, listener: null));
+                    RequestDueFlushes(d, nowMs);
                 }
 
                 d.ReclaimSpace(options.MinFreeBytes, nowMs);
@@ -317,13 +318,13 @@ public sealed class LogManager : IDisposable
     }
 
     /// <summary>Writes the recovery points, from which a start after a crash verifies the logs.</summary>
-    public void WriteRecoveryPoints() => WithDirectories(d => d.WriteRecoveryPoints(LogsOf(d)));
+    public void WriteRecoveryPoints() => ScanChanged(DirectoryScans.RecoveryPoints, d => d.WriteRecoveryPoints(LogsOf(d)));
 
     /// <summary>Writes the log start offsets.</summary>
-    public void WriteLogStartOffsets() => WithDirectories(d => d.WriteCurrentLogStartOffsets(() => LogsOf(d)));
+    public void WriteLogStartOffsets() => ScanChanged(DirectoryScans.LogStartOffsets, d => d.WriteCurrentLogStartOffsets(() => LogsOf(d)));
 
     /// <summary>Writes the high watermarks.</summary>
-    public void WriteHighWatermarks() => WithDirectories(d => d.WriteHighWatermarks(LogsOf(d)));
+    public void WriteHighWatermarks() => ScanChanged(DirectoryScans.HighWatermarks, d => d.WriteHighWatermarks(LogsOf(d)));
 
     /// <summary>After a start that had to recover: syncs what was verified and writes the recovery points, so that another crash soon after does not have
     /// to verify the same again. Takes as long as the disk does; any one thread.</summary>
@@ -419,6 +420,37 @@ public sealed class LogManager : IDisposable
     {
         directories.ForEach(static directory => directory.Commits.Dispose());
         flushes.Dispose();
+    }
+
+    private void Register(PartitionLog log)
+    {
+        logs[log.Partition] = log;
+        log.Directory.Scans.Request(DirectoryScans.All);
+    }
+
+    private void Unregister(PartitionLog log)
+    {
+        logs.TryRemove(KeyValuePair.Create(log.Partition, log));
+        log.Directory.Scans.Request(DirectoryScans.Checkpoints);
+    }
+
+    private void ScanChanged(DirectoryScans scan, Action<LogDirectory> write) =>
+        WithDirectories(directory => directory.WriteIfChanged(scan, write));
+
+    private void RequestDueFlushes(LogDirectory directory, long nowMs)
+    {
+        foreach (var log in LogsOf(directory))
+        {
+            if (log.Config.HasFlushInterval && log.FirstUnflushedMs != long.MaxValue)
+            {
+                directory.State.Scans.Request(DirectoryScans.IntervalFlushes);
+            }
+
+            if (log.IsFlushDue(nowMs))
+            {
+                flushes.RequestFlush(log, listener: null);
+            }
+        }
     }
 
     private List<PartitionLog> LogsOf(LogDirectory directory) => [.. logs.Values.Where(log => log.Directory == directory.State)];

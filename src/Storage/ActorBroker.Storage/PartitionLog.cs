@@ -25,7 +25,7 @@ public sealed class PartitionLog : ICommittable
 {
     private readonly DirectoryState state;
     private readonly PartitionDirectory directory;
-    private readonly PublishedLog published = new();
+    private readonly PublishedLog published;
     private readonly LogBounds offsets;
     private readonly LogSegments segments;
     private readonly EpochHistory epochs;
@@ -47,6 +47,7 @@ public sealed class PartitionLog : ICommittable
         Partition = partition;
         TopicId = opening.Partition.TopicId;
         state = opening.State;
+        published = new PublishedLog(state.Scans);
         UpdateConfig(config);
         directory = opening.Directory;
         offsets = opening.Offsets;
@@ -158,10 +159,8 @@ public sealed class PartitionLog : ICommittable
         }
 
         Volatile.Write(ref this.config, config);
-        if (config.HasFlushInterval)
-        {
-            state.HasFlushIntervals = true;
-        }
+        state.Scans.Request(DirectoryScans.IntervalFlushes);
+        published.Changed?.Invoke();
     }
 
     /// <summary>Gives the directory its topic id when it has none (directories of old Kafka versions).</summary>
@@ -408,7 +407,12 @@ public sealed class PartitionLog : ICommittable
     /// <summary>Makes everything that the current view shows survive a power failure. Any thread.
     /// An error takes the directory offline and is not tried again: after a failed fsync nobody knows what the disk has.</summary>
     /// <returns>The new recovery point.</returns>
-    public Offset Flush() => flusher.Flush();
+    public Offset Flush()
+    {
+        var recoveryPoint = flusher.Flush();
+        state.Scans.Request(DirectoryScans.RecoveryPoints);
+        return recoveryPoint;
+    }
 
     LogTail? ICommittable.FindTail() => flusher.FindTail();
 
@@ -602,6 +606,10 @@ public sealed class PartitionLog : ICommittable
     {
         Publish();
         flusher.OnAppended(nowMs);
+        if (config.HasFlushInterval)
+        {
+            state.Scans.Request(DirectoryScans.IntervalFlushes);
+        }
     }
 
     internal void Publish()

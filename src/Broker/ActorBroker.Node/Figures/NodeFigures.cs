@@ -166,13 +166,7 @@ internal sealed class NodeFigures : IAsyncDisposable
             return;
         }
 
-        var present = new HashSet<TopicTraffic>();
-        foreach (var partition in source.Broker.Partitions.All)
-        {
-            present.Add(partition.Traffic);
-        }
-
-        table.Sweep(present.Contains);
+        table.Sweep(static topic => topic.Partitions > 0);
     }
 
     private SeriesStore? OpenHistory(int maxSeries, string directory)

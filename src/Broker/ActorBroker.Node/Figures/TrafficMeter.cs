@@ -20,42 +20,23 @@ internal sealed class TrafficMeter(LocalPartitions partitions, TimeProvider time
         var (now, at) = (partitions.SumTraffic(), time.GetTimestamp());
         var (then, seconds) = (before, Math.Max(0.001, time.GetElapsedTime(beforeAt, at).TotalSeconds));
         (before, beforeAt) = (now, at);
-        var sizes = new Dictionary<string, Size>();
-        var all = new Size();
-        foreach (var partition in partitions.All)
-        {
-            if (partition.IsLeader)
-            {
-                if (!sizes.TryGetValue(partition.Id.Topic, out var size))
-                {
-                    sizes.Add(partition.Id.Topic, size = new Size());
-                }
-
-                var bytes = partition.SizeInBytes;
-                size.Bytes += bytes;
-                all.Bytes += bytes;
-            }
-        }
-
+        var sizes = partitions.LedSizes.Measure();
+        var all = 0L;
         var topics = new List<TopicFigures>(sizes.Count);
-        foreach (var (topic, size) in sizes)
+        foreach (var size in sizes)
         {
-            topics.Add(Of(topic, size));
+            topics.Add(Of(size.Topic, size.Bytes));
+            all += size.Bytes;
         }
 
         return (topics, Of("", all));
 
-        TopicFigures Of(string topic, Size size)
+        TopicFigures Of(string topic, long bytes)
         {
             var (last, first) = (now.GetValueOrDefault(topic) ?? Nothing, then.GetValueOrDefault(topic) ?? Nothing);
-            return new TopicFigures(topic, RateOf(last.BytesIn, first.BytesIn), RateOf(last.BytesOut, first.BytesOut), RateOf(last.RecordsIn, first.RecordsIn), size.Bytes);
+            return new TopicFigures(topic, RateOf(last.BytesIn, first.BytesIn), RateOf(last.BytesOut, first.BytesOut), RateOf(last.RecordsIn, first.RecordsIn), bytes);
         }
 
         double RateOf(long last, long first) => Math.Max(0, last - first) / seconds;
-    }
-
-    private sealed class Size
-    {
-        public long Bytes { get; set; }
     }
 }

@@ -9,6 +9,12 @@ public sealed class LocalPartitions
     private readonly ConcurrentDictionary<TopicPartition, Partition> byName = new();
     private readonly ConcurrentDictionary<TopicIdPartition, Partition> byId = new();
 
+    public LocalPartitions()
+    {
+        Changes = new PartitionChangeFeed(this);
+        LedSizes = new LedTopicSizes(this);
+    }
+
     public int Count => byName.Count;
 
     public IEnumerable<Partition> All => byName.Select(entry => entry.Value);
@@ -43,11 +49,18 @@ public sealed class LocalPartitions
     /// <summary>Gets or sets the source of a new replica's <see cref="Partition.Account"/>. It must not block.</summary>
     internal Func<TopicId, Model.Services.StorageAccount?>? AccountOf { get; set; }
 
+    internal PartitionChangeFeed Changes { get; }
+
+    internal LedTopicSizes LedSizes { get; }
+
+    internal bool Contains(Partition partition) => byName.TryGetValue(partition.Id, out var present) && present == partition;
+
     internal void Add(Partition partition)
     {
         partition.Account = AccountOf?.Invoke(partition.TopicId);
         byName[partition.Id] = partition;
         byId[new TopicIdPartition(partition.TopicId, partition.Id.Partition)] = partition;
+        Changes.Add(partition);
     }
 
     internal void Remove(Partition partition)
@@ -55,6 +68,7 @@ public sealed class LocalPartitions
         Traffic.Leave(partition.Id.Topic);
         byName.TryRemove(new KeyValuePair<TopicPartition, Partition>(partition.Id, partition));
         byId.TryRemove(new KeyValuePair<TopicIdPartition, Partition>(new TopicIdPartition(partition.TopicId, partition.Id.Partition), partition));
+        Changes.Add(partition);
 
         // Fetch sessions do not look up idle partitions again, and a replica that is blocked on its disk cannot notify them.
         partition.Readable.WakeAll();

@@ -24,6 +24,7 @@ public sealed partial class Partition
     private readonly string entityId;
     private volatile PartitionStanding standing;
     private volatile IActorRef region = ActorRefs.Nobody;
+    private bool isQueuedAsChanged;
 
     internal Partition(
         TopicPartition id, TopicId topicId, PartitionImage image, TopicConfig config, NodeId self, MirrorAssignment? mirror = null)
@@ -169,11 +170,18 @@ public sealed partial class Partition
         if (next.Log is { } log && log != standing.Log)
         {
             log.View.ObserveRevisions(Readable.WakeAll);
+            log.View.ObserveChanges(NoteChange);
             Bulkhead.Assign(next.Replica, log.Directory);
         }
 
         standing = next;
+        NoteChange();
         // Whoever waits for bytes has to look again: at a new leader, an error, another log start.
         Readable.WakeAll();
     }
+
+    /// <summary>Sets whether the partition is in the queue of <see cref="PartitionChangeFeed"/>, and returns the previous value.</summary>
+    internal bool ExchangeQueuedAsChanged(bool value) => Interlocked.Exchange(ref isQueuedAsChanged, value);
+
+    private void NoteChange() => Host?.Changes.Add(this);
 }

@@ -18,7 +18,7 @@ public sealed class CleanerActor : HandlerActor
 #pragma warning restore CA1001
 {
     private readonly Func<CleanerOptions> options;
-    private readonly LocalPartitions partitions;
+    private readonly PartitionChangeFeed.Subscription changes;
     private readonly BandwidthLimit bandwidth;
     private readonly StorageMetrics metrics;
     private readonly TimeProvider time;
@@ -32,7 +32,7 @@ public sealed class CleanerActor : HandlerActor
     public CleanerActor(Func<CleanerOptions> options, LocalPartitions partitions, StorageMetrics metrics, TimeProvider time)
     {
         this.options = options;
-        this.partitions = partitions;
+        changes = partitions.Changes.Subscribe();
         this.metrics = metrics;
         this.time = time;
         bandwidth = new BandwidthLimit(() => options().MaxBytesPerSecond is > 0 and var rate ? rate : double.PositiveInfinity);
@@ -47,6 +47,7 @@ public sealed class CleanerActor : HandlerActor
 
     protected override void PostStop()
     {
+        changes.Dispose();
         next?.Cancel();
         stopping.Cancel();
         stopping.Dispose();
@@ -68,9 +69,16 @@ public sealed class CleanerActor : HandlerActor
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
         Partition? dirtiest = null;
         var most = -1.0;
-        foreach (var partition in partitions.All)
+        foreach (var partition in changes.Take())
         {
-            if (partition.Log is { } log && log.Compaction.IsWanted(log.Config, now, out var estimate, partition.CleanableEnd))
+            if (partition.Log is not { Config.Compacts: true, Compaction.HasDirtySegments: true } log)
+            {
+                continue;
+            }
+
+            // Compaction lags and holds end without a change to the partition.
+            changes.Revisit(partition);
+            if (log.Compaction.IsWanted(log.Config, now, out var estimate, partition.CleanableEnd))
             {
                 var dirt = estimate.IsOverdue ? 1 + estimate.DirtyRatio : estimate.DirtyRatio;
                 (dirtiest, most) = dirt > most ? (partition, dirt) : (dirtiest, most);

@@ -19,7 +19,7 @@ public sealed class TransactionWatchActor : HandlerActor
     private static readonly UpDownCounter<int> Blocked = Meter.CreateUpDownCounter<int>(
         "actorbroker.transactions.blocked", "{partition}", "Partitions whose committed records are held back by a transaction that stays open");
 
-    private readonly LocalPartitions partitions;
+    private readonly PartitionChangeFeed.Subscription changes;
     private readonly TimeProvider time;
     private readonly ILogger logger = ActorLogger.Of(Context);
 
@@ -29,7 +29,7 @@ public sealed class TransactionWatchActor : HandlerActor
 
     public TransactionWatchActor(LocalPartitions partitions, TimeProvider time)
     {
-        this.partitions = partitions;
+        changes = partitions.Changes.Subscribe();
         this.time = time;
         Receive<Look>(_ => OnLook());
     }
@@ -43,6 +43,7 @@ public sealed class TransactionWatchActor : HandlerActor
 
     protected override void PostStop()
     {
+        changes.Dispose();
         looks?.Cancel();
         Blocked.Add(-standstills.Values.Count(static standstill => standstill.IsTold));
     }
@@ -51,9 +52,15 @@ public sealed class TransactionWatchActor : HandlerActor
     {
         var now = time.GetUtcNow();
         var next = new Dictionary<Partition, Standstill>();
-        foreach (var partition in partitions.All)
+        foreach (var partition in changes.Take())
         {
-            if (partition is { IsServing: true, MirrorLink: null } && partition.Offsets is { IsHeldBack: true } offsets)
+            if (partition.Offsets is not { IsHeldBack: true } offsets)
+            {
+                continue;
+            }
+
+            changes.Revisit(partition);
+            if (partition is { IsServing: true, MirrorLink: null })
             {
                 var at = offsets.Latest(ReadIsolation.Committed).Offset;
                 var standstill = standstills.TryGetValue(partition, out var known) && known.At == at ? known : new Standstill(at, now, false);

@@ -30,6 +30,9 @@ internal sealed class LogCompaction(
     /// <summary>Why the log is not compacted any more until restart; null when nothing is wrong. Any thread.</summary>
     public string? Problem => Volatile.Read(ref problem);
 
+    /// <summary>Gets whether a closed segment may not have been compacted yet. Any thread.</summary>
+    public bool HasDirtySegments => published.View is { SegmentCount: > 1 } view && FirstDirtyOffset != view.ActiveSegmentBaseOffset;
+
     /// <summary>What a compaction would have to do now. Any thread; reads at most one batch header of each dirty segment.</summary>
     /// <param name="below">The offset from which records must stay as they are.</param>
     public CompactionEstimate Estimate(LogConfig config, long nowMs, long below = long.MaxValue)

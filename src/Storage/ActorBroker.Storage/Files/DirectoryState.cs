@@ -65,8 +65,7 @@ public sealed class DirectoryState(string path, FileHandleCache handles, Func<lo
     /// <summary>The error that took the directory offline.</summary>
     public Exception? Failure => Volatile.Read(ref failure);
 
-    /// <summary>Whether a log here has, or has had, flush.ms or flush.messages. Until then nobody needs to look for flushes that are due.</summary>
-    internal bool HasFlushIntervals { get; set; }
+    internal PendingScans Scans { get; } = new();
 
     /// <summary>Asks for a flush of a log in the background; null where nobody flushes (tests).</summary>
     internal Action<IFlushable>? RequestFlush { get; set; }

@@ -123,6 +123,9 @@ public sealed class LogView
     /// </summary>
     internal void ObserveRevisions(Action callback) => log.Revised = callback;
 
+    /// <summary>Sets the callback for every later view or configuration. Only the writer may set it, and it runs on its thread.</summary>
+    internal void ObserveChanges(Action callback) => log.Changed = callback;
+
     /// <summary>Kafka's answer to OffsetForLeaderEpoch, see <see cref="LeaderEpochCache.EndOffsetFor"/>.</summary>
     public EpochEnd EndOffsetForEpoch(LeaderEpoch epoch) => content.Epochs.EndOffsetFor(epoch, LogEndOffset);
 
