@@ -79,6 +79,19 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
 
     public FetchRead Read(List<FetchTarget> targets)
     {
+        FetchChecks? checks = targets.Count > 1 && context.ApiVersion >= FirstVersionWithBatches ? new FetchChecks() : null;
+        var read = Read(targets, checks);
+        if (checks?.TryComplete() != false)
+        {
+            return read;
+        }
+
+        read.Release();
+        return Read(targets, checks);
+    }
+
+    private FetchRead Read(List<FetchTarget> targets, FetchChecks? checks)
+    {
         var read = new FetchRead(targets.Count);
         foreach (var target in targets)
         {
@@ -90,7 +103,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
                 continue;
             }
 
-            var data = ReadOne(target, limit, read, out var isRemote);
+            var data = ReadOne(target, limit, read, checks, out var isRemote);
             read.Bytes += data.Records?.Size ?? 0;
             read.RemoteBytes += isRemote ? data.Records?.Size ?? 0 : 0;
 
@@ -121,7 +134,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
         }
     }
 
-    private FetchResponse.PartitionData ReadOne(FetchTarget target, int limit, FetchRead read, out bool isRemote)
+    private FetchResponse.PartitionData ReadOne(FetchTarget target, int limit, FetchRead read, FetchChecks? checks, out bool isRemote)
     {
         isRemote = false;
         (target.IsCaughtUp, target.IsReported, target.OversizedBatchBytes) = (false, false, 0);
@@ -143,7 +156,7 @@ internal sealed class FetchReader(Broker broker, RequestContext context, FetchRe
 
         var from = new Offset(target.FetchOffset);
         var maxBytes = read.RemoteBytes >= MaxRemoteBytes && partition!.IsRemote(from) ? 0 : limit;
-        var found = partition!.Read(from, maxBytes, isolation, atLeastOneBatch: read.Bytes == 0, target.LastFetchedEpoch);
+        var found = partition!.Read(from, maxBytes, isolation, atLeastOneBatch: read.Bytes == 0, target.LastFetchedEpoch, checks);
         isRemote = found.IsRemote;
         if (found is { IsRemote: true, Error: not ReplicaError.None })
         {

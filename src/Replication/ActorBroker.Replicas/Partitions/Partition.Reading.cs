@@ -33,7 +33,12 @@ public sealed partial class Partition
     /// <remarks>Returns no records while they are loaded from the remote store, and wakes waiting fetches afterwards.</remarks>
     /// <param name="atLeastOneBatch">Even when it is larger than <paramref name="maxBytes"/>, so that readers always get on (KIP-74).</param>
     /// <param name="lastFetchedEpoch">The epoch of the record before <paramref name="from"/> as the reader has it; unknown: not checked.</param>
-    public PartitionRead Read(Offset from, int maxBytes, ReadIsolation isolation, bool atLeastOneBatch, LeaderEpoch lastFetchedEpoch)
+    public PartitionRead Read(Offset from, int maxBytes, ReadIsolation isolation, bool atLeastOneBatch, LeaderEpoch lastFetchedEpoch) =>
+        Read(from, maxBytes, isolation, atLeastOneBatch, lastFetchedEpoch, checks: null);
+
+    /// <param name="checks">Must be completed before the records are used. Null checks them immediately.</param>
+    internal PartitionRead Read(
+        Offset from, int maxBytes, ReadIsolation isolation, bool atLeastOneBatch, LeaderEpoch lastFetchedEpoch, FetchChecks? checks)
     {
         if (Log?.View is not { } view)
         {
@@ -63,7 +68,7 @@ public sealed partial class Partition
         {
             // Coordinators read up to the log end, and build their state from what they get.
             var checksums = isolation == ReadIsolation.LogEnd ? ChecksumCheck.Always : ChecksumCheck.Sampled;
-            var result = view.ReadChecked(from, maxBytes, upTo, atLeastOneBatch, checksums);
+            var result = view.ReadChecked(from, maxBytes, upTo, atLeastOneBatch, checksums, checks?.Deferred);
             if (result is { Status: ReadStatus.Ok, SuspectOffset: { } suspect })
             {
                 ReportDamage(suspect);

@@ -93,6 +93,11 @@ public interface IFile : IDisposable
     void BeginWriteBack(long position, long length)
     {
     }
+
+    /// <summary>Advises the OS that the file is read from front to back, so that it reads further ahead. Never fails.</summary>
+    void AdviseSequential()
+    {
+    }
 }
 
 public enum FileOpenMode

@@ -38,6 +38,7 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
     private bool recentlyUsed;
     private bool enlisted;
     private bool deleted;
+    private bool isSequential;
 
     /// <summary>Whether descriptors were scarce when the file was opened. It is then closed after each use.</summary>
     private bool closesWhenIdle;
@@ -188,6 +189,16 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
         }
     }
 
+    /// <summary>Has the OS read further ahead until the file is closed. Requires a lease.</summary>
+    public void AdviseSequential()
+    {
+        if (!isSequential)
+        {
+            isSequential = true;
+            file!.AdviseSequential();
+        }
+    }
+
     /// <summary>Closes an unused handle; the file opens again on the next use.</summary>
     public void Close()
     {
@@ -284,6 +295,7 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
     {
         file?.Dispose();
         file = null;
+        isSequential = false;
     }
 
     private void ThrowIfDeleted()

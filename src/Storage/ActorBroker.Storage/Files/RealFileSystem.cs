@@ -242,6 +242,14 @@ public sealed partial class RealFileSystem : IFileSystem
             }
         }
 
+        public void AdviseSequential()
+        {
+            if (SystemLibrary.IsLinux && Environment.Is64BitProcess)
+            {
+                Posix.AdviseSequential(handle);
+            }
+        }
+
         public void Dispose() => handle.Dispose();
     }
 
@@ -257,6 +265,7 @@ public sealed partial class RealFileSystem : IFileSystem
         private const int EverybodyReadsAndWrites = 0b110_110_110;
         private const uint WriteRangeFlag = 2;
         private const int KeepSizeFlag = 1;
+        private const int SequentialAdvice = 2;
         private const int NotPermitted = 1;
         private const int Interrupted = 4;
         private const int NoSuchCall = 22;
@@ -385,6 +394,13 @@ public sealed partial class RealFileSystem : IFileSystem
                 _ = SyncFileRange(file, position, length, WriteRangeFlag);
             }
         }
+
+        [SupportedOSPlatform("linux")]
+        public static void AdviseSequential(SafeFileHandle file) => _ = Advise(file, 0, 0, SequentialAdvice);
+
+        [SupportedOSPlatform("linux")]
+        [LibraryImport("libc", EntryPoint = "posix_fadvise")]
+        private static partial int Advise(SafeFileHandle file, long position, long length, int advice);
 
         [SupportedOSPlatform("linux")]
         [LibraryImport("libc", EntryPoint = "fallocate", SetLastError = true)]

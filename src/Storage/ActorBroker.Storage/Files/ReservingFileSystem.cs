@@ -150,6 +150,8 @@ internal sealed class ReservingFileSystem(IFileSystem files, SpaceReserve[] rese
 
         public void BeginWriteBack(long position, long length) => file.BeginWriteBack(position, length);
 
+        public void AdviseSequential() => file.AdviseSequential();
+
         public void Dispose() => file.Dispose();
     }
 }

@@ -49,6 +49,9 @@ internal enum ChecksumCheck
 /// were deleted since are no longer readable.</summary>
 public sealed class LogView
 {
+    /// <summary>The size of a read that suggests a scan of the segment.</summary>
+    private const int MinSequentialBytes = 256 << 10;
+
     private readonly PublishedLog log;
     private readonly LogContent content;
 
@@ -202,7 +205,8 @@ public sealed class LogView
     public ReadResult ReadChecked(Offset from, int maxBytes, Offset upTo, bool atLeastOneBatch) =>
         ReadChecked(from, maxBytes, upTo, atLeastOneBatch, ChecksumCheck.Never);
 
-    internal ReadResult ReadChecked(Offset from, int maxBytes, Offset upTo, bool atLeastOneBatch, ChecksumCheck checksums)
+    internal ReadResult ReadChecked(
+        Offset from, int maxBytes, Offset upTo, bool atLeastOneBatch, ChecksumCheck checksums, DeferredReadChecks? deferred = null)
     {
         var read = Read(from, maxBytes, upTo, atLeastOneBatch);
         if (read.Slice.IsEmpty)
@@ -220,13 +224,13 @@ public sealed class LogView
         {
             // The read has moved on to a newer view.
             read.Slice.Release();
-            return log.View.ReadChecked(from, maxBytes, upTo, atLeastOneBatch, checksums);
+            return log.View.ReadChecked(from, maxBytes, upTo, atLeastOneBatch, checksums, deferred);
         }
 
         var length = 0;
         try
         {
-            length = IntactLength(index, read.Slice, from, checksums);
+            length = IntactLength(index, read.Slice, from, checksums, deferred);
         }
         finally
         {
@@ -246,7 +250,7 @@ public sealed class LogView
         var current = log.View;
         return current.Content.Segments.Contains(content.Segments[^1])
             ? new ReadResult(ReadStatus.Corrupt, default) { SuspectOffset = suspect }
-            : current.ReadChecked(from, maxBytes, upTo, atLeastOneBatch, checksums);
+            : current.ReadChecked(from, maxBytes, upTo, atLeastOneBatch, checksums, deferred);
     }
 
     /// <summary>The first record at or after the log start whose timestamp is not below <paramref name="timestampMs"/>; null when there is none.
@@ -404,17 +408,24 @@ public sealed class LogView
         };
     }
 
-    /// <summary>Returns the number of bytes before the first damaged batch of a slice.</summary>
-    private int IntactLength(int segment, in FileSlice slice, Offset from, ChecksumCheck checksums)
+    /// <summary>Returns the number of bytes before the first damaged batch of a slice; all of them if the check is deferred.</summary>
+    private int IntactLength(int segment, in FileSlice slice, Offset from, ChecksumCheck checksums, DeferredReadChecks? deferred)
     {
-        var start = (int)slice.Position;
-        long end = new ReadCheck(content, segment).FindEnd(start, start + slice.Length);
-        if (checksums == ChecksumCheck.Always || (checksums == ChecksumCheck.Sampled && log.Sampler.ShouldVerify(from, slice.Length)))
+        var file = content.Segments[segment].Log;
+        if (slice.Length >= MinSequentialBytes)
         {
-            end = BatchChecksum.FindInvalid(content.Segments[segment].Log, start, end);
+            file.AdviseSequential();
         }
 
-        return (int)(end - start);
+        var verifiesChecksums = checksums == ChecksumCheck.Always || deferred?.HasFailed(file) == true
+            || (checksums == ChecksumCheck.Sampled && log.Sampler.ShouldVerify(from, slice.Length));
+        if (deferred?.TryAdd(content, segment, slice, verifiesChecksums) == true)
+        {
+            return slice.Length;
+        }
+
+        var start = (int)slice.Position;
+        return new ReadCheck(content, segment).FindEnd(start, start + slice.Length, verifiesChecksums) - start;
     }
 
     /// <summary>Returns where the batches below an offset end, or where damage keeps the search from getting there.</summary>

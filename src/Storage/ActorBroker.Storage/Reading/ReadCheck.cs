@@ -1,3 +1,4 @@
+using System.Buffers;
 using ActorBroker.Model;
 using ActorBroker.Storage.Segments;
 
@@ -6,13 +7,24 @@ namespace ActorBroker.Storage.Reading;
 /// <summary>Checks the batch headers that a read relies on, so that damage fails the read instead of changing its result.</summary>
 internal readonly struct ReadCheck(LogContent content, int index)
 {
+    private const int MaxWindowBytes = 64 << 10;
+
     private readonly Segment segment = content.Segments[index];
 
     /// <summary>Returns where the batches of a range stop being consistent with their neighbors, or its end.</summary>
-    public int FindEnd(int start, int end)
+    public int FindEnd(int start, int end, bool verifiesChecksums = false)
+    {
+        var windowBytes = Math.Min(end - start, MaxWindowBytes - BatchHeader.MaxSize) + BatchHeader.MaxSize;
+        var window = ArrayPool<byte>.Shared.Rent(windowBytes);
+        var intactEnd = FindEndOfHeaders(start, end, window.AsSpan(0, windowBytes));
+        ArrayPool<byte>.Shared.Return(window);
+        return verifiesChecksums ? (int)BatchChecksum.FindInvalid(segment.Log, start, intactEnd) : intactEnd;
+    }
+
+    private int FindEndOfHeaders(int start, int end, Span<byte> window)
     {
         var size = content.SizeOf(index);
-        var scanner = new HeaderScanner(segment.Log, start, size, stackalloc byte[HeaderScanner.WindowSize]);
+        var scanner = new HeaderScanner(segment.Log, start, size, window);
         var isInTail = index == content.Segments.Length - 1 && content.Tail.CoversPosition(start);
         BatchHeader? previous = null;
         var position = start;

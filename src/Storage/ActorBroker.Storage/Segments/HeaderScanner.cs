@@ -13,6 +13,12 @@ internal ref struct HeaderScanner(LogFile file, long start, long end, Span<byte>
     /// <summary>A good size for the window.</summary>
     public const int WindowSize = 4096;
 
+    /// <summary>The batch size from which a system call for each header costs less than copying the records between them.</summary>
+    private const int MinSkippedBytes = 8192;
+
+    /// <summary>Holds a transaction marker and the header after it.</summary>
+    private const int ShortReadBytes = 160;
+
     private readonly Span<byte> window = window;
     private long windowStart;
     private int windowLength;
@@ -62,8 +68,9 @@ internal ref struct HeaderScanner(LogFile file, long start, long end, Span<byte>
         var wanted = (int)Math.Min(BatchHeader.MaxSize, end - position);
         if (position < windowStart || position + wanted > windowStart + windowLength)
         {
+            var length = Header.Size >= Math.Min(window.Length, MinSkippedBytes) ? ShortReadBytes : Math.Max(WindowSize, 2 * windowLength);
             windowStart = position;
-            windowLength = file.Read(window[..(int)Math.Min(window.Length, end - position)], position);
+            windowLength = file.Read(window[..(int)Math.Min(Math.Min(window.Length, length), end - position)], position);
         }
         var at = (int)(position - windowStart);
         return window[at..Math.Max(at, windowLength)];
