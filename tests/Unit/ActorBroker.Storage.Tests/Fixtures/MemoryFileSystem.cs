@@ -37,6 +37,12 @@ internal sealed class MemoryFileSystem(int seed = 0) : IFileSystem
 
     public int Opens { get; private set; }
 
+    public int Reads { get; private set; }
+
+    public long BytesRead { get; private set; }
+
+    public int SequentialAdvices { get; private set; }
+
     /// <summary>The ranges that were sent to the disk ahead of a sync. That makes none of them durable.</summary>
     public ConcurrentQueue<(string Path, long Position, long Length)> WrittenBack { get; } = [];
 
@@ -379,6 +385,8 @@ internal sealed class MemoryFileSystem(int seed = 0) : IFileSystem
 
                 var count = (int)Math.Min(buffer.Length, inode.Length - position);
                 inode.Bytes.AsSpan((int)position, count).CopyTo(buffer);
+                owner.Reads++;
+                owner.BytesRead += count;
                 return count;
             }
         }
@@ -419,6 +427,8 @@ internal sealed class MemoryFileSystem(int seed = 0) : IFileSystem
         }
 
         public void BeginWriteBack(long position, long length) => owner.WrittenBack.Enqueue((path, position, length));
+
+        public void AdviseSequential() => owner.SequentialAdvices++;
 
         public void Sync()
         {
