@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Protocol;
 
@@ -27,6 +28,9 @@ internal sealed record CommandContext(Func<Stream> OpenInput, TextWriter Out, Te
     /// <summary>Gets the lookup of environment variables.</summary>
     public Func<string, string?> FindVariable { get; init; } = Environment.GetEnvironmentVariable;
 
+    /// <summary>Gets whether the command has <c>--json</c>.</summary>
+    public bool IsJson => Error is JsonErrorWriter;
+
     public static CommandContext OfProcess()
     {
         var encoding = new UTF8Encoding(false);
@@ -46,6 +50,9 @@ internal sealed record CommandContext(Func<Stream> OpenInput, TextWriter Out, Te
     }
 
     public void Line(string text = "") => Out.WriteLine(text);
+
+    /// <summary>Confirms a change. With <c>--json</c>, writes the properties of the details, and the sentence as <c>message</c>.</summary>
+    public void Done(string message, object details) => Line(IsJson ? WithMessage(details, message) : message);
 
     /// <summary>Writes an error to standard error, as JSON if the command has <c>--json</c>.</summary>
     public void Fail(string message, Exception? cause = null, string prefix = "actorbroker: ")
@@ -153,6 +160,13 @@ internal sealed record CommandContext(Func<Stream> OpenInput, TextWriter Out, Te
         }
 
         shown = "";
+    }
+
+    private static string WithMessage(object details, string message)
+    {
+        var result = JsonNode.Parse(ToJson(details))!;
+        result["message"] = message;
+        return ToJson(result);
     }
 
     private static string HiddenLine()

@@ -38,7 +38,6 @@ internal static class OptionHints
         ("quorum", "--human-readable") => "remove it; it is not supported.",
         ("reassign", "--timeout") or ("get-offsets", "--max-wait-ms") => "use --command-property default.api.timeout.ms=MS.",
         ("get-offsets", "--offsets") => "remove it; the command prints one offset for each partition.",
-        ("perf-consume", "--threads" or "--num-fetch-threads") => "remove it, and run several consumers with the same --group.",
         ("perf-consume", "--socket-buffer-size") => "use --command-property receive.buffer.bytes=BYTES.",
         ("perf-produce", "--messages") => "use --num-records.",
         ("perf-produce", "--message-size") => "use --record-size.",

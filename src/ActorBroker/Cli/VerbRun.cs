@@ -27,14 +27,14 @@ internal sealed class VerbRun(VerbCommand verb, ParseResult parsed, CommandConte
         }
         catch (JsonException)
         {
-            // The action confirms in a sentence even with --json.
+            // Unexpected output must not hide what was done, or prevent the remaining names.
             return [new JsonObject { ["message"] = output.TrimEnd() }];
         }
     }
 
     private async Task<int> RunEachAsync(string[] names, CancellationToken cancellation)
     {
-        var isJson = context.Error is JsonErrorWriter;
+        var isJson = context.IsJson;
         var exitCode = ExitCode.Ok;
         List<JsonNode?> results = [];
         try
@@ -73,7 +73,19 @@ internal sealed class VerbRun(VerbCommand verb, ParseResult parsed, CommandConte
         }
     }
 
-    private Task<int> InvokeAsync(Command command, CommandContext target, string[] names, CancellationToken cancellation)
+    private async Task<int> InvokeAsync(Command command, CommandContext target, string[] names, CancellationToken cancellation)
+    {
+        try
+        {
+            return await InvokeWithFlagsAsync(command, target, names, cancellation);
+        }
+        catch (CommandException error)
+        {
+            throw new CommandException(VerbErrorText.Of(error, verb, parsed), error.ExitCode);
+        }
+    }
+
+    private Task<int> InvokeWithFlagsAsync(Command command, CommandContext target, string[] names, CancellationToken cancellation)
     {
         var parser = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
         var result = command.Parse(verb.ToFlags(parsed, names), parser);

@@ -81,8 +81,7 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         .Where(static feature => feature.Name is MetadataVersion or ServicesVersion && feature.Level < feature.MaxLevel)
         .Select(static feature => Finding.Warning(
             $"the cluster's {feature.Name.Replace('.', ' ')} is still at level {feature.Level}, from an earlier release",
-            "Once all nodes run this version and you no longer need to roll back, run actorbroker features --upgrade --feature "
-            + $"{feature.Name}={feature.MaxLevel} to finalise the upgrade"));
+            "Once all nodes run this version and you no longer need to roll back, run actorbroker features finalize"));
 
     public IEnumerable<Finding> Replicas()
     {

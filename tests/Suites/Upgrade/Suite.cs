@@ -137,19 +137,8 @@ internal sealed class Suite(string program, string work, CheckReport report)
             EnableLinksAndTiering(nodes);
         }
 
-        var (isRaised, response) = Raise(nodes, ServicesFeature, 1);
-        report.Add($"{ServicesFeature} is raised", isRaised, response);
-        if (release.Level == Newest)
-        {
-            return;
-        }
-
-        foreach (var (feature, level) in new[] { (ShareFeature, NewestShareLevel), (Feature, Newest) })
-        {
-            var (isDone, output) = Raise(nodes, feature, level);
-            report.Add($"{feature} is raised", isDone, output);
-        }
-
+        var (isRaised, response) = Run(nodes, "features", "finalize");
+        report.Add("the upgrade is finalised", isRaised, response);
         await LevelIsAsync(nodes, Newest);
     }
 

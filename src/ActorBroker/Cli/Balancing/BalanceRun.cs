@@ -49,7 +49,7 @@ internal sealed class BalanceRun(CommandContext context, KafkaAdmin admin, bool 
     {
         if (isDryRun)
         {
-            throw CommandException.Usage("--cancel cannot be used with --dry-run. 'actorbroker reassign --list' shows the running moves.");
+            throw CommandException.Usage("--cancel cannot be used with --dry-run. 'actorbroker reassign list' shows the running moves.");
         }
 
         if (request.Operation == BalanceOperation.Rebalance)

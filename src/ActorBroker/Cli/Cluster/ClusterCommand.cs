@@ -149,7 +149,7 @@ internal sealed class ClusterCommand(CommandContext context)
         await WarnIfInUseAsync(admin, broker, cancellation);
         await context.ConfirmAsync($"Unregister broker {broker}?", arguments.GetValue(yes), cancellation);
         await admin.UnregisterBrokerAsync(broker, cancellation);
-        context.Line($"Broker {broker} is no longer registered.");
+        context.Done($"Broker {broker} is no longer registered.", new { UnregisteredBroker = broker });
     }
 
     /// <summary>Writes to standard error only, so scripts see the same output and exit code with or without a warning.</summary>

@@ -13,6 +13,8 @@ internal sealed class FeaturesCommand(CommandContext context)
     private readonly Option<bool> describe = CommonOptions.Flag(
         "--describe", "Show the features and their levels. This is the default action.");
     private readonly Option<bool> upgrade = CommonOptions.Flag("--upgrade", "Raise feature levels.");
+    private readonly Option<bool> finalize = CommonOptions.Flag(
+        "--finalize", "Finalise an upgrade: raise all of Kafka's and ActorBroker's features to their highest levels.");
     private readonly Option<bool> downgrade = CommonOptions.Flag("--downgrade", "Lower feature levels.");
     private readonly Option<bool> disable = CommonOptions.Flag("--disable", "Disable features by setting their level to 0.");
     private readonly Option<bool> mapping = CommonOptions.Flag(
@@ -34,7 +36,8 @@ internal sealed class FeaturesCommand(CommandContext context)
         var command = new Command(
             "features", "Show and change feature levels, which control the features that a mixed-version cluster can use.")
         {
-            self.describe, self.upgrade, self.downgrade, self.disable, self.mapping, self.features, self.release, self.isUnsafe, self.dryRun, self.yes, self.access, self.json,
+            self.describe, self.finalize, self.upgrade, self.downgrade, self.disable, self.mapping, self.features, self.release,
+            self.isUnsafe, self.dryRun, self.yes, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -42,7 +45,7 @@ internal sealed class FeaturesCommand(CommandContext context)
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        Option<bool>[] actions = [describe, upgrade, downgrade, disable, mapping];
+        Option<bool>[] actions = [describe, finalize, upgrade, downgrade, disable, mapping];
         var action = Array.Exists(actions, arguments.GetValue) ? CommonOptions.Single(arguments, actions) : describe;
         if (action == mapping)
         {
@@ -57,6 +60,12 @@ internal sealed class FeaturesCommand(CommandContext context)
             return ExitCode.Ok;
         }
 
+        if (action == finalize)
+        {
+            await FinalizeAsync(admin, arguments, cancellation);
+            return ExitCode.Ok;
+        }
+
         var kind = action == upgrade ? FeatureUpdateKind.Upgrade : arguments.GetValue(isUnsafe) ? FeatureUpdateKind.UnsafeDowngrade : FeatureUpdateKind.SafeDowngrade;
         var updates = Updates(arguments, action, kind);
         var isDryRun = arguments.GetValue(dryRun);
@@ -65,13 +74,51 @@ internal sealed class FeaturesCommand(CommandContext context)
             arguments.GetValue(yes) || isDryRun || kind != FeatureUpdateKind.UnsafeDowngrade,
             cancellation);
         await admin.Features.UpdateAsync(updates, isDryRun, cancellation);
-        foreach (var update in updates)
+        Report(updates, action, isDryRun);
+        return ExitCode.Ok;
+    }
+
+    /// <summary>Requests at least this program's levels, because the responding node may be one that has not been upgraded.</summary>
+    internal static FeatureLevelUpdate[] PlanFinalization(IReadOnlyList<FeatureDescription> reported) =>
+    [
+        .. reported.Select(static one => (one.Name, one.MaxLevel))
+            .Concat(Metadata.Feature.All.Select(static one => (one.Name, one.MaxLevel)))
+            .GroupBy(static one => one.Name, static one => one.MaxLevel)
+            .Select(static levels => new FeatureLevelUpdate(levels.Key, levels.Max(), FeatureUpdateKind.Upgrade))
+            .Where(update => !reported.Any(one => one.Name == update.Feature && one.Level >= update.Level)),
+    ];
+
+    private async Task FinalizeAsync(KafkaAdmin admin, ParseResult arguments, CancellationToken cancellation)
+    {
+        if (arguments.GetRequiredValue(features) is not [] || arguments.GetValue(release) is not null || arguments.GetValue(isUnsafe))
         {
-            var done = action == disable ? "disabled" : $"{(action == upgrade ? "upgraded" : "downgraded")} to {KafkaReleases.Name(update.Feature, update.Level)}";
-            context.Line($"{update.Feature} {(isDryRun ? "can be" : "was")} {done}.");
+            throw CommandException.Usage("--finalize raises all features. To choose features or levels, use actorbroker features upgrade.");
         }
 
-        return ExitCode.Ok;
+        var updates = PlanFinalization(await admin.Features.DescribeAsync(cancellation));
+        var isDryRun = arguments.GetValue(dryRun);
+        if (updates.Length > 0)
+        {
+            await context.ConfirmAsync(
+                $"Raise {string.Join(", ", updates.Select(static one => one.Feature))}, and give up a rollback to an earlier release?",
+                arguments.GetValue(yes) || isDryRun,
+                cancellation);
+            await admin.Features.UpdateAsync(updates, isDryRun, cancellation);
+        }
+
+        Report(updates, upgrade, isDryRun);
+    }
+
+    private void Report(FeatureLevelUpdate[] updates, Option<bool> action, bool isDryRun)
+    {
+        var lines = updates.Select(update => $"{update.Feature} {(isDryRun ? "can be" : "was")} {Outcome(update)}.");
+        context.Done(
+            string.Join(context.Out.NewLine, lines.DefaultIfEmpty("All features are already at their highest levels.")),
+            new { DryRun = isDryRun, Features = updates.Select(static one => new { Name = one.Feature, one.Level }) });
+
+        string Outcome(FeatureLevelUpdate update) => action == disable
+            ? "disabled"
+            : $"{(action == upgrade ? "upgraded" : "downgraded")} to {KafkaReleases.Name(update.Feature, update.Level)}";
     }
 
     private FeatureLevelUpdate[] Updates(ParseResult arguments, Option<bool> action, FeatureUpdateKind kind)

@@ -29,7 +29,7 @@ internal sealed class ApplicationReset(CommandContext context, KafkaAdmin admin,
         var committed = current.Select(static row => row.Partition).ToList();
         if (group.State == GroupDescription.Dead && committed.Count + internalTopics.Count == 0)
         {
-            throw new CommandException($"application '{id}' does not exist. `streams-groups --list` shows the applications.");
+            throw new CommandException($"application '{id}' does not exist. `streams-groups list` shows the applications.");
         }
 
         var inputs = options.Topics(arguments) is [_, ..] selected
@@ -89,7 +89,7 @@ internal sealed class ApplicationReset(CommandContext context, KafkaAdmin admin,
         KafkaException.ThrowIf(group.Error, $"group '{id}'");
         if (group.Type is not ("streams" or "classic"))
         {
-            throw new CommandException($"'{id}' is a {group.Type} group. Use `groups --reset-offsets` for it.");
+            throw new CommandException($"'{id}' is a {group.Type} group. Use `groups reset-offsets` for it.");
         }
 
         return group.Members.Count == 0 ? group : throw new CommandException(

@@ -361,10 +361,11 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             context.Error.WriteLine($"Error: Deletion of consumer group '{failed.Item}' failed: {failed.Message ?? failed.Error.Message()}");
         }
 
-        var deleted = results.Where(result => result.Succeeded).Select(result => $"'{result.Item}'").ToArray();
+        var deleted = results.Where(result => result.Succeeded).Select(static result => result.Item).ToArray();
         if (deleted.Length > 0)
         {
-            context.Line($"Deletion of requested consumer groups ({string.Join(", ", deleted)}) was successful.");
+            context.Done(
+                $"Deletion of requested consumer groups ('{string.Join("', '", deleted)}') was successful.", new { Deleted = deleted });
         }
 
         return deleted.Length == results.Count ? ExitCode.Ok : ExitCode.Failed;
@@ -383,12 +384,30 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         if ((await admin.DescribeGroupsAsync(ids, cancellation)).Single().Type == ShareType)
         {
             var forgotten = await admin.ShareGroups.DeleteOffsetsAsync(ids[0], topics, cancellation);
-            context.Table(["TOPIC", "STATUS"], forgotten.Select(static result => (string[])[result.Item, Status(result)]));
+            if (context.IsJson)
+            {
+                context.Json(forgotten.Select(static result => new { Topic = result.Item, Status = Status(result) }));
+            }
+            else
+            {
+                context.Table(["TOPIC", "STATUS"], forgotten.Select(static result => (string[])[result.Item, Status(result)]));
+            }
+
             return forgotten.All(static result => result.Succeeded) ? ExitCode.Ok : ExitCode.Failed;
         }
 
         var results = await admin.DeleteGroupOffsetsAsync(ids[0], await OffsetReset.PartitionsAsync(admin, topics, cancellation), cancellation);
-        context.Table(["TOPIC", "#PARTITION", "STATUS"], results.Select(static result => (string[])[result.Item.Topic, Text(result.Item.Partition), Status(result)]));
+        if (context.IsJson)
+        {
+            context.Json(results.Select(static result => new { result.Item.Topic, result.Item.Partition, Status = Status(result) }));
+        }
+        else
+        {
+            context.Table(
+                ["TOPIC", "#PARTITION", "STATUS"],
+                results.Select(static result => (string[])[result.Item.Topic, Text(result.Item.Partition), Status(result)]));
+        }
+
         return results.All(static result => result.Succeeded) ? ExitCode.Ok : ExitCode.Failed;
     }
 

@@ -80,7 +80,7 @@ internal sealed class LinkPrinter(CommandContext context, bool asJson)
         }
         else if (links.Count == 0)
         {
-            context.Line("The cluster has no links. Create one with --create --link NAME --source HOST:PORT --topics REGEX.");
+            context.Line("The cluster has no links. Create one with actorbroker links create NAME --source HOST:PORT --topics REGEX.");
         }
         else
         {

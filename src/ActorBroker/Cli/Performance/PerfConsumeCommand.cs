@@ -31,13 +31,16 @@ internal sealed class PerfConsumeCommand(CommandContext context)
     private readonly Option<bool> detailed = CommonOptions.Flag(
         "--show-detailed-stats", "Print statistics for each reporting interval instead of a final summary.");
     private readonly Option<bool> hideHeader = CommonOptions.Flag("--hide-header", "Omit the header line.");
+    private readonly Option<int?> threads = CommonOptions.Number("--threads", "Has no effect, as in Kafka 3. Prints a warning.");
+    private readonly Option<int?> fetchThreads = CommonOptions.Number("--num-fetch-threads", "Like --threads, has no effect.");
 
     public static Command Build(CommandContext context)
     {
         var self = new PerfConsumeCommand(context);
         var command = new Command("perf-consume", "Measure consumer throughput.")
         {
-            self.topic, self.include, self.records, self.group, self.fromLatest, self.fetchSize, self.timeout, self.interval, self.detailed, self.hideHeader, self.access, self.json,
+            self.topic, self.include, self.records, self.group, self.fromLatest, self.fetchSize, self.timeout, self.interval, self.detailed, self.hideHeader,
+            self.threads, self.fetchThreads, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -48,6 +51,11 @@ internal sealed class PerfConsumeCommand(CommandContext context)
         if (arguments.GetValue(topic) is null == arguments.GetValue(include) is null)
         {
             throw CommandException.Usage("exactly one of --topic and --include is required.");
+        }
+
+        foreach (var ignored in new[] { threads, fetchThreads }.Where(option => arguments.GetValue(option) is not null))
+        {
+            context.Warn($"{ignored.Name} has no effect. To measure several consumers, run the command several times with one --group.");
         }
 
         var wanted = arguments.GetValue(records) ?? throw CommandException.Usage("--num-records is required.");

@@ -33,7 +33,8 @@ internal sealed class ConsumeCommand(CommandContext context)
         $"A property that controls how records are printed: {string.Join(", ", RecordFormat.Properties)}.");
     private readonly Option<string?> formatterConfig = CommonOptions.Text(
         "--formatter-config", "file", "A file of formatter properties. --formatter-property takes precedence.");
-    private readonly Option<string?> formatter = FormatterOption.Create();
+    private readonly Option<string?> formatter = CommonOptions.Text(
+        "--formatter", "class", $"Kafka's DefaultMessageFormatter, or {OffsetCommitFormat.ClassName} for committed offsets.");
     private readonly Option<string?> keyDeserializer = ConsoleDeserializer.KeyOption();
     private readonly Option<string?> valueDeserializer = ConsoleDeserializer.ValueOption();
     private readonly RangeOptions ranges = new();
@@ -82,7 +83,8 @@ internal sealed class ConsumeCommand(CommandContext context)
         }
 
         var range = ranges.Read(arguments, group, fromBeginning, offset);
-        FormatterOption.Check(arguments.GetValue(formatter));
+        var commits = OffsetCommitFormat.Find(arguments.GetValue(formatter), arguments.GetValue(json));
+        FormatterOption.Check(commits is null ? arguments.GetValue(formatter) : null);
         var printing = ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)
             .WithDefault("key.deserializer", arguments.GetValue(keyDeserializer))
             .WithDefault("value.deserializer", arguments.GetValue(valueDeserializer));
@@ -102,6 +104,7 @@ internal sealed class ConsumeCommand(CommandContext context)
             MaxRecords = arguments.GetValue(maxMessages),
             PatienceMs = arguments.GetValue(timeout),
             Decoder = decoder,
+            Commits = commits,
             Range = reader,
             Skip = arguments.GetValue(skipOnError) ? static _ => Task.CompletedTask : null,
             Unread = record =>

@@ -13,6 +13,11 @@ internal static class FormatterOption
     /// <exception cref="CommandException">It names another class.</exception>
     public static void Check(string? name)
     {
+        if (name?.EndsWith(".GroupMetadataManager", StringComparison.Ordinal) == true)
+        {
+            throw CommandException.Usage("--formatter: the shell has removed the name's part from $ on. Put the name in single quotes.");
+        }
+
         if (name is not (null or Default or "kafka.tools.DefaultMessageFormatter"))
         {
             throw CommandException.Usage(

@@ -18,6 +18,9 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
     /// <summary>Gets the reader that selects the records; null for all that the consumer returns.</summary>
     public ConsumeRangeReader? Range { get; init; }
 
+    /// <summary>Gets the format for records of <c>__consumer_offsets</c>, which takes precedence; null for none.</summary>
+    public OffsetCommitFormat? Commits { get; init; }
+
     /// <summary>Gets the decoder for keys and values with a schema; null for none.</summary>
     public SchemaRecordDecoder? Decoder { get; init; }
 
@@ -70,7 +73,7 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
     {
         try
         {
-            Print(Decoder is null ? record : await Decoder.DecodeAsync(record, cancellation));
+            Print(Decoder is null || Commits is not null ? record : await Decoder.DecodeAsync(record, cancellation));
             return true;
         }
         catch (FormatException error) when (Skip is not null)
@@ -90,6 +93,12 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
 
     private void Print(ConsumeResult record)
     {
+        if (Commits is not null)
+        {
+            Commits.Print(record, context);
+            return;
+        }
+
         if (format is null)
         {
             context.JsonLine(RecordFormat.Describe(record));

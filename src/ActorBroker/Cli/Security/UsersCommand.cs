@@ -82,8 +82,9 @@ internal sealed class UsersCommand(CommandContext context)
                 await admin.Users.RemovePasswordAsync(name, one, cancellation);
             }
 
-            context.Line(
-                meant.Length == known.Count ? $"Removed user {name}." : $"User {name} can no longer authenticate with {Names(meant)}.");
+            context.Done(
+                meant.Length == known.Count ? $"Removed user {name}." : $"User {name} can no longer authenticate with {Names(meant)}.",
+                new { User = name });
             return ExitCode.Ok;
         }
 
@@ -94,7 +95,9 @@ internal sealed class UsersCommand(CommandContext context)
             await admin.Users.SetPasswordAsync(name, password, one, arguments.GetValue(iterations) ?? before, cancellation);
         }
 
-        context.Line(action == add ? $"Added user {name} for {Names(meant)}." : $"Changed the password of {name} for {Names(meant)}.");
+        context.Done(
+            action == add ? $"Added user {name} for {Names(meant)}." : $"Changed the password of {name} for {Names(meant)}.",
+            new { User = name });
         return ExitCode.Ok;
     }
 

@@ -101,7 +101,7 @@ internal sealed class ClientMetricsCommand(CommandContext context)
         }
 
         await ChangeAsync(admin, subscription, changes, cancellation);
-        context.Line($"Altered client metrics config for {subscription}.");
+        context.Done($"Altered client metrics config for {subscription}.", new { Name = subscription });
     }
 
     private async Task DeleteAsync(KafkaAdmin admin, string subscription, ParseResult arguments, CancellationToken cancellation)
@@ -109,7 +109,7 @@ internal sealed class ClientMetricsCommand(CommandContext context)
         await context.ConfirmAsync($"Delete the subscription {subscription}?", arguments.GetValue(yes), cancellation);
         var known = (await admin.DescribeConfigsAsync([Resource(subscription)], cancellation: cancellation)).Single();
         await ChangeAsync(admin, subscription, [.. known.Entries.Where(static one => !one.IsDefault).Select(static one => new ConfigChange(one.Name, ConfigOperation.Delete))], cancellation);
-        context.Line($"Deleted client metrics config for {subscription}.");
+        context.Done($"Deleted client metrics config for {subscription}.", new { Name = subscription });
     }
 
     private async Task DescribeAsync(KafkaAdmin admin, IReadOnlyList<string> names, ParseResult arguments, CancellationToken cancellation)

@@ -152,10 +152,8 @@ internal sealed class ConfigsCommand(CommandContext context)
                 : await TopicSettingWarnings.FindAsync(admin, change.Name, change.Value, cancellation));
         }
 
-        if (!arguments.GetValue(json))
-        {
-            context.Line(name.Length == 0 ? $"Completed updating default config for {Word(type)}s in the cluster." : $"Completed updating config for {Word(type)} {name}.");
-        }
+        var updated = name.Length == 0 ? $"default config for {Word(type)}s in the cluster" : $"config for {Word(type)} {name}";
+        context.Done($"Completed updating {updated}.", new { Type = Word(type), Name = name });
     }
 
     /// <summary>Reads <c>k=v,k=[v,v]</c>.</summary>

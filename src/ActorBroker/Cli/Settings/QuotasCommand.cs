@@ -88,13 +88,11 @@ internal sealed class QuotasCommand(CommandContext context)
         if (changes.Count > 0)
         {
             await admin.Quotas.AlterAsync(subjects, changes, cancellation: cancellation);
-            if (!arguments.GetValue(json))
-            {
-                var done = removed is not null && CommandInvocation.Confirms(arguments) && arguments.GetRequiredValue(set) is []
-                    ? $"Removed {string.Join(", ", changes.Select(static change => change.Key))} from"
-                    : "Changed";
-                context.Line($"{done} the quotas of {string.Join(" and ", subjects.Select(Name))}.");
-            }
+            var done = removed is not null && CommandInvocation.Confirms(arguments) && arguments.GetRequiredValue(set) is []
+                ? $"Removed {string.Join(", ", changes.Select(static change => change.Key))} from"
+                : "Changed";
+            context.Done(
+                $"{done} the quotas of {string.Join(" and ", subjects.Select(Name))}.", new { Subjects = subjects, Changes = changes });
         }
         else if (removed is null)
         {

@@ -58,10 +58,14 @@ internal sealed class SubjectConfigs(CommandContext context, KafkaAdmin admin, C
         }
 
         await ChangePasswordsAsync(added.Where(static one => Mechanisms.ContainsKey(one.Key)), deleted.Where(Mechanisms.ContainsKey), cancellation);
-        foreach (var subject in entity.Subjects)
+        context.Done(string.Join(context.Out.NewLine, entity.Subjects.Select(Confirmation)), new { entity.Subjects });
+
+        static string Confirmation(QuotaSubject subject)
         {
             var type = subject.Type == QuotaSubject.ClientType ? "client" : subject.Type;
-            context.Line(subject.Name is { } name ? $"Completed updating config for {type} {name}." : $"Completed updating default config for {type}s in the cluster.");
+            return subject.Name is { } name
+                ? $"Completed updating config for {type} {name}."
+                : $"Completed updating default config for {type}s in the cluster.";
         }
     }
 

@@ -301,6 +301,11 @@ internal sealed class TopicsCommand(CommandContext context)
             }
         }
 
+        if (context.IsJson)
+        {
+            context.Json(found.Select(one => new { Topic = one.Name, Partitions = total }));
+        }
+
         IReadOnlyList<IReadOnlyList<int>>? Added(TopicDescription topic) => Assignments(arguments)?.OrderBy(one => one.Key).Skip(topic.Partitions.Count).Select(one => one.Value).ToArray();
     }
 

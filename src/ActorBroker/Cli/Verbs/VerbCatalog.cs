@@ -86,6 +86,7 @@ internal static class VerbCatalog
         "features" =>
         [
             new("describe") { IsDefault = true },
+            new("finalize --dry-run", Options: "dry-run yes"),
             new("upgrade share.version=1", "feature...", "release-version dry-run"),
             new("downgrade transaction.version=1 --dry-run", "feature...", "release-version unsafe dry-run yes"),
             new("disable share.version", "feature...", "unsafe dry-run yes"),
