@@ -21,9 +21,6 @@ jobs:
       - name: Check that the tag names the version
         run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - run: deploy/release --images
-      - run: dotnet pack -c Release -p:PublishReadyToRun=false -p:ContinuousIntegrationBuild=true -o artifacts/release
-      - run: sha256sum -- *.nupkg >>SHA256SUMS
-        working-directory: artifacts/release
       - uses: actions/upload-artifact@v4
         with:
           name: release
