@@ -15,7 +15,6 @@ failovers = importlib.import_module("failovers")  # The module is untyped.
 
 TLS_PORT_OFFSET = 50
 LOAD_TOPIC, STREAM_TOPIC, END_TO_END_TOPIC = "load", "stream", "delivery"
-RETENTION_CHECK_SECONDS = 1
 # Retention recycles the page cache, as in a cluster in service, and keeps the load from filling the disk.
 SHORT_RETENTION = {"retention.bytes": 32 << 20, "segment.bytes": 64 << 20}
 
@@ -27,14 +26,15 @@ def rest_disk(options: Namespace) -> None:
 
 
 class ComparedCluster(Cluster):
-    def __init__(self, launcher: str, nodes: int, port: int, *, for_load: bool) -> None:
+    def __init__(self, launcher: str, nodes: int, port: int, *, for_load: bool, retention_check_seconds: int = 1) -> None:
         """Without `for_load`, the nodes keep their default settings."""
         super().__init__(launcher, nodes, port)
         self.acks = 1 if nodes == 1 else -1
         self.tls_bootstrap = ""
-        self.is_warm = False
+        self.warm_ups = 0  # The completed phases.
+        self._retention_check_seconds = retention_check_seconds
         if for_load:
-            self.settings = [f"log.retention.check.interval.ms={RETENTION_CHECK_SECONDS * 1000}", "log.segment.delete.delay.ms=100",
+            self.settings = [f"log.retention.check.interval.ms={retention_check_seconds * 1000}", "log.segment.delete.delay.ms=100",
                              *failovers.settings(self.is_ours, port), *([] if self.is_ours else ["log.initial.task.delay.ms=0"])]
             if self.is_ours or launcher == KAFKA_CLUSTER:  # Another launcher may not expand {port}.
                 self._add_tls_listeners()
@@ -86,7 +86,7 @@ class ComparedCluster(Cluster):
 
     def settle(self) -> None:
         """Waits for retention and writeback, so that the next turn does not pay for this one."""
-        time.sleep(RETENTION_CHECK_SECONDS + 0.2)
+        time.sleep(self._retention_check_seconds + 0.2)
         os.sync()
 
     def log_tails(self) -> str:

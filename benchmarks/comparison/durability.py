@@ -6,8 +6,9 @@ from contextlib import contextmanager
 import wire
 from wire.messages import array
 
-from .clusters import ComparedCluster
+from .clusters import LOAD_TOPIC, ComparedCluster
 
+OVERRIDDEN_TOPIC = "overridden"
 BOTH_SYNC, NEITHER_SYNCS = "both sync", "neither syncs"
 _OURS = {BOTH_SYNC: {"flush.mode": "group-commit"}, NEITHER_SYNCS: {"flush.mode": "os"}}
 _THEIRS = {BOTH_SYNC: {"flush.messages": "1"}, NEITHER_SYNCS: {"flush.messages": str(2 ** 63 - 1)}}
@@ -16,6 +17,16 @@ INCREMENTAL_ALTER_CONFIGS, TOPIC, SET, DELETE = 44, 2, 0, 1
 
 def topic_settings(cluster: ComparedCluster, durability: str) -> dict[str, str]:
     return (_OURS if cluster.is_ours else _THEIRS)[durability]
+
+
+def load_topic(cluster: ComparedCluster, durability: str) -> str:
+    """Each durability has a topic, because a change of settings runs code that a JVM then compiles during the measurement."""
+    return OVERRIDDEN_TOPIC if durability == non_default(cluster) else LOAD_TOPIC
+
+
+def non_default(cluster: ComparedCluster) -> str:
+    """Returns the durability that three nodes do not have by default."""
+    return NEITHER_SYNCS if cluster.is_ours else BOTH_SYNC
 
 
 @contextmanager

@@ -26,22 +26,22 @@ class EndToEnd:
     """All rounds of `maximum` run before `latency`, so that both systems get the same rates in every round."""
 
     def __init__(self) -> None:
-        self._reference_maxima: dict[str, list[float]] = defaultdict(list)
+        self._reference_maxima: dict[str, dict[int, float]] = defaultdict(dict)  # A repeat replaces its round.
 
     def maximum(self, cluster: ComparedCluster, options: Namespace) -> Figures:
         figures = {}
         for protocol, bootstrap in cluster.listeners.items():
             rate = figures[f"{protocol}, maximum requests/s"] = len(stream(bootstrap, None, options.seconds)) / options.seconds
             if not cluster.is_ours or options.theirs == "none":
-                self._reference_maxima[protocol].append(rate)
+                self._reference_maxima[protocol][options.round] = rate
         return figures
 
     def latency(self, cluster: ComparedCluster, options: Namespace) -> Figures:
         rest_disk(options)
         figures = {}
         for protocol, maxima in self._reference_maxima.items():
-            for percentage in PERCENTAGES:
-                rate = max(1, round(statistics.median(maxima) * percentage / 100))
+            for percentage in PERCENTAGES if protocol == "plaintext" else (50,):
+                rate = max(1, round(statistics.median(maxima.values()) * percentage / 100))
                 samples = stream(cluster.listeners[protocol], rate, options.seconds * 1.5)
                 for percentile in (50, 99):
                     figures[f"{protocol}, {percentage} % load, p{percentile} ms"] = wire.percentile_ms(samples, percentile / 100)

@@ -6,8 +6,6 @@ import subprocess
 import tempfile
 import time
 from argparse import Namespace
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 from .results import Section
@@ -54,15 +52,7 @@ def kafka_version(pid: int) -> str:
     return _find(r"kafka-clients-(\S+)\.jar", open_files)
 
 
-@contextmanager
-def noting_steal_time(section: Section) -> Iterator[None]:
-    stolen, total = _cpu_ticks()
-    yield
-    stolen_after, total_after = _cpu_ticks()
-    section.stolen = max(section.stolen, round((stolen_after - stolen) / max(1, total_after - total), 3))
-
-
-def _cpu_ticks() -> tuple[int, int]:
+def cpu_ticks() -> tuple[int, int]:
     """Returns the ticks that the hypervisor took, and all ticks."""
     ticks = [int(field) for field in Path("/proc/stat").read_text().split()[1:9]]
     return ticks[7], sum(ticks)

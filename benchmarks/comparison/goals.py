@@ -9,7 +9,7 @@ class Goal(NamedTuple):
     pattern: str  # Matches the names of the measures.
     bound: float
     profile: str  # An anchor in docs/internals/profiles.md.
-    is_relative: bool = True  # The bound applies to the ratio to Kafka.
+    is_relative: bool = True  # The bound applies to the ratio to the other system.
 
     @property
     def link(self) -> str:
@@ -29,6 +29,7 @@ def absolute(pattern: str, bound: float, profile: str) -> Goal:
 
 
 EQUAL, TRAFFIC, IDLE = "equal-durability", "application-traffic", "start-and-idle"
+EVERYDAY, MESSAGING = "everyday-load", "queues-and-mqtt"
 
 # The first match in a section applies.
 GOALS = {
@@ -36,6 +37,7 @@ GOALS = {
         Goal("^both.*64K.*CPU", 0.18, EQUAL), Goal("^both.*CPU", 0.1, EQUAL),
         Goal("^neither.*64K.*MB/s", 2.5, EQUAL), Goal("^neither.*MB/s", 4, EQUAL),
         Goal("^neither.*64K.*CPU", 0.25, EQUAL), Goal("^neither.*CPU", 0.18, EQUAL)],
+    "everyday": [Goal("^idle.*CPU", 0.4, EVERYDAY), Goal("^neither.*CPU", 0.25, EVERYDAY), Goal("^default.*CPU", 0.4, EVERYDAY)],
     "traffic": [Goal("% load, CPU", 0.25, TRAFFIC), Goal("end-to-end p", 1, TRAFFIC)],
     "node": [Goal("^produce.*64K.*CPU", 0.33, EQUAL), Goal("^produce.*CPU", 0.28, EQUAL)],
     "idle": [Goal("^start", 0.22, IDLE), Goal("RSS", 0.27, IDLE)],
@@ -43,8 +45,10 @@ GOALS = {
     "requests": [Goal("^one node.*p50", 0.7, "small-requests-to-one-node"), Goal("^RF3.*p50", 0.7, "small-requests-to-three-nodes")],
     "end-to-end": [Goal("p99", 0.3, "end-to-end-latency")],
     "tls": [Goal("MB/s", 1.5, "tls")],
-    "reading": [Goal("GB/s", 1.5, "reading"), Goal("CPU", 0.6, "reading")],
+    "cold": [Goal("MB/s", 1.1, "reading")],
+    "reading": [Goal("^small, GB/s", 1.1, "reading"), Goal("GB/s", 1.5, "reading"), Goal("CPU", 0.6, "reading")],
     "partitions": [
+        Goal("^fetching from 100,", 1.1, "many-partitions"),
         Goal("10,000, MB/s", 2, "many-partitions"),
         absolute("^producing, 10,000 to", 0.8, "many-partitions"),
         absolute("^fetching, 10,000 to", 0.6, "many-partitions")],
@@ -63,6 +67,9 @@ GOALS = {
         absolute("^orderly stop.*median", 0.05, "failover")],
     "connections": [absolute("10,000 idle connections", 8, "many-connections")],
     "catch-up": [absolute("ratio of catch-up to quiet", 3, "catching-up")],
+    "classic-queues": [Goal("without syncs, CPU", 0.25, MESSAGING)],
+    "mqtt": [Goal("persistent fan-out", 1.1, MESSAGING)],
+    "release": [Goal("MB/s", 0.95, EQUAL), Goal("CPU s/GB", 1.05, EQUAL), Goal("^start|RSS", 1.05, IDLE)],
 }
 
 

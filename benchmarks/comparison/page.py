@@ -2,12 +2,13 @@
 import re
 import statistics
 import textwrap
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
 from beside_kafka import figure
 
-from . import goals, plots, text
+from . import goals, headlines, plots, text
 from .results import OURS, Rounds, Section, median, peer, ratio
 
 REPOSITORY = Path(__file__).resolve().parents[2]
@@ -100,6 +101,9 @@ def _details(group: text.Group, sections: dict[str, Section]) -> Iterator[str]:
         yield from (f"### {title}", description)
         if section.errors:
             yield f"**Incomplete:** {'; '.join(dict.fromkeys(section.errors))}. Run `benchmarks/report --only {name}`."
+        for heading, reasons in (("Repeated rounds", section.repeated), ("Disturbed rounds that count", section.disturbed)):
+            if reasons:
+                yield _fill(f"{heading}: {'; '.join(f'{count} with {reason}' for reason, count in Counter(reasons).items())}.")
         if section.compiling > MAX_COMPILING:
             yield _fill(f"Kafka's JIT compiler took up to {section.compiling * 100:.0f} % of its CPU time during these rounds and the "
                         "pauses between them, so some ratios may favour ActorBroker.")
@@ -123,7 +127,26 @@ def _conditions(sections: dict[str, Section]) -> Iterator[str]:
         against = f"against Kafka {versions}" if versions else "without Kafka"
         stolen = max(sections[name].stolen for name in names)
         yield _fill(f"{subject} were measured on {date} at commit {commit}, {against}. {machine} CPU steal time was at most "
-                    f"{stolen * 100:.1f} % in any step. {method}")
+                    f"{stolen * 100:.1f} % in any turn that counts. {method}")
+
+
+def _repeats(sections: dict[str, Section]) -> Iterator[str]:
+    if rounds := sum(section.rounds for section in sections.values()):
+        repeated = sum(len(section.repeated) for section in sections.values())
+        disturbed = sum(len(section.disturbed) for section in sections.values())
+        yield _fill(f"The figures come from {rounds} rounds. **Repeats: {repeated}.** Disturbed rounds that count, because no repeat was "
+                    f"left: {disturbed}. [The results](performance/results.md) give each reason.")
+
+
+def _write_headlines(docs: Path, sections: dict[str, Section]) -> None:
+    """Leaves the README unchanged until all of its sections are complete."""
+    if all(name in sections and sections[name].kafka and not sections[name].errors for name in headlines.SECTIONS):
+        introduction, table = headlines.render(sections)
+        blocks = [_fill(introduction), table]
+        if (compiling := max(sections[name].compiling for name in headlines.SECTIONS)) > MAX_COMPILING:
+            blocks.append(f"Kafka's JIT compiler still took up to {compiling * 100:.0f} % of its CPU time, which favours ActorBroker.")
+        readme = headlines.replace((REPOSITORY / "README.md").read_text(encoding="utf-8"), blocks)
+        (REPOSITORY / "README.md" if docs.resolve() == REPOSITORY / "docs" else docs / "headlines.md").write_text(readme, encoding="utf-8")
 
 
 def write(docs: Path, sections: dict[str, Section]) -> None:
@@ -131,9 +154,10 @@ def write(docs: Path, sections: dict[str, Section]) -> None:
     blocks = [text.INTRODUCTION, *(block for group in text.GROUPS for block in _summary(docs, group, sections))]
     if incomplete := [name for name, section in sections.items() if section.errors]:
         blocks.append(f"**Incomplete sections:** {', '.join(incomplete)}.")
-    _write(docs / "performance.md", [*blocks, text.COMMAND, *_conditions(sections), text.METHOD])
+    _write(docs / "performance.md", [*blocks, text.COMMAND, *_conditions(sections), *_repeats(sections), text.METHOD])
     _write(docs / "performance" / "results.md", [text.RESULTS, *(block for group in text.GROUPS for block in _details(group, sections))])
     _write_goals(_goals_path(docs), sections)
+    _write_headlines(docs, sections)
 
 
 def _goals_path(docs: Path) -> Path:

@@ -28,9 +28,9 @@ LARGE, SMALL = Shape("64K batches x8", 65536, 1024, 8), Shape("16K batches", 163
 SHAPES = (LARGE, SMALL, Shape("100 B records", 16384, 100, 4))
 
 
-def run_slice(cluster: ComparedCluster, bootstrap: str, shape: Shape, seconds: float) -> Figures:
+def run_slice(cluster: ComparedCluster, bootstrap: str, shape: Shape, seconds: float, topic: str = LOAD_TOPIC) -> Figures:
     cpu_at_start: list[float] = []
-    sent = wire.produce(bootstrap, LOAD_TOPIC, math.inf, shape.batch_bytes, shape.record_bytes, cluster.acks, shape.batches_per_request,
+    sent = wire.produce(bootstrap, topic, math.inf, shape.batch_bytes, shape.record_bytes, cluster.acks, shape.batches_per_request,
                         CONNECTIONS_PER_LEADER, seconds=seconds, on_start=lambda: cpu_at_start.append(cluster.cpu()))
     cpu = cluster.cpu() - cpu_at_start[0]
     name = f"produce {'acks=1' if cluster.nodes == 1 else 'RF3 acks=all'} {shape.name}"
@@ -41,10 +41,19 @@ def _free_memory() -> int:
     return os.sysconf("SC_AVPHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
 
 
-def run_slices(cluster: ComparedCluster, bootstrap: str, shapes: tuple[Shape, ...], seconds: float) -> Figures:
+def touch_memory(seconds: float) -> None:
     warm_memory(min(int(WARM_BYTES_PER_SECOND * seconds * (1 + LEAD_IN_SHARE)), _free_memory() // 2))
-    run_slice(cluster, bootstrap, shapes[0], seconds * LEAD_IN_SHARE)  # The lead-in restarts retention and writeback after the pause.
-    return {key: value for shape in shapes for key, value in run_slice(cluster, bootstrap, shape, seconds).items()}
+
+
+def run_slices(cluster: ComparedCluster, bootstrap: str, shapes: tuple[Shape, ...], seconds: float, topic: str = LOAD_TOPIC) -> Figures:
+    if cluster.nodes == 1:  # It can stall a virtual machine, and a cluster would then elect a new controller.
+        touch_memory(seconds)
+    figures: Figures = {}
+    for shape in shapes:
+        # The first lead-in is longer, because it also restarts retention and writeback after the pause.
+        run_slice(cluster, bootstrap, shape, seconds * LEAD_IN_SHARE / (3 if figures else 1), topic)
+        figures |= run_slice(cluster, bootstrap, shape, seconds, topic)
+    return figures
 
 
 def throughput(cluster: ComparedCluster, options: Namespace) -> Figures:
@@ -55,10 +64,8 @@ def throughput(cluster: ComparedCluster, options: Namespace) -> Figures:
 def equal_durability(cluster: ComparedCluster, options: Namespace) -> Figures:
     figures: Figures = {}
     for mode in (durability.BOTH_SYNC, durability.NEITHER_SYNCS):
-        with durability.applied(cluster, mode, [LOAD_TOPIC]):
-            measured = run_slices(cluster, cluster.bootstrap, SHAPES, 1.5 * options.seconds)
+        measured = run_slices(cluster, cluster.bootstrap, SHAPES, 1.5 * options.seconds, durability.load_topic(cluster, mode))
         figures |= {key.replace("produce RF3 acks=all", f"{mode},"): value for key, value in measured.items()}
-        cluster.settle()
     return figures
 
 

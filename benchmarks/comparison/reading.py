@@ -62,7 +62,7 @@ class CachedReads:
             self._loads[cluster] = {name: prepare(cluster, sizes) for name, prepare in READS.items()}
             os.sync()
             for name, work in self._loads[cluster].items():
-                _repeat(work, options.seconds * (1.5 if name in ("tail", "session") else 0.1))  # The common warm-up covers the others.
+                _repeat(work, options.seconds * (5 if name in ("tail", "session") else 1))  # The common warm-up omits these two.
         return {f"{name}, {key}": value for name, work in self._loads[cluster].items()
                 for key, value in _repeat(work, options.seconds / 5).items()}
 

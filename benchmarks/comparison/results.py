@@ -6,6 +6,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 OURS, THEIRS = "ActorBroker", "Kafka"
+PREVIOUS = "0.5.0"  # A release in tests/Suites/Upgrade/versions.
 Figures = dict[str, float]
 Rounds = dict[str, list[float]]  # The values of one measure, by system.
 
@@ -16,11 +17,15 @@ class Section:
     commit: str
     machine: str
     load: float | None = None  # The load average before the run, if it was recorded.
-    stolen: float = 0  # The highest share of CPU time that the hypervisor took during a step.
+    stolen: float = 0  # The highest share of CPU time that the hypervisor took during a turn that counts.
     compiling: float = 0  # The highest share of Kafka's CPU time that its JIT compiler took during a step after the warm-up.
     kafka: str = ""
     method: str = ""
     errors: list[str] = field(default_factory=list)
+    rounds: int = 0  # Of all steps together, without the discarded ones.
+    repeated: list[str] = field(default_factory=list)  # The reason for each discarded round.
+    disturbed: list[str] = field(default_factory=list)  # The same for the rounds that count, because no repeat was left.
+    cross_check: dict[str, float] = field(default_factory=dict)  # The lowest ratios of an independent run, by headline.
     figures: dict[str, Rounds] = field(default_factory=dict)
 
     def add(self, system: str, figures: Figures) -> None:

@@ -1,4 +1,4 @@
-"""Runs the steps, alternating between the systems. A failure costs only the turn in which it happens."""
+"""Runs the steps, alternating between the systems. A failure costs at most the step in which it happens."""
 import copy
 import os
 import shutil
@@ -7,16 +7,21 @@ import sys
 import time
 import traceback
 from argparse import Namespace
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext, redirect_stdout
+from functools import partial
+
+from elections import ElectionWatch
 
 from . import environment, jit, other_brokers, page, results
 from .clusters import ComparedCluster, rest_disk
 from .plan import Stage, Step
-from .results import OURS, THEIRS, Section
+from .repeats import MAX_PER_STEP, RepeatRule, SystemLost
+from .results import OURS, PREVIOUS, THEIRS, Figures, Section
 from .warm_up import warm_up
 
 PORTS_PER_SYSTEM = 400
+RETENTION_CHECK_SECONDS = {1: 1, 3: 5}  # By cluster size. Three nodes write less, and are also measured while idle.
 UNFINISHED = "the run stopped early"
 
 
@@ -43,6 +48,7 @@ class Runner:
         self._clusters: dict[str, ComparedCluster] = {}
         self._unavailable: set[str] = set()
         self._directories: list[str] = []
+        self._rule = RepeatRule()
         self._started = time.monotonic()
 
     def run(self, stages: list[Stage], names: list[str]) -> None:
@@ -82,7 +88,7 @@ class Runner:
 
     def _run_step(self, stage: Stage, step: Step) -> None:
         section, systems = self._sections[step.section], [system for system in step.systems if system in self._launchers]
-        for system in list(systems):
+        for system in sorted(systems, key=lambda one: one == THEIRS):  # Kafka is measured directly after its warm-up.
             try:
                 self._prepare(stage, step, system)
             except Exception as error:  # noqa: BLE001
@@ -93,16 +99,12 @@ class Runner:
         if step.needs_rested_disk:
             rest_disk(self._options)
         is_warm = THEIRS in systems and stage.for_load and not step.once
-        with environment.noting_steal_time(section), self._noting_compilation(section) if is_warm else nullcontext():
-            for round_number in range(1, 2 if step.once else self._options.rounds + 1):
-                for system in list(systems):
-                    self._log(f"{step.section}: {step.measure.__name__}, {stage.nodes} node(s), round {round_number}, {system}")
-                    try:
-                        self._run_turn(step, system)
-                    except Exception as error:  # noqa: BLE001
-                        self._report(section, system, error)
-                        if isinstance(error, TurnTimeout | TimeoutError) or not self._clusters[system].is_complete:
-                            systems.remove(system)
+        is_watched = stage.nodes > 1 and not step.once and not step.causes_elections
+        watches = {system: ElectionWatch(self._clusters[system].address()) for system in systems if is_watched}
+        with self._noting_compilation(section) if is_warm else nullcontext():
+            self._rule.run(section, {system: partial(self._run_turn, step, system) for system in systems},
+                           1 if step.once else self._options.rounds, max_repeats=0 if step.once else MAX_PER_STEP,
+                           elections=lambda: [system for system, watch in watches.items() if watch.poll()])
         section.errors.remove(UNFINISHED)
 
     @contextmanager
@@ -114,13 +116,18 @@ class Runner:
         self._log(f"the JIT compiler used {share:.0%} of Kafka's CPU time in this step")
 
     def _compare_with_other_broker(self, name: str) -> None:
+        def run_turn(system: str, turn: Callable[[], Figures]) -> Figures:
+            self._log(f"{name}: round {self._rule.round}, {system}")
+            os.sync()
+            with time_limit(210 + 2 * self._options.warm_ours):
+                return turn()
+
         section = self._sections[name]
         self._log(f"{name}: starting and warming up")
         try:
-            with environment.noting_steal_time(section), redirect_stdout(sys.stderr):
-                for system, figures in other_brokers.COMPARISONS[name](self._options):
-                    self._log(f"{name}: measured {system}")
-                    section.add(system, figures)
+            with redirect_stdout(sys.stderr):
+                for turns, rounds in other_brokers.COMPARISONS[name](self._options):
+                    self._rule.run(section, {system: partial(run_turn, system, turn) for system, turn in turns.items()}, rounds)
         except Exception as error:  # noqa: BLE001
             self._report(section, name, error)
         section.errors.remove(UNFINISHED)
@@ -134,26 +141,38 @@ class Runner:
         if system not in self._clusters:
             self._log(f"starting {stage.nodes} node(s) of {system}")
             port = self._options.port + (PORTS_PER_SYSTEM if system == OURS else 0)
-            self._clusters[system] = ComparedCluster(self._launchers[system], stage.nodes, port, for_load=stage.for_load)
+            self._clusters[system] = ComparedCluster(self._launchers[system], stage.nodes, port, for_load=stage.for_load,
+                                                     retention_check_seconds=RETENTION_CHECK_SECONDS[stage.nodes])
+            if system == PREVIOUS:
+                self._clusters[system].env = os.environ | {"ACTORBROKER": self._options.previous}
             self._clusters[system].start()
             self._clusters[system].await_brokers()
         cluster = self._clusters[system]
         if system == THEIRS:
             self._sections[step.section].kafka = environment.kafka_version(cluster.pid())
-        if stage.for_load and step.needs_warm_up and not cluster.is_warm:
+        if stage.for_load and cluster.warm_ups < step.warm_ups:
             self._log(f"warming up {system}")
-            warm_up(cluster, self._options)
+            warm_up(cluster, self._options, step.warm_ups)
 
-    def _run_turn(self, step: Step, system: str) -> None:
+    def _run_turn(self, step: Step, system: str) -> Figures:
+        cluster = self._clusters[system]
+        self._log(f"{step.section}: {step.measure.__name__}, {cluster.nodes} node(s), round {self._rule.round}, {system}")
         os.sync()
         seconds = 210 + 15 * self._options.seconds + (40 * self._options.failovers if step.section == "failover" else 0)
         if step.is_warm_up:
-            seconds += jit.MAX_EXTENSION * max(self._options.warm, self._options.warm_ours) * self._clusters[system].nodes
-        with time_limit(seconds):
-            figures = step.measure(self._clusters[system], self._options)
-        self._sections[step.section].add(system, figures)
+            seconds += 1.5 * jit.MAX_EXTENSION * max(self._options.warm, self._options.warm_ours) * cluster.nodes
+        try:
+            with time_limit(seconds):
+                figures = step.measure(cluster, Namespace(**vars(self._options), round=self._rule.round))
+        except Exception as error:
+            print(cluster.log_tails(), file=sys.stderr)
+            if isinstance(error, TurnTimeout) or not cluster.is_complete:
+                raise SystemLost from error
+            cluster.settle()
+            raise
         if step.triggers_retention and not self._options.quick:
-            self._clusters[system].settle()
+            cluster.settle()
+        return figures
 
     def _report(self, section: Section, system: str, error: Exception) -> None:
         traceback.print_exception(error)

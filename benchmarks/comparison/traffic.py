@@ -1,7 +1,6 @@
 """The traffic of applications at equal durability: maximum rates, then CPU time and latency at fractions of Kafka's maximum."""
 import importlib
 import statistics
-import sys
 from argparse import Namespace
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
@@ -9,11 +8,11 @@ from contextlib import closing, contextmanager
 import wire
 from application_load import Load, Shape, Slice
 
-from . import durability, jit
+from . import durability
 from .clusters import ComparedCluster, rest_disk
 from .end_to_end import PERCENTAGES
 from .results import Figures
-from .warm_up import MAX_ERRORS
+from .warm_up import duration, run_until_warm
 
 transactional_load = importlib.import_module("transactional_load")  # These modules are untyped.
 consumer_members = importlib.import_module("consumer_members")
@@ -22,7 +21,7 @@ MESSAGING, TRANSACTIONS = "messaging", "transactions"
 PARTITIONS = 100
 INPUT_TOPIC, OUTPUT_TOPIC = "traffic", "processed"
 INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state"]
-SLICE_FACTOR = 10  # Of `options.seconds`, which makes 20 s in a full report.
+SLICE_FACTOR = 6  # Of `options.seconds`, which makes 12 s in a full report.
 SHAPES = {MESSAGING: Shape(), TRANSACTIONS: Shape(window=4096)}  # A batch waits for its transaction, so more must be in flight.
 
 
@@ -35,34 +34,31 @@ class Traffic:
         self._describes_load = describes_load
         self._load, self._mode, self._shape, self._percentages = load, mode, shape or SHAPES[load], percentages
         self._topics = [INPUT_TOPIC, OUTPUT_TOPIC] if load == TRANSACTIONS else [INPUT_TOPIC]
-        self._reference_maxima: list[float] = []
+        self._reference_maxima: dict[int, float] = {}  # A repeat replaces its round.
 
     def warm_up(self, cluster: ComparedCluster, options: Namespace) -> Figures:
         """Takes half of the cluster's warm-up time, so a plan needs two of these steps."""
-        seconds, errors = (options.warm_ours if cluster.is_ours else options.warm) * cluster.nodes / 2, 0
+        seconds = duration(cluster, options) / 2
+        cluster.delete(cluster.list_topics())
         with self._prepared(cluster, options):
-            for _ in jit.until_warm(cluster, seconds):
-                try:
-                    self._run(cluster, [None], min(seconds, 10))
-                except (OSError, RuntimeError, LookupError) as error:  # A cold node can be slow enough to lose a leadership.
-                    if (errors := errors + 1) > MAX_ERRORS:
-                        raise
-                    print(f"A warm-up load failed; continuing: {error!r}", file=sys.stderr)
-                    cluster.settle()
+            run_until_warm(cluster, [lambda: self._run(cluster, [None], min(seconds, 10))], seconds)
         return {}
 
     def maximum(self, cluster: ComparedCluster, options: Namespace) -> Figures:
         with self._prepared(cluster, options):
+            self._run(cluster, [None], options.seconds)  # Absorbs the work that the new topics cause.
             measured, = self._run(cluster, [None], options.seconds * SLICE_FACTOR / 2)
         if not cluster.is_ours or options.theirs == "none":
-            self._reference_maxima.append(measured.tally.records / measured.seconds)
+            self._reference_maxima[options.round] = measured.tally.records / measured.seconds
         return self._named("maximum", _costs(measured) | self._details(measured))
 
     def latency(self, cluster: ComparedCluster, options: Namespace) -> Figures:
         if not self._reference_maxima:
             raise RuntimeError("The rates are unknown, because no round has measured the maximum rate")
-        rates: list[float | None] = [statistics.median(self._reference_maxima) * percentage / 100 for percentage in self._percentages]
+        maximum = statistics.median(self._reference_maxima.values())
+        rates: list[float | None] = [maximum * percentage / 100 for percentage in self._percentages]
         with self._prepared(cluster, options):
+            rest_disk(options)
             slices = self._run(cluster, rates, options.seconds * SLICE_FACTOR)
         figures: Figures = {}
         for percentage, measured in zip(self._percentages, slices, strict=True):
@@ -91,7 +87,6 @@ class Traffic:
             with closing(transactional_load.Producer(cluster.bootstrap, INPUT_TOPIC, None, INPUT_TOPIC)):
                 pass
             with durability.applied(cluster, self._mode, self._topics + INTERNAL_TOPICS):
-                rest_disk(options)
                 yield
         finally:
             if not options.quick:

@@ -11,23 +11,24 @@ from . import durability, end_to_end, jit, producing, reading
 from .clusters import END_TO_END_TOPIC, LOAD_TOPIC, SHORT_RETENTION, STREAM_TOPIC, ComparedCluster
 
 MAX_ERRORS = 5
+NONE, PRODUCING, ALL_PATHS = range(3)
+Loads = list[Callable[[], object]]
 
 
-def warm_up(cluster: ComparedCluster, options: Namespace) -> None:
-    wire.create_topic(cluster.bootstrap, LOAD_TOPIC, 8, cluster.replication, SHORT_RETENTION)
-    wire.create_topic(cluster.bootstrap, STREAM_TOPIC, 6, cluster.replication, SHORT_RETENTION)
-    cluster.topic(END_TO_END_TOPIC, 6)
-    seconds = (options.warm_ours if cluster.is_ours else options.warm) * cluster.nodes
-    each = min(1, seconds / 20)
-    loads: list[Callable[[], object]] = [partial(wire.latency, cluster.bootstrap, LOAD_TOPIC, 500, each / 2, acks=cluster.acks)]
-    for bootstrap in cluster.listeners.values():
-        shapes = producing.SHAPES if bootstrap == cluster.bootstrap else (producing.LARGE,)
-        loads += [partial(producing.run_slice, cluster, bootstrap, shape, each) for shape in shapes]
-        loads.append(partial(end_to_end.stream, bootstrap, None, each, STREAM_TOPIC))
-        if cluster.nodes == 1:
-            loads.append(partial(reading.read_backlog, cluster, bootstrap, reading.ensure_backlog(cluster, options)))
-    if cluster.nodes > 1:
-        loads += [partial(_produce_with, cluster, mode, each) for mode in (durability.BOTH_SYNC, durability.NEITHER_SYNCS)]
+def warm_up(cluster: ComparedCluster, options: Namespace, phases: int) -> None:
+    """Runs the missing phases. TLS comes after the plaintext results, because a JVM compiles shared code for all that it has seen."""
+    for phase, share in [(_producing, 1), (_other_paths, 0.5)][cluster.warm_ups:phases]:
+        seconds = duration(cluster, options) * share
+        run_until_warm(cluster, phase(cluster, options, min(2, seconds / 20)), seconds)
+        cluster.settle()
+        cluster.warm_ups += 1
+
+
+def duration(cluster: ComparedCluster, options: Namespace) -> float:
+    return float(options.warm_ours if cluster.is_ours else options.warm) * cluster.nodes
+
+
+def run_until_warm(cluster: ComparedCluster, loads: Loads, seconds: float) -> None:
     errors = 0
     for load, _ in zip(itertools.cycle(loads), jit.until_warm(cluster, seconds), strict=False):
         try:
@@ -37,12 +38,25 @@ def warm_up(cluster: ComparedCluster, options: Namespace) -> None:
                 raise
             print(f"A warm-up load failed; continuing: {error!r}", file=sys.stderr)
             cluster.settle()
-    cluster.settle()
-    cluster.is_warm = True
 
 
-def _produce_with(cluster: ComparedCluster, mode: str, seconds: float) -> None:
-    """Exercises the code for syncs and for changes of a topic's settings, which the equal-durability rounds use."""
-    with durability.applied(cluster, mode, [LOAD_TOPIC]):
-        for shape in producing.SHAPES:
-            producing.run_slice(cluster, cluster.bootstrap, shape, seconds)
+def _producing(cluster: ComparedCluster, _options: Namespace, each: float) -> Loads:
+    topics: dict[str, dict[str, str]] = {LOAD_TOPIC: {}}
+    if cluster.nodes > 1:
+        topics[durability.OVERRIDDEN_TOPIC] = durability.topic_settings(cluster, durability.non_default(cluster))
+    for topic, settings in topics.items():
+        wire.create_topic(cluster.bootstrap, topic, 8, cluster.replication, {**SHORT_RETENTION, **settings})
+    return [partial(producing.run_slice, cluster, cluster.bootstrap, shape, each, topic) for topic in topics for shape in producing.SHAPES]
+
+
+def _other_paths(cluster: ComparedCluster, options: Namespace, each: float) -> Loads:
+    cluster.delete(cluster.list_topics() - {LOAD_TOPIC})
+    wire.create_topic(cluster.bootstrap, STREAM_TOPIC, 6, cluster.replication, SHORT_RETENTION)
+    cluster.topic(END_TO_END_TOPIC, 6)
+    loads: Loads = [partial(wire.latency, cluster.bootstrap, LOAD_TOPIC, 500, each / 2, acks=cluster.acks)]
+    for bootstrap in cluster.listeners.values():
+        loads.append(partial(producing.run_slice, cluster, bootstrap, producing.LARGE, each))
+        loads.append(partial(end_to_end.stream, bootstrap, None, each, STREAM_TOPIC))
+        if cluster.nodes == 1:
+            loads.append(partial(reading.read_backlog, cluster, bootstrap, reading.ensure_backlog(cluster, options)))
+    return loads

@@ -10,7 +10,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
 RABBITMQ = str(Path(os.environ.get("PEERS", ROOT.parent / "shared" / "peers")) / "rabbitmq" / "run")
@@ -23,11 +23,19 @@ OURS, THEIRS = "ActorBroker", "RabbitMQ"
 REPORT = re.compile(r"time [\d.]+ s,.*received: (\d+) msg/s.*? consumer latency: \d+/\d+/\d+/\d+/(\d+)")
 
 
+class Measured(NamedTuple):
+    rate: float  # Messages per second.
+    cpu_us: float  # Per message.
+    p99_ms: float  # The median of the one-second intervals.
+
+
 class Broker:
-    def __init__(self, name: str, directory: str, nodes: int) -> None:
+    def __init__(self, name: str, directory: str, nodes: int, flush_mode: str | None) -> None:
         self.name, self.nodes = name, nodes
         port = ports.free_port(10, 20, 21, 101, 201, 300)
-        settings = {"amqp.listener": "127.0.0.1:{port+300}", "topics.defaults.flush.mode": "group-commit", "console.enabled": "false"}
+        settings = {"amqp.listener": "127.0.0.1:{port+300}", "console.enabled": "false"}
+        if flush_mode:
+            settings["topics.defaults.flush.mode"] = flush_mode
         self.launcher = launchers.Launcher(directory, port, nodes, settings) if name == OURS else launchers.Launcher(
             directory, port, nodes, script=RABBITMQ)
         self.ports = [port + index + (300 if name == OURS else 0) for index in range(nodes)]
@@ -46,27 +54,34 @@ class Broker:
         return [RABBITMQ, "perf-test", "--uris", uris, "--quorum-queue", "--confirm", "3000", "--qos", str(prefetch),
                 "--multi-ack-every", "100" if prefetch >= 1000 else "1", *map(str, options)]
 
-    def measure(self, size: int, seconds: int, *options: object) -> tuple[float, float, float]:
-        """Returns the messages per second, the microseconds of CPU time per message and the median p99 in ms, of the last two thirds."""
-        command = self.perf_test("--queue", "load", "--size", size, "--time", seconds, "--producers", self.nodes, "--consumers", self.nodes,
-                                 "--metrics-format", "default", *options)
+    def measure(self, size: int, seconds: int, *options: object) -> Measured:
+        """Measures the last two thirds of a load on a quorum queue."""
+        command = self.perf_test("--queue", "load", "--size", size, "--producers", self.nodes, "--consumers", self.nodes, *options)
+        return self.sample(command, seconds // 3, seconds - seconds // 3)
+
+    def sample(self, command: list[str], warm_seconds: int, seconds: int) -> Measured:
+        """Runs PerfTest, and then deletes the queue `load`."""
         samples = []
+        command = [*command, "--metrics-format", "default", "--time", str(warm_seconds + seconds)]
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as load:
-            for line in load.stdout or []:
-                if found := REPORT.search(line):
-                    samples.append((int(found[1]), int(found[2]) / 1000, self.cpu_seconds(), time.monotonic()))
+            try:
+                for line in load.stdout or []:
+                    if found := REPORT.search(line):
+                        samples.append((int(found[1]), int(found[2]) / 1000, self.cpu_seconds(), time.monotonic()))
+            finally:
+                load.kill()
         with self.connect() as connection:
             connection.channel().queue_delete("load")
-        first, *kept = samples[len(samples) // 3:]
+        first, *kept = samples[warm_seconds:warm_seconds + seconds - 1]  # The last second includes the disconnection.
         rate = statistics.mean(sample[0] for sample in kept)
         load_share = (kept[-1][2] - first[2]) / (kept[-1][3] - first[3])
-        return rate, load_share / rate * 1e6, statistics.median(sample[1] for sample in kept)
+        return Measured(rate, load_share / rate * 1e6, statistics.median(sample[1] for sample in kept))
 
 
 @contextlib.contextmanager
-def running(name: str, nodes: int) -> Iterator[Broker]:
-    with tempfile.TemporaryDirectory(prefix="queues.") as directory:
-        broker = Broker(name, directory, nodes)
+def running(name: str, nodes: int, flush_mode: str | None = "group-commit") -> Iterator[Broker]:
+    with tempfile.TemporaryDirectory(prefix="queues.", dir=os.environ.get("BENCHMARK_DIR")) as directory:
+        broker = Broker(name, directory, nodes, flush_mode)
         try:
             broker.launcher.start()
             for index in range(nodes):
