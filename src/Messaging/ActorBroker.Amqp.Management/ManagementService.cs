@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Amqp.Management;
 
-/// <summary>The part of RabbitMQ's management API that frameworks and tools call. See docs/operations/queues.md.</summary>
+/// <summary>The part of RabbitMQ's management API that frameworks and tools call. See docs/reference/amqp.md.</summary>
 internal sealed class ManagementService : IHttpService
 {
     [AllowNull]
