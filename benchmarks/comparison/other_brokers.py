@@ -70,6 +70,7 @@ def classic_queues(options: Namespace) -> Steps:
         rows = {case: measure(broker, case)}
         if case == SINGLE and broker.name == OURS:
             with brokers.running(OURS, 1, "os") as unsynced:
+                measure(unsynced, "durable")  # The other nodes are warm from the earlier cases.
                 rows[f"{case} without syncs"] = measure(unsynced, case)
         elif case == SINGLE:
             rows[f"{case} without syncs"] = rows[case]

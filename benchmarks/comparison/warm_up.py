@@ -25,7 +25,7 @@ def warm_up(cluster: ComparedCluster, options: Namespace, phases: int) -> None:
 
 
 def duration(cluster: ComparedCluster, options: Namespace) -> float:
-    return float(options.warm_ours if cluster.is_ours else options.warm) * cluster.nodes
+    return float((options.warm_ours if cluster.is_ours else options.warm) * cluster.nodes)
 
 
 def run_until_warm(cluster: ComparedCluster, loads: Loads, seconds: float) -> None:
