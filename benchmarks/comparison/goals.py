@@ -53,7 +53,7 @@ GOALS = {
         absolute("^producing, 10,000 to", 0.8, "many-partitions"),
         absolute("^fetching, 10,000 to", 0.6, "many-partitions")],
     "partition-costs": [
-        absolute("^idle CPU, 10,000 to", 2, "many-partitions"),
+        absolute("^settled idle CPU, 10,000 to", 2, "many-partitions"),
         absolute("^memory of an idle replica", 64, "many-partitions"),
         absolute("^start after", 3, "many-partitions"),
         absolute("^(creating|deleting)", 10, "many-partitions")],

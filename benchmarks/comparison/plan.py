@@ -22,6 +22,7 @@ class Step:
     systems: tuple[str, ...] = (THEIRS, OURS)
     once: bool = False  # Runs one round, which is never repeated.
     warm_ups: int = ALL_PATHS  # The phases of the common warm-up that the step needs.
+    idle_seconds: int = 0  # Extends the time limit of a turn.
     causes_elections: bool = False
     is_warm_up: bool = False
     needs_rested_disk: bool = False
@@ -89,7 +90,7 @@ def stages() -> list[Stage]:
         Stage(1, [Step("idle", restarts.start), Step("idle", restarts.idle), Step("recovery", restarts.recovery, once=True)]),
         Stage(1, [Step("connections", scale.connections, (OURS,), once=True)]),
         Stage(3, [Step("partition-costs", scale.lost_leaders, (OURS,), once=True)]),
-        Stage(1, [Step("partition-costs", scale.partitions, (OURS,), once=True)]),
+        Stage(1, [Step("partition-costs", scale.partitions, (OURS,), once=True, idle_seconds=280)]),
         Stage(3, for_load=True, steps=[
             Step("release", producing.equal_durability, (PREVIOUS, OURS), warm_ups=PRODUCING, triggers_retention=True)]),
         Stage(1, [Step("release", measure, (PREVIOUS, OURS)) for measure in (restarts.start, restarts.start, restarts.idle)]),

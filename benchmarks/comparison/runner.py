@@ -162,7 +162,7 @@ class Runner:
         if step.is_warm_up:
             seconds += 1.5 * jit.MAX_EXTENSION * max(self._options.warm, self._options.warm_ours) * cluster.nodes
         try:
-            with time_limit(seconds):
+            with time_limit(seconds + step.idle_seconds):
                 figures = step.measure(cluster, Namespace(**vars(self._options), round=self._rule.round))
         except Exception as error:
             print(cluster.log_tails(), file=sys.stderr)

@@ -194,7 +194,8 @@ request. A consumer then reads it with an incremental fetch session and the size
 Both brokers check retention every second here too, instead of every five minutes."""),
     "partition-costs": ("Operating 10,000 partitions", """\
 One round on a new ActorBroker node. The first two rows use three new nodes with 10,000 replicas each, one of which is
-killed."""),
+killed. *Idle CPU* covers 4 s shortly after the load, when the node still collects its garbage. *Settled idle CPU* covers
+a minute that starts about 90 s after the load. The two are not comparable."""),
     "reading": ("Reading", """\
 Consumers receive from the page cache and discard the records. *one* reads eight partitions of 64 KiB batches, and
 *four* is four such consumers. *small* has 16 KiB batches. *single* reads one partition in 1 MiB responses. *tail* is

@@ -16,6 +16,14 @@ def idle(c):
     return (c.cpu() - cpu) / IDLING * 1000
 
 
+def settled_idle(c, a):
+    """Returns CPU ms/s after the collections that follow a burst (80 s), over the longest period of a timer (60 s)."""
+    time.sleep(1 if a.quick else 80)
+    cpu, seconds = c.cpu(), 1 if a.quick else 60
+    time.sleep(seconds)
+    return (c.cpu() - cpu) / seconds * 1000
+
+
 def longest_pause(c, work=lambda: time.sleep(SETTLING)):
     """-> ms of the slowest answer to a question every 10 ms, while another process does the work"""
     other, times = multiprocessing.get_context("fork").Process(target=work), []
@@ -59,13 +67,16 @@ def partitions(c, a):
     c.topic("few", FEW)
     exercise(c, "few")
     cpu, memory = idle(c), c.resident()
+    settled = settled_idle(c, a)
     figures = {"creating 10,000, s": timed(lambda: create_many(c))}
     exercise(c, "many")
     figures["longest pause of a node that comes to rest with 10,000, ms"] = longest_pause(c)
     many_cpu, many_memory = idle(c), c.resident()
+    many_settled = settled_idle(c, a)
     figures.update({
         "memory of an idle replica with records, KiB": (many_memory - memory) * 1024 / MANY,
-        "idle CPU with 10,000, ms/s": many_cpu, "idle CPU, 10,000 to 100 partitions": many_cpu / cpu})
+        "idle CPU with 10,000, ms/s": many_cpu, "idle CPU, 10,000 to 100 partitions": many_cpu / cpu,
+        "settled idle CPU with 10,000, ms/s": many_settled, "settled idle CPU, 10,000 to 100 partitions": many_settled / settled})
     c.end(1, signal.SIGTERM)
     figures["start after a clean stop, s"] = timed(lambda: (c.restart(1), failovers.until("all are served", lambda: wire._serving(c.bootstrap, "many"))))
     figures["deleting 10,000, s"] = timed(lambda: delete(c, "many"))
