@@ -18,6 +18,9 @@ internal static class AkkaLogLevels
         "EndpointWriter", "EndpointReader", "EndpointManager", "ReliableDeliverySupervisor", "Remoting", "RemoteTransport", "ProtocolStateActor", "RemoteWatcher",
         "ClusterRemoteWatcher", "TcpTransport", "TcpServerHandler", "TcpClientHandler", "DotNettyTransport", "RemoteActorRefProvider", "RemotingTerminator", "ClusterSingletonProxy",
         "DDataShardCoordinator", "ShardRegion", "DeadLetterListener", "ClusterCoreDaemon.JoinSeedNodeProcess", "Serialization",
+
+        // It takes the slower heartbeats of a quiet cluster for delayed ones. QuietCluster reports real delays.
+        "ClusterHeartbeatSender",
     };
 
     /// <summary>Lines of those classes that an operator needs.</summary>

@@ -90,6 +90,8 @@ internal sealed partial class NodeEncryption(Broker broker, NodeEnvironment envi
             }
 
             await Task.Delay(CheckInterval, environment.Clocks.Waits, stop).ConfigureAwait(false);
+            await broker.Cluster.WhenAsync(next => next.Version != doneVersion, Timeout.InfiniteTimeSpan, environment.Clocks.Waits)
+                .WaitAsync(stop).ConfigureAwait(false);
         }
     }
 

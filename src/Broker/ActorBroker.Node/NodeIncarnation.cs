@@ -455,7 +455,7 @@ internal sealed class NodeIncarnation : IDisposable
 
     private IsolationSweeper? IsolationSweeperOf(ClusterState cluster) =>
         options.Cluster is { IsClustered: true, Membership.IsolatedConnectionTimeoutMs: > 0 and var timeoutMs }
-            ? new IsolationSweeper(() => cluster.Connectivity.IsIsolated, TimeSpan.FromMilliseconds(timeoutMs), environment.Clocks.Waits)
+            ? new IsolationSweeper(cluster, TimeSpan.FromMilliseconds(timeoutMs), environment.Clocks.Waits)
             : null;
 
     private async Task<NodeFigures> StartFigures(NodeParts node, ListenerHost host, NodeQuotas quotas, ClientMetricsTable? clients)

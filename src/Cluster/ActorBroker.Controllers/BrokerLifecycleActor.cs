@@ -35,6 +35,7 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
     private readonly List<IActorRef> leaving = [];
     private ImmutableArray<BrokerEndpoint> endpoints = [];
     private BrokerEpoch epoch = new(-1);
+    private ICancelable? healthChecks;
     private string? lastProblem;
     private long requestSentAt;
 
@@ -123,9 +124,11 @@ public sealed class BrokerLifecycleActor : HandlerActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(MetadataChanged));
         if (Health is not null)
         {
-            Timers.StartPeriodicTimer(nameof(CheckHealth), new CheckHealth(), HealthReporter.CheckInterval);
+            healthChecks = Context.TellWhile(HealthReporter.CheckInterval, () => Health.IsUrgent, new CheckHealth());
         }
     }
+
+    protected override void PostStop() => healthChecks?.Cancel();
 
     private void OnJoin(Join join)
     {

@@ -35,6 +35,7 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
     private readonly IActorRef controller;
     private readonly TimeSpan absenceLimit;
     private readonly TimeProvider time;
+    private ICancelable? ticks;
 
     /// <param name="absenceLimit">How long a broker may be registered without its node being a member: a node that starts joins first.</param>
     public BrokerWatchActor(NodeId self, ClusterState cluster, IActorRef controller, TimeSpan absenceLimit, TimeProvider time)
@@ -54,9 +55,11 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private sealed record Tick
+    private sealed record Tick : IQuietTick
     {
         public static Tick Instance { get; } = new();
+
+        public TimeSpan QuietInterval => TimeSpan.FromSeconds(1);
     }
 
     protected override void PreStart()
@@ -64,11 +67,12 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
         members.Subscribe(Self, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(PeerEnded));
         Context.System.EventStream.Subscribe(Self, typeof(ControllerSupervisor.Began));
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
+        ticks = TimeProvider.System.TellEvery(Context, TickInterval, Tick.Instance);
     }
 
     protected override void PostStop()
     {
+        ticks?.Cancel();
         Context.System.EventStream.Unsubscribe(Self);
         members.Unsubscribe(Self);
     }

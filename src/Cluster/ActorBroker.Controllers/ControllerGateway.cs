@@ -147,6 +147,7 @@ internal sealed class ControllerGateway : HandlerActor, IWithTimers
         {
             lastReplied = Math.Max(lastReplied, attempt);
             OnResponsive();
+            StopTicksIfIdle();
         }
     }
 
@@ -201,6 +202,11 @@ internal sealed class ControllerGateway : HandlerActor, IWithTimers
             StartAttempt(Probe, request: null, timeout);
         }
 
+        StopTicksIfIdle();
+    }
+
+    private void StopTicksIfIdle()
+    {
         if (pending.Count == 0 && unresponsiveSince is null)
         {
             Timers.Cancel(nameof(Tick));

@@ -11,11 +11,11 @@ namespace ActorBroker.Controllers;
 internal sealed class HealthReporter(NodeId self, ClusterState cluster, HealthOptions options, Func<int> syncLatencyMs, ClusterClock? clock)
 {
     /// <summary>How often <see cref="IsUrgent"/> is checked between heartbeats.</summary>
-    public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(200);
 
-    private HealthReport last = new(0, null);
+    private volatile HealthReport last = new(0, null);
 
-    /// <summary>Gets whether the controller should receive a report before the next regular heartbeat.</summary>
+    /// <summary>Gets whether the controller should receive a report before the next regular heartbeat. Thread-safe.</summary>
     public bool IsUrgent => options.SlowSyncThresholdMs > 0 && Math.Max(syncLatencyMs(), last.SyncLatencyMs) >= options.SlowSyncThresholdMs;
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Engine;
 using ActorBroker.InternalTopics;
 using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
@@ -63,6 +64,7 @@ public sealed partial class QuorumJournal
             proposer.OnJournalStart(snapshot.Position);
         }
 
+        proposer.IsQuiet = Context.System.IsQuiet();
         Run(proposer.Tick());
         if (proposer is { Phase: ProposerPhase.Serving, Journal.Voters: { Majority: > 1 and var majority } })
         {

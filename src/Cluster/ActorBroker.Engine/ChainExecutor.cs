@@ -17,8 +17,17 @@ internal sealed class ChainExecutor(Config config, IDispatcherPrerequisites prer
     public override ExecutorService Produce(string id)
     {
         var rescue = new Akka.Actor.Cancelable(Prerequisites.Scheduler);
-        Prerequisites.Scheduler.Advanced.ScheduleRepeatedly(RescueInterval, RescueInterval, ActorChain.RescueOverdue, rescue);
+        Prerequisites.Scheduler.Advanced.ScheduleRepeatedly(RescueInterval, RescueInterval, new Rescue(), rescue);
         return new Service(id, rescue);
+    }
+
+    private sealed class Rescue : IRunnable, IQuietTick
+    {
+        public TimeSpan QuietInterval { get; } = TimeSpan.FromMilliseconds(200);
+
+        public void Run() => ActorChain.RescueOverdue();
+
+        public void Execute() => Run();
     }
 
     private sealed class Service(string id, Akka.Actor.ICancelable rescue) : ExecutorService(id)

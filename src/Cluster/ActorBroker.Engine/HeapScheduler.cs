@@ -23,7 +23,11 @@ public sealed class HeapScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvide
     private const long Once = 0;
 
     private const int FewWaiting = 64;
-    private static readonly TimeSpan CoarsestGrid = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan CoarsestGrid = TimeSpan.FromSeconds(1);
+
+    /// <summary>The longest delay that moving onto the grid adds to one interval.</summary>
+    private static readonly TimeSpan MaxShift = TimeSpan.FromMilliseconds(200);
+
     private static readonly TimeSpan LongestDelay = TimeSpan.FromDays(36_500);
 
     private readonly Lock gate = new();
@@ -34,6 +38,7 @@ public sealed class HeapScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvide
     private long sleepsUntil = long.MaxValue;
     private int sweepAt = FewWaiting;
     private bool isStopped;
+    private volatile Func<object, TimeSpan>? quietIntervalOf;
 
     public HeapScheduler(Config scheduler, ILoggingAdapter log)
         : base(scheduler, log) =>
@@ -57,6 +62,31 @@ public sealed class HeapScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvide
         }
     }
 
+    internal bool IsQuiet => quietIntervalOf is not null;
+
+    /// <summary>Slows periodic work down until <see cref="EndQuiet"/>.</summary>
+    /// <param name="intervalOf">Returns the shortest interval for a message that is not an <see cref="IQuietTick"/>.</param>
+    internal void BeginQuiet(Func<object, TimeSpan> intervalOf) => quietIntervalOf = intervalOf;
+
+    /// <summary>Restores the normal intervals. Work that would have run by now runs immediately.</summary>
+    internal void EndQuiet()
+    {
+        lock (gate)
+        {
+            if (!IsQuiet)
+            {
+                return;
+            }
+
+            quietIntervalOf = null;
+            var all = waiting.UnorderedItems.Select(static item => (item.Element, item.Element.NormalDue ?? item.Priority)).ToArray();
+            waiting.Clear();
+            waiting.EnqueueRange(all);
+        }
+
+        changed.Set();
+    }
+
     /// <summary>Drops all work and ends the thread.</summary>
     public void Dispose()
     {
@@ -77,14 +107,14 @@ public sealed class HeapScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvide
         Add(new ActionWork(action, cancelable, interval.Ticks), initialDelay);
 
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
-        Add(new ActionWork(action.Run, cancelable, interval.Ticks), initialDelay);
+        Add(new ActionWork(action.Run, cancelable, interval.Ticks) { Subject = action }, initialDelay);
 
     protected override void InternalScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
         Add(new TellWork(receiver, message, sender, cancelable, Once), delay);
 
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
-        Add(new TellWork(receiver, message, sender, cancelable, interval.Ticks), initialDelay);
+        Add(new TellWork(receiver, message, sender, cancelable, interval.Ticks) { Subject = message }, initialDelay);
 
     private static long Now => Stopwatch.GetElapsedTime(0).Ticks;
 
@@ -189,9 +219,7 @@ public sealed class HeapScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvide
                 waiting.Dequeue();
                 if (work.Interval != Once)
                 {
-                    // Periodic work moves onto a common grid, so that one wake-up serves all of it. Missed runs are skipped.
-                    var grid = (long)BigInteger.GreatestCommonDivisor(work.Interval, CoarsestGrid.Ticks);
-                    waiting.Enqueue(work, (Math.Max(due + work.Interval, RoundUp(now)) + grid - 1) / grid * grid);
+                    Repeat(work, due, now);
                 }
 
                 return work;
@@ -201,8 +229,31 @@ public sealed class HeapScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvide
         }
     }
 
+    private void Repeat(Work work, long due, long now)
+    {
+        var quiet = quietIntervalOf is { } intervalOf && work.Subject is { } subject
+            ? (subject as IQuietTick)?.QuietInterval ?? intervalOf(subject)
+            : TimeSpan.Zero;
+        work.NormalDue = NextAfter(work.Interval);
+        waiting.Enqueue(work, quiet.Ticks > work.Interval ? NextAfter(quiet.Ticks) : work.NormalDue.Value);
+
+        // Periodic work moves onto a common grid, so that one wake-up serves all of it. Missed runs are skipped.
+        long NextAfter(long interval)
+        {
+            var grid = (long)BigInteger.GreatestCommonDivisor(interval, CoarsestGrid.Ticks);
+            var next = Math.Max(due + interval, RoundUp(now));
+            return next + Math.Min((grid - (next % grid)) % grid, MaxShift.Ticks);
+        }
+    }
+
     private abstract class Work(ICancelable? cancelable, long interval)
     {
+        /// <summary>Gets the message or task of periodic work.</summary>
+        public object? Subject { get; init; }
+
+        /// <summary>Gets or sets when repeated work is due at its normal interval.</summary>
+        public long? NormalDue { get; set; }
+
         public bool IsCancelled => cancelable is { IsCancellationRequested: true };
 
         /// <summary>Ticks between runs; <see cref="Once"/> for one run.</summary>

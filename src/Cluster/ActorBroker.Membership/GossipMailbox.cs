@@ -18,8 +18,14 @@ internal sealed class GossipMailbox(Settings settings, Config config)
 
     private readonly GossipPacing pacing = new(TimeProvider.System);
 
-    public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>
-        owner?.Path.Elements is ["system", "cluster", "core", "daemon" or "publisher"]
-            ? new GossipQueue(pacing)
-            : new UnboundedMessageQueue();
+    public override IMessageQueue Create(IActorRef owner, ActorSystem system)
+    {
+        if (owner?.Path.Elements is not ["system", "cluster", "core", "daemon" or "publisher"])
+        {
+            return new UnboundedMessageQueue();
+        }
+
+        pacing.OnObserved = QuietCluster.Of(system).OnMembership;
+        return new GossipQueue(pacing);
+    }
 }

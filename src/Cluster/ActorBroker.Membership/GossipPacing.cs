@@ -17,6 +17,9 @@ internal sealed class GossipPacing(TimeProvider time)
     private readonly long[] lastTicks = new long[PacedTicks.Length];
     private long? settledAt;
 
+    /// <summary>Gets or sets the callback for whether all members are up, reachable and in agreement.</summary>
+    public Action<bool>? OnObserved { get; set; }
+
     /// <summary>Notes the state that the cluster daemon has published.</summary>
     /// <param name="gossip">An <c>Akka.Cluster.Gossip</c>.</param>
     public void Observe(object gossip)
@@ -30,6 +33,8 @@ internal sealed class GossipPacing(TimeProvider time)
         {
             settledAt = isSettled ? settledAt ?? time.GetTimestamp() : null;
         }
+
+        OnObserved?.Invoke(isSettled);
     }
 
     /// <summary>Returns false for a periodic tick that the daemon can skip.</summary>

@@ -47,4 +47,9 @@ internal static partial class MembershipTrace
     [LoggerMessage(3102, LogLevel.Warning,
         "this node reaches only a minority of the controllers, and {Reason}: leaving the cluster to rejoin")]
     public static partial void LeavingMinority(ILogger logger, string reason);
+
+    [LoggerMessage(3002, LogLevel.Warning,
+        "a heartbeat was sent after {ElapsedMs} ms instead of {IntervalMs} ms, so other nodes may mark this node as unreachable. "
+        + "Check for CPU overload, swapping and pauses of the process")]
+    public static partial void HeartbeatDelayed(ILogger logger, long elapsedMs, long intervalMs);
 }

@@ -42,13 +42,22 @@ internal sealed class OwnPauses(TimeProvider time)
         }
     }
 
+    /// <summary>Notes that the next check is planned later than usual, which is not a pause.</summary>
+    public void ExpectSleep(TimeSpan extra)
+    {
+        lock (gate)
+        {
+            lookedAt = time.GetTimestamp() + (long)(Math.Max(0, extra.TotalSeconds) * time.TimestampFrequency);
+        }
+    }
+
     public void Look()
     {
         lock (gate)
         {
             var now = time.GetTimestamp();
             var pause = time.GetElapsedTime(lookedAt, now);
-            lookedAt = now;
+            lookedAt = Math.Max(lookedAt, now);
             if (time.GetElapsedTime(periodBegan, now) >= Memory)
             {
                 (longestBefore, longest, periodBegan) = (longest, TimeSpan.Zero, now);

@@ -1,3 +1,4 @@
+using ActorBroker.Engine.Remoting;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -15,6 +16,7 @@ namespace ActorBroker.Membership;
 /// <item>Where this process itself is held up of late, silence must last four times as long as that besides (<see cref="OwnPauses"/>).</item>
 /// <item>One that starts may be slow to answer, since it compiles first, and with it all the others that start on the same machine: until it answered once, silence must last longer.</item>
 /// <item>So it must until this node itself serves (<see cref="OwnStart"/>).</item>
+/// <item>Between heartbeat responses, the member's <see cref="PeerContact"/> counts as one.</item>
 /// </list>
 /// </summary>
 public sealed class PromptFailureDetector : FailureDetector
@@ -33,7 +35,14 @@ public sealed class PromptFailureDetector : FailureDetector
     /// <summary>Pauses count for one to two of these.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(15);
 
-    private static readonly OwnPauses OfThisProcess = new(TimeProvider.System);
+    /// <summary>A contact shows only that the connections work, so the member's actors must still respond within this time.</summary>
+    private static readonly TimeSpan MaxTimeWithoutResponse = QuietCluster.SlowInterval + TimeSpan.FromSeconds(2);
+
+    internal static readonly OwnPauses OfThisProcess = new(TimeProvider.System);
+
+    /// <summary>The registry does not expose its detectors, so one reveals itself here when it is queried.</summary>
+    [ThreadStatic]
+    private static WeakReference<PromptFailureDetector?>? queried;
 
     /// <summary>A detector is not told whose it is, and only its registry finds it by address: while this is set, a heartbeat on this thread is the mark.</summary>
     [ThreadStatic]
@@ -51,6 +60,8 @@ public sealed class PromptFailureDetector : FailureDetector
     private TimeSpan longest;
     private bool hasEnded;
     private long endedAt;
+    private PeerContact? contact;
+    private long contactAt;
 
     /// <summary>As Akka.NET makes it.</summary>
     /// <param name="config">The section <c>failure-detector</c>.</param>
@@ -75,7 +86,8 @@ public sealed class PromptFailureDetector : FailureDetector
             ownPauses.Look();
             lock (gate)
             {
-                return !hasEnded && (heartbeats == 0 || time.GetElapsedTime(heardAt) < AcceptedPause);
+                ReadContact();
+                return !hasEnded && (heartbeats == 0 || time.GetElapsedTime(AliveAt) < AcceptedPause);
             }
         }
     }
@@ -84,6 +96,7 @@ public sealed class PromptFailureDetector : FailureDetector
     {
         get
         {
+            queried?.SetTarget(this);
             lock (gate)
             {
                 // Akka.NET synthesizes a heartbeat for an unmonitored member, which would revive one that has ended.
@@ -91,6 +104,8 @@ public sealed class PromptFailureDetector : FailureDetector
             }
         }
     }
+
+    private long AliveAt => Math.Max(heardAt, contactAt);
 
     private TimeSpan AcceptedPause
     {
@@ -103,7 +118,32 @@ public sealed class PromptFailureDetector : FailureDetector
     }
 
     /// <summary>The process of the member at an address has ended: it is unreachable at the next look.</summary>
-    public static void MarkEnded(AkkaCluster cluster, Address address) => Marking(() => cluster.FailureDetector.Heartbeat(address));
+    public static void MarkEnded(AkkaCluster cluster, Address address)
+    {
+        Marking(() => cluster.FailureDetector.Heartbeat(address));
+        QuietCluster.Of(cluster.System).Disturb();
+    }
+
+    /// <summary>Returns the detector of a member, or null if this node does not monitor it.</summary>
+    internal static PromptFailureDetector? Find(AkkaCluster cluster, Address address)
+    {
+        queried ??= new(null);
+        queried.SetTarget(null);
+        return cluster.FailureDetector.IsMonitoring(address) && queried.TryGetTarget(out var detector) ? detector : null;
+    }
+
+    /// <summary>Adopts the member's contact, and returns whether it makes heartbeats and checks unnecessary for one interval.</summary>
+    internal bool CanRelyOn(PeerContact? current, TimeSpan interval)
+    {
+        ownPauses.Look();
+        lock (gate)
+        {
+            contact = current;
+            ReadContact();
+            var silence = time.GetElapsedTime(contactAt);
+            return !hasEnded && silence <= PeerContact.SilentIntervals * interval && silence + interval < acceptablePause;
+        }
+    }
 
     /// <summary>The same for a detector of one's own.</summary>
     internal void NoteEnd() => Marking(HeartBeat);
@@ -140,23 +180,39 @@ public sealed class PromptFailureDetector : FailureDetector
 
     private void Note(long now)
     {
-        if (heartbeats > 0)
-        {
-            var pause = time.GetElapsedTime(heardAt, now);
-            longest = pause > longest ? pause : longest;
-        }
-        else
+        if (heartbeats == 0)
         {
             ownPauses.Begin();
         }
 
+        ReadContact();
+        NotePause(heartbeats > 0 ? time.GetElapsedTime(AliveAt, now) : TimeSpan.Zero, now);
+        heartbeats++;
+        heardAt = now;
+    }
+
+    private void ReadContact()
+    {
+        if (heartbeats < FirstAnswer || contact?.GetLastContact(heardAt) is not { } at
+            || time.GetElapsedTime(heardAt, at) > MaxTimeWithoutResponse)
+        {
+            return;
+        }
+
+        // The advance may span several frames, and the gap may predate the monitoring, so either can exceed the real pause.
+        var advance = time.GetElapsedTime(AliveAt, at);
+        var gap = contact.TakeLongestGap();
+        NotePause(gap < advance ? gap : advance, time.GetTimestamp());
+        contactAt = at;
+    }
+
+    private void NotePause(TimeSpan pause, long now)
+    {
+        longest = pause > longest ? pause : longest;
         if (time.GetElapsedTime(periodBegan, now) >= Memory)
         {
             (longestBefore, longest, periodBegan) = (longest, TimeSpan.Zero, now);
         }
-
-        heartbeats++;
-        heardAt = now;
     }
 
     private TimeSpan Longer(TimeSpan pause) => pause > acceptablePause ? pause : acceptablePause;

@@ -7,7 +7,7 @@ namespace ActorBroker.Platform;
 internal readonly ref struct BlockingScope
 {
     private const int TickMs = 50;
-    private const int IdleTicksToSleep = 20;
+    private const int IdleTicksToSleep = 1;
 
     private static readonly object Gate = new();
     private static readonly List<WatchedThread> Threads = [];

@@ -13,6 +13,9 @@ public sealed class ClusterState(string clusterId, ClusterImage initial, Earlier
 
     private event Action? Looks;
 
+    /// <summary>Occurs when this node's isolation starts or ends. A handler must be short and must not throw.</summary>
+    internal event Action? IsolationChanged;
+
     public string ClusterId { get; } = clusterId;
 
     /// <summary>What this node knows of replicas that the image may not have any more.</summary>
@@ -26,7 +29,17 @@ public sealed class ClusterState(string clusterId, ClusterImage initial, Earlier
     }
 
     /// <summary>Gets or sets this node's contact with other nodes, which indicates whether the image may be stale.</summary>
-    internal NodeConnectivity Connectivity { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new();
+    internal NodeConnectivity Connectivity
+    {
+        get => Volatile.Read(ref field);
+        set
+        {
+            if (Interlocked.Exchange(ref field, value).IsIsolated != value.IsIsolated)
+            {
+                IsolationChanged?.Invoke();
+            }
+        }
+    } = new();
 
     /// <summary>Gets or sets the <see cref="Environment.TickCount64"/> at which the last accepted heartbeat becomes too old.</summary>
     internal long HeartbeatValidUntil { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = long.MaxValue;

@@ -1,3 +1,5 @@
+using ActorBroker.Metadata;
+
 namespace ActorBroker.Server.Network;
 
 /// <summary>
@@ -6,7 +8,7 @@ namespace ActorBroker.Server.Network;
 /// connection. After a disconnect it tries another broker, and returns if there is none.
 /// </summary>
 /// <param name="timeout">How long a new connection stays open without progress.</param>
-internal sealed class IsolationSweeper(Func<bool> isIsolated, TimeSpan timeout, TimeProvider time)
+internal sealed class IsolationSweeper(ClusterState cluster, TimeSpan timeout, TimeProvider time)
 {
     /// <summary>The interval of <see cref="Sweep"/>, and the head start that connections to other brokers get.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
@@ -20,15 +22,32 @@ internal sealed class IsolationSweeper(Func<bool> isIsolated, TimeSpan timeout, 
     private Dictionary<KafkaConnection, (long SeenAt, long ProgressAt)>? tracked;
 
     /// <summary>Delays a new connection, so that a client that reconnects to several brokers gets metadata from another.</summary>
-    public Task DelayAsync() => isIsolated() ? Task.Delay(Interval, time) : Task.CompletedTask;
+    public Task DelayAsync() => cluster.Connectivity.IsIsolated ? Task.Delay(Interval, time) : Task.CompletedTask;
+
+    /// <summary>Creates the timer of the sweeps, which runs only while the node is isolated.</summary>
+    public ITimer Start(ConnectionRegistry connections)
+    {
+        var timer = time.CreateTimer(_ => Sweep(connections), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        cluster.IsolationChanged += Schedule;
+        Schedule();
+        return timer;
+
+        void Schedule()
+        {
+            lock (gate)
+            {
+                timer.Change(TimeSpan.Zero, cluster.Connectivity.IsIsolated ? Interval : Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
 
     /// <summary>Closes all connections when the isolation starts, and expired connections after that.</summary>
-    public void Sweep(ConnectionRegistry connections)
+    private void Sweep(ConnectionRegistry connections)
     {
         lock (gate)
         {
             var previous = tracked;
-            if (!isIsolated())
+            if (!cluster.Connectivity.IsIsolated)
             {
                 tracked = null;
                 return;

@@ -204,11 +204,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         var interval = SweepInterval();
         sweepTimer = time.CreateTimer(static state => ((ListenerHost)state!).Sweep(), this, interval, interval);
         lookTimer = time.CreateTimer(static state => ((ListenerHost)state!).LookForStalled(), this, LookInterval, LookInterval);
-        if (Isolation is { } isolation)
-        {
-            isolationTimer = time.CreateTimer(_ => isolation.Sweep(connections), null, IsolationSweeper.Interval, IsolationSweeper.Interval);
-        }
-
+        isolationTimer = Isolation?.Start(connections);
         if (MetadataAge is { } limit)
         {
             metadataAgeTimer = time.CreateTimer(_ => CloseAllIfExceeded(limit), null, ShortestSweepInterval, ShortestSweepInterval);

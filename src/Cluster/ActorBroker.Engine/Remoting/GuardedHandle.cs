@@ -16,19 +16,31 @@ internal sealed class GuardedHandle : AssociationHandle
     private readonly AssociationHandle below;
     private readonly ILoggingAdapter log;
     private readonly SystemMessageGuard guard;
+    private readonly Func<string, AssociationHandle, PeerContact> register;
     private volatile IHandleEventListener? upstream;
+    private volatile PeerContact? contact;
+    private long? contactAtLastHeartbeat;
 
-    public GuardedHandle(AssociationHandle below, SystemMessageOrders orders, ILoggingAdapter log)
+    /// <param name="register">Registers a connection under its peer's address.</param>
+    public GuardedHandle(
+        AssociationHandle below, SystemMessageOrders orders, Func<string, AssociationHandle, PeerContact> register, ILoggingAdapter log)
         : base(below.LocalAddress, below.RemoteAddress)
     {
         this.below = below;
         this.log = log;
+        this.register = register;
         guard = new SystemMessageGuard(orders);
         _ = Listen();
     }
 
     public override bool Write(ByteString payload)
     {
+        if (payload.Span.SequenceEqual(PulseFrame.Heartbeat) && TryAnswerLocally(payload))
+        {
+            return true;
+        }
+
+        contact?.OnSent(below);
         if (payload.Length <= MessageFragments.MaxUnsplitBytes)
         {
             return below.Write(payload);
@@ -47,9 +59,24 @@ internal sealed class GuardedHandle : AssociationHandle
     /// <summary>Takes an event from the transport, on its thread.</summary>
     public void Receive(IHandleEvent ev)
     {
-        if (ev is not InboundPayload { Payload: var frame } || !MessageFragments.IsFragment(frame.Span))
+        if (ev is not InboundPayload { Payload: var frame })
+        {
+            contact?.OnClosed(below);
+            Deliver(ev);
+            return;
+        }
+
+        var pulse = PulseFrame.TryDecode(frame.Span);
+        contact?.OnReceived(below, pulse);
+        if (pulse is not null)
+        {
+            return;
+        }
+
+        if (!MessageFragments.IsFragment(frame.Span))
         {
             Deliver(ev);
+            contact ??= guard.Peer is { } peer ? register(peer, below) : null;
             return;
         }
 
@@ -64,6 +91,20 @@ internal sealed class GuardedHandle : AssociationHandle
         {
             CutOff(e.Message);
         }
+    }
+
+    /// <summary>While both nodes are in contact, each gives Akka.NET the heartbeats that the other would have sent.</summary>
+    private bool TryAnswerLocally(ByteString heartbeat)
+    {
+        var previous = contactAtLastHeartbeat;
+        contactAtLastHeartbeat = contact is { } current && current.Uses(below) ? current.GetLastContact() : null;
+        if (contactAtLastHeartbeat > previous && upstream is { } listener)
+        {
+            listener.Notify(new InboundPayload(heartbeat));
+            return true;
+        }
+
+        return false;
     }
 
     private void CutOff(string reason)

@@ -99,7 +99,10 @@ internal sealed class GuardedTransport : Transport
     private async ValueTask<HandshakeConnection> Prepare(AssociationHandle below, bool isDialler)
     {
         var prepared = peer.Tls is null ? new PreparedConnection(below, null) : await Encrypt(below, isDialler).ConfigureAwait(false);
-        return new HandshakeConnection(prepared.Handle, new Handshake(peer, isDialler, prepared.Objection), HandshakeLimit, orders, log);
+        return new HandshakeConnection(prepared.Handle, new Handshake(peer, isDialler, prepared.Objection), HandshakeLimit, Guard, log);
+
+        GuardedHandle Guard() =>
+            new(prepared.Handle, orders, (address, connection) => PeerContacts.Of(System).Open(address, connection, isDialler), log);
     }
 
     private Task<PreparedConnection> Encrypt(AssociationHandle below, bool isDialler) => new PeerEncryptor(peer.Tls!, wrapped.MaximumPayloadBytes, HandshakeLimit, log).PrepareAsync(below, isDialler);

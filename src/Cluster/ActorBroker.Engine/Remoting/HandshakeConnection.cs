@@ -12,7 +12,8 @@ namespace ActorBroker.Engine.Remoting;
 internal sealed record HandshakeEnd(GuardedHandle? Handle, string Why, bool IsRefusal);
 
 /// <summary>Leads one connection through its handshake, within a limit of time. Frames come on the transport's thread, one after the other.</summary>
-internal sealed class HandshakeConnection(AssociationHandle below, Handshake handshake, TimeSpan limit, SystemMessageOrders orders, ILoggingAdapter log) : IHandleEventListener
+internal sealed class HandshakeConnection(
+    AssociationHandle below, Handshake handshake, TimeSpan limit, Func<GuardedHandle> createHandle, ILoggingAdapter log) : IHandleEventListener
 {
     /// <summary>How long the other side has for reading why it is refused.</summary>
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
@@ -100,7 +101,7 @@ internal sealed class HandshakeConnection(AssociationHandle below, Handshake han
             else if (handshake.IsDone)
             {
                 isOver = true;
-                handle = new GuardedHandle(below, orders, log);
+                handle = createHandle();
                 end.TrySetResult(new HandshakeEnd(handle, "", IsRefusal: false));
             }
         }

@@ -24,8 +24,7 @@ internal sealed class MessageFragments
     private ArrayBufferWriter<byte>? received;
     private ulong remaining;
 
-    /// <summary>The encoding of <c>instruction { commandType: HEARTBEAT }</c>.</summary>
-    private static ReadOnlySpan<byte> Heartbeat => [0x12, 0x02, 0x08, 0x03];
+    private static ReadOnlySpan<byte> Heartbeat => PulseFrame.Heartbeat;
 
     public static bool IsFragment(ReadOnlySpan<byte> frame) => frame.Length > Heartbeat.Length && frame.StartsWith(Heartbeat);
 

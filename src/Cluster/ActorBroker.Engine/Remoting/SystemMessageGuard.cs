@@ -9,6 +9,9 @@ internal sealed class SystemMessageGuard(SystemMessageOrders orders)
 
     private SystemMessageOrder order = new();
 
+    /// <summary>Gets the peer's address, as <c>system@host:port</c>; null until it has sent Akka.NET's handshake.</summary>
+    public string? Peer { get; private set; }
+
     /// <returns>Why the connection has to end; null when the frame is fine.</returns>
     public string? Refuse(ReadOnlySpan<byte> frame)
     {
@@ -23,6 +26,7 @@ internal sealed class SystemMessageGuard(SystemMessageOrders orders)
                         return $"its system message {sequence} is out of sequence";
                     case 2 when SenderOf(fields.Content) is var (address, uid):
                         order = orders.Of(address, uid);
+                        Peer = address;
                         break;
                 }
             }

@@ -20,7 +20,7 @@ internal sealed record ConnectivityReport(QuorumContact Quorum, ImmutableArray<(
 /// missing nodes to distinguish stopped processes from a network partition.
 /// Supervision: restarted; the next probes and reports restore its state.
 /// </summary>
-internal sealed class ConnectivityActor : HandlerActor, IWithTimers
+internal sealed class ConnectivityActor : HandlerActor
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
@@ -37,6 +37,7 @@ internal sealed class ConnectivityActor : HandlerActor, IWithTimers
     private readonly long startedAt;
     private QuorumContact? contact;
     private TimeSpan probeAt;
+    private ICancelable? ticks;
 
     public ConnectivityActor(ClusterOptions options, Action<ConnectivityReport> publish, TimeProvider time)
     {
@@ -50,14 +51,15 @@ internal sealed class ConnectivityActor : HandlerActor, IWithTimers
         Receive<Probed>(OnProbed);
         Receive<BootstrapActor.JoinerSeen>(joiner => detector.OnStopped(joiner.Address, Now));
         Receive<PeerEnded>(ended => detector.OnDisconnected(ended.Address, Now));
-        Receive<JoinBlocked>(report => blocked[report.From] = (report.Unreachable, Now));
+        Receive<JoinBlocked>(OnJoinBlocked);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!;
 
     private TimeSpan Now => time.GetElapsedTime(startedAt);
 
-    private sealed record Tick;
+    private sealed record Tick : IQuietTick
+    {
+        public TimeSpan QuietInterval => QuietCluster.SlowInterval;
+    }
 
     private sealed record Probed(Address Node, AddressState State);
 
@@ -66,10 +68,20 @@ internal sealed class ConnectivityActor : HandlerActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(JoinBlocked));
         Context.System.EventStream.Subscribe(Self, typeof(PeerEnded));
         Context.System.EventStream.Subscribe(Self, typeof(BootstrapActor.JoinerSeen));
-        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
+        ticks = TimeProvider.System.TellEvery(Context, TickInterval, new Tick());
     }
 
-    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+    protected override void PostStop()
+    {
+        ticks?.Cancel();
+        Context.System.EventStream.Unsubscribe(Self);
+    }
+
+    private void OnJoinBlocked(JoinBlocked report)
+    {
+        blocked[report.From] = (report.Unreachable, Now);
+        QuietCluster.Of(Context.System).Disturb();
+    }
 
     private void OnProbed(Probed probe)
     {
@@ -109,6 +121,10 @@ internal sealed class ConnectivityActor : HandlerActor, IWithTimers
         var cuts = blocked.Where(report => Now - report.Value.At < CutReportValidity)
             .SelectMany(static report => report.Value.Unreachable.Select(member => (report.Key, member)));
         publish(new ConnectivityReport(current, [.. cuts]));
+        if (current != QuorumContact.Reached || cuts.Any())
+        {
+            QuietCluster.Of(Context.System).Disturb();
+        }
     }
 
     private void Probe(IEnumerable<Address> nodes)

@@ -37,6 +37,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     private readonly TimeSpan denialTimeout;
     private readonly TimeProvider time;
     private readonly long startedAt;
+    private ICancelable? pulses;
     private int looksLeft;
     private TimeSpan? leaveBlockedSince;
 
@@ -82,6 +83,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 
     protected override void PreStart()
     {
+        pulses = QuietCluster.Of(Context.System).Start(cluster, log);
         foreach (var evidence in new[] { typeof(DisassociatedEvent), typeof(AssociationErrorEvent), typeof(PeerEnded), typeof(IncarnationSeen) })
         {
             Context.System.EventStream.Subscribe(Self, evidence);
@@ -95,6 +97,8 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 
     protected override void PostStop()
     {
+        pulses?.Cancel();
+        QuietCluster.Of(Context.System).Disturb();
         Context.System.EventStream.Unsubscribe(Self);
         cluster.Unsubscribe(Self);
     }

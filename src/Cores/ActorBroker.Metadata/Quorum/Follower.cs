@@ -35,6 +35,9 @@ internal sealed class Follower(JournalReplica replica, Offset known)
 
     public long LastSentTick { get; set; }
 
+    /// <summary>Gets or sets the committed offset in the last append.</summary>
+    public Offset SentCommitted { get; set; } = Offset.Unknown;
+
     public long LastReplyTick { get; set; }
 
     public long LastCaughtUpTick { get; set; }

@@ -8,6 +8,9 @@ internal sealed class JournalFeed(ProposerTerm term)
 {
     private readonly SortedDictionary<NodeId, Follower> followers = [];
 
+    /// <inheritdoc cref="JournalProposer.IsQuiet"/>
+    public bool IsQuiet { get; set; }
+
     public Follower? Find(NodeId node) => followers.GetValueOrDefault(node);
 
     public void Clear() => followers.Clear();
@@ -133,14 +136,20 @@ internal sealed class JournalFeed(ProposerTerm term)
                 Feed(follower);
             }
         }
-        else if (term.Tick - follower.LastSentTick >= term.Options.HeartbeatTicks && follower.Next >= term.Journal.Start.Offset)
+        else if (term.Tick - follower.LastSentTick >= HeartbeatTicksOf(follower) && follower.Next >= term.Journal.Start.Offset)
         {
             Send(follower);
         }
     }
 
+    private int HeartbeatTicksOf(Follower follower) =>
+        IsQuiet && follower.Match == term.Journal.EndOffset && follower.SentCommitted == term.Journal.EndOffset
+            ? term.Options.QuietHeartbeatTicks
+            : term.Options.HeartbeatTicks;
+
     private void Send(Follower follower)
     {
+        follower.SentCommitted = term.Committed;
         term.Effects.Add(new SendBatches(follower.Replica.Node, term.Journal.PositionAt(follower.Next), term.Journal.EndOffset, term.Committed));
         follower.InFlight++;
         follower.LastSentTick = term.Tick;

@@ -51,6 +51,9 @@ public sealed partial class JournalProposer
     /// <summary>The journal as the proposer extends it; before it serves, its node's.</summary>
     public JournalOutline Journal => term.Journal;
 
+    /// <summary>Gets or sets whether the shell is in contact with all nodes, so that idle acceptors need fewer heartbeats.</summary>
+    internal bool IsQuiet { get => feed.IsQuiet; set => feed.IsQuiet = value; }
+
     /// <summary>Begins.</summary>
     public ImmutableArray<ProposerEffect> Start()
     {

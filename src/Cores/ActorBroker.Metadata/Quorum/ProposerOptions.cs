@@ -20,6 +20,9 @@ public sealed record ProposerOptions(NodeId Node, ImmutableArray<NodeId> Members
     /// <summary>After so long without the answers of a majority the proposer steps down.</summary>
     public int MajorityTimeoutTicks { get; init; } = 40;
 
+    /// <summary>Gets the heartbeat interval of an acceptor that knows everything, while the cluster is quiet.</summary>
+    internal int QuietHeartbeatTicks => Math.Max(HeartbeatTicks, MajorityTimeoutTicks / 4);
+
     /// <summary>Gets how long the proposer waits for the remaining voters if its majority depends on one that has just started.</summary>
     internal int RestartGraceTicks { get; init; }
 }

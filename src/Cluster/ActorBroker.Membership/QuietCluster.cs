@@ -1,0 +1,108 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using ActorBroker.Engine;
+using ActorBroker.Engine.Remoting;
+using Akka.Actor;
+using Microsoft.Extensions.Logging;
+using AkkaCluster = Akka.Cluster.Cluster;
+
+namespace ActorBroker.Membership;
+
+/// <summary>
+/// Sends this node's pulses, and slows Akka.Cluster's heartbeats, gossip and checks down while the pulses make them redundant. Any
+/// doubt restores the configured intervals. See <c>docs/decisions/0091-one-pulse-between-two-nodes.md</c>. Thread-safe.
+/// </summary>
+internal sealed class QuietCluster(ActorSystem system)
+{
+    /// <summary>The interval of <see cref="SlowedTicks"/> in a quiet cluster.</summary>
+    public static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>These types are internal to Akka.NET. If an upgrade renames one, it keeps its normal interval and a test fails.</summary>
+    public static readonly HashSet<string> SlowedTicks =
+    [
+        "Akka.Cluster.ClusterHeartbeatSender+HeartbeatTick",
+        "Akka.Cluster.InternalClusterAction+GossipTick",
+        "Akka.Cluster.InternalClusterAction+LeaderActionsTick",
+        "Akka.Cluster.InternalClusterAction+ReapUnreachableTick",
+        "Akka.DistributedData.Internal.ClockTick",
+        "Akka.DistributedData.Internal.DeltaPropagationTick",
+        "Akka.DistributedData.Internal.GossipTick",
+    ];
+
+    private static readonly TimeSpan QuietAfter = TimeSpan.FromSeconds(3);
+    private static readonly ConditionalWeakTable<ActorSystem, QuietCluster> BySystem = [];
+
+    private readonly Lock gate = new();
+    private readonly PeerContacts contacts = PeerContacts.Of(system);
+    private readonly HeapScheduler? scheduler = system.Scheduler as HeapScheduler;
+    private long disturbedAt;
+    private long tickedAt;
+    private bool isSettled;
+
+    public static QuietCluster Of(ActorSystem system) => BySystem.GetValue(system, static created => new QuietCluster(created));
+
+    /// <summary>Starts the pulses. Returns null with another scheduler, which cannot slow its timers down.</summary>
+    public ICancelable? Start(AkkaCluster cluster, ILogger log)
+    {
+        var interval = cluster.Settings.HeartbeatInterval;
+        return scheduler is null
+            ? null
+            : system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(interval, interval, () => Tick(cluster, log));
+    }
+
+    /// <param name="settled">Whether all members are up, reachable and in agreement.</param>
+    public void OnMembership(bool settled)
+    {
+        lock (gate)
+        {
+            if (settled != isSettled)
+            {
+                isSettled = settled;
+                Disturb();
+            }
+        }
+    }
+
+    /// <summary>Restores the configured intervals for a few seconds.</summary>
+    public void Disturb()
+    {
+        lock (gate)
+        {
+            disturbedAt = Stopwatch.GetTimestamp();
+            scheduler?.EndQuiet();
+        }
+    }
+
+    private static TimeSpan QuietIntervalOf(object tick) => SlowedTicks.Contains(tick.GetType().FullName!) ? SlowInterval : TimeSpan.Zero;
+
+    private void Tick(AkkaCluster cluster, ILogger log)
+    {
+        var interval = cluster.Settings.HeartbeatInterval;
+        var elapsed = tickedAt == 0 ? interval : Stopwatch.GetElapsedTime(tickedAt);
+        tickedAt = Stopwatch.GetTimestamp();
+        contacts.SendPulses(interval);
+        if (elapsed > (PeerContact.SilentIntervals + 1) * interval)
+        {
+            // Frames that waited during this node's own pause prove nothing about the present.
+            MembershipTrace.HeartbeatDelayed(log, (long)elapsed.TotalMilliseconds, (long)interval.TotalMilliseconds);
+            Disturb();
+        }
+
+        foreach (var member in cluster.State.Members)
+        {
+            if (PromptFailureDetector.Find(cluster, member.Address)?.CanRelyOn(contacts.Find(member.Address), interval) == false)
+            {
+                Disturb();
+            }
+        }
+
+        lock (gate)
+        {
+            if (isSettled && Stopwatch.GetElapsedTime(disturbedAt) >= QuietAfter)
+            {
+                scheduler!.BeginQuiet(QuietIntervalOf);
+                PromptFailureDetector.OfThisProcess.ExpectSleep(interval - cluster.Settings.UnreachableNodesReaperInterval);
+            }
+        }
+    }
+}
