@@ -6,14 +6,6 @@ namespace ActorBroker.Platform;
 /// </summary>
 internal readonly ref struct BlockingScope
 {
-    private const int TickMs = 50;
-    private const int IdleTicksToSleep = 1;
-
-    private static readonly object Gate = new();
-    private static readonly List<WatchedThread> Threads = [];
-    private static Thread? watchdog;
-    private static volatile bool isWatching;
-
     [ThreadStatic]
     private static WatchedThread? current;
 
@@ -36,85 +28,17 @@ internal readonly ref struct BlockingScope
 
     private static BlockingScope Enter(Action? replace)
     {
-        var thread = current ??= Register();
-        if (!thread.TryEnter(replace))
-        {
-            return default;
-        }
-
-        if (!isWatching)
-        {
-            Wake();
-        }
-
-        return new BlockingScope(thread);
+        var thread = current ??= new WatchedThread();
+        return thread.TryEnter(replace) ? new BlockingScope(thread) : default;
     }
 
-    private static WatchedThread Register()
-    {
-        lock (Gate)
-        {
-            Threads.Add(new WatchedThread(Thread.CurrentThread));
-            return Threads[^1];
-        }
-    }
-
-    private static void Wake()
-    {
-        lock (Gate)
-        {
-            isWatching = true;
-            if (watchdog is null)
-            {
-                watchdog = new Thread(Watch) { IsBackground = true, Name = "blocking watch" };
-                watchdog.UnsafeStart();
-            }
-
-            Monitor.Pulse(Gate);
-        }
-    }
-
-    /// <summary>Counts ticks instead of reading a clock, so that a pause of the whole process blocks no thread.</summary>
-    private static void Watch()
-    {
-        for (var idleTicks = 0; ;)
-        {
-            Thread.Sleep(TickMs);
-            lock (Gate)
-            {
-                // Cleared before the check, so that a scope that begins after the check wakes this thread.
-                isWatching = idleTicks < IdleTicksToSleep;
-                Interlocked.MemoryBarrier();
-                idleTicks = CheckThreads() ? 0 : idleTicks + 1;
-                while (!isWatching && idleTicks > 0)
-                {
-                    Monitor.Wait(Gate);
-                    idleTicks = 0;
-                }
-
-                isWatching = true;
-            }
-        }
-    }
-
-    private static bool CheckThreads()
-    {
-        Threads.RemoveAll(static thread => !thread.IsAlive);
-        var isAnyActive = false;
-        foreach (var thread in Threads)
-        {
-            isAnyActive |= thread.Check();
-        }
-
-        return isAnyActive;
-    }
-
-    private sealed class WatchedThread(Thread thread)
+    private sealed class WatchedThread
     {
         private const long Outside = 0;
         private const long Replaced = -1;
 
         private readonly Lock gate = new();
+        private readonly Watchdog watchdog;
 
         /// <summary>The number of the current scope, or one of the constants.</summary>
         private long state;
@@ -123,7 +47,7 @@ internal readonly ref struct BlockingScope
         private Action? replace;
         private bool hasGrownPool;
 
-        public bool IsAlive => thread.IsAlive;
+        public WatchedThread() => watchdog = new(Check);
 
         public bool TryEnter(Action? replacement)
         {
@@ -134,6 +58,7 @@ internal readonly ref struct BlockingScope
 
             replace = replacement;
             Interlocked.Exchange(ref state, ++scopes);
+            watchdog.Arm();
             return true;
         }
 
@@ -153,7 +78,8 @@ internal readonly ref struct BlockingScope
 
         /// <summary>Replaces the thread if it is in the same scope as at the last check.</summary>
         /// <returns>Whether the thread still needs to be watched, or was active since the last check.</returns>
-        public bool Check()
+        /// <remarks>Counts checks instead of reading a clock, so that a pause of the whole process blocks no thread.</remarks>
+        private bool Check()
         {
             var scope = Volatile.Read(ref scopes);
             if (scope != checkedScopes)

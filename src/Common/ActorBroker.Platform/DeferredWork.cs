@@ -13,7 +13,7 @@ internal sealed class DeferredWork(int maxItems)
     private readonly Lock gate = new();
     private readonly Queue<IThreadPoolWorkItem> items = new();
     private long nonEmptySinceMs;
-    private bool isWatched;
+    private Watchdog? watchdog;
 
     public bool Contains(IThreadPoolWorkItem item)
     {
@@ -35,11 +35,8 @@ internal sealed class DeferredWork(int maxItems)
 
             nonEmptySinceMs = items.Count == 0 ? Environment.TickCount64 : nonEmptySinceMs;
             items.Enqueue(item);
-            if (!isWatched)
-            {
-                Watch(TakeoverMs);
-            }
-
+            watchdog ??= new(CheckOverdue);
+            watchdog.Arm();
             return true;
         }
     }
@@ -60,26 +57,16 @@ internal sealed class DeferredWork(int maxItems)
         }
     }
 
-    private void Watch(int delayMs)
-    {
-        isWatched = true;
-        Task.Delay(delayMs).ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(CheckOverdue);
-    }
-
-    private void CheckOverdue()
+    private bool CheckOverdue()
     {
         lock (gate)
         {
-            isWatched = false;
-            var remainingMs = nonEmptySinceMs + TakeoverMs - Environment.TickCount64;
-            if (remainingMs <= 0)
+            if (Environment.TickCount64 - nonEmptySinceMs >= TakeoverMs)
             {
                 MoveToThreadPool();
             }
-            else if (items.Count > 0)
-            {
-                Watch((int)remainingMs);
-            }
+
+            return items.Count > 0;
         }
     }
 }
