@@ -35,7 +35,7 @@ internal static partial class SocketWatch
     /// <summary>By the system's number of the socket.</summary>
     private static SocketReadiness?[] sockets = new SocketReadiness?[256];
 
-    private static readonly int Threads = Math.Clamp(Environment.ProcessorCount, 2, 4);
+    private static readonly int Threads = 4;
 
     /// <summary>The system's number of the list of sockets; made for the first one.</summary>
     private static int queue = -1;

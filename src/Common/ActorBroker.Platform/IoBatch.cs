@@ -8,6 +8,9 @@ internal readonly ref struct IoBatch
 {
     private const int MaxDestinations = 32;
 
+    /// <summary>Further follow-ups go to the thread pool, which spreads them over the CPUs.</summary>
+    private const int MaxFollowUps = 2;
+
     [ThreadStatic]
     private static ThreadBatch? ofThread;
 
@@ -26,6 +29,10 @@ internal readonly ref struct IoBatch
     public static bool TryDefer(IThreadPoolWorkItem flush) =>
         ofThread is { Depth: > 0, Work: var work } && (work.Contains(flush) || work.TryAdd(flush));
 
+    /// <summary>Runs brief work on the current thread after the scope's writes. It must be safe to run on any thread.</summary>
+    /// <returns>False if there is no scope or it has enough follow-ups. The caller is then responsible for the work.</returns>
+    public static bool TryFollowUp(IThreadPoolWorkItem work) => ofThread is { Depth: > 0 } open && open.FollowUps.TryAdd(work);
+
     public void Dispose()
     {
         if (--batch.Depth > 0)
@@ -33,7 +40,7 @@ internal readonly ref struct IoBatch
             return;
         }
 
-        while (batch.Work.TryTake(out var flush))
+        while (batch.Work.TryTake(out var flush) || batch.FollowUps.TryTake(out flush))
         {
             flush.Execute();
         }
@@ -42,6 +49,8 @@ internal readonly ref struct IoBatch
     private sealed class ThreadBatch
     {
         public DeferredWork Work { get; } = new(MaxDestinations);
+
+        public DeferredWork FollowUps { get; } = new(MaxFollowUps);
 
         public int Depth { get; set; }
     }

@@ -18,6 +18,9 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
     private const int Woken = 2;
     private const int Done = 3;
 
+    /// <summary>Reading more partitions takes longer than waking another thread.</summary>
+    private const int MaxTargetsReadByWaker = 64;
+
     private readonly Broker broker;
     private readonly RequestContext context;
     private readonly FetchRequest request;
@@ -38,6 +41,9 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
     private int state = Evaluating;
     private int minBytes;
     private bool isExtended;
+
+    /// <summary>Whether the next read is brief, because it finds only the records that have just been committed.</summary>
+    private bool isAtTail;
     private volatile bool expired;
 
     public FetchOperation(Broker broker, RequestContext context, FetchRequest request, FetchSessionCache sessions, FetchSession? session, bool incremental, List<FetchTarget> targets)
@@ -121,17 +127,28 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
             {
                 case Parked when Interlocked.CompareExchange(ref state, Evaluating, Parked) == Parked:
                     // The other partitions of a batch may become readable too, and then share the response.
-                    if (!IoBatch.TryDefer(resumption ??= new Resumption(this)))
-                    {
-                        Resume();
-                    }
-
+                    ResumeAfterBatch();
                     return;
                 case Evaluating when Interlocked.CompareExchange(ref state, Woken, Evaluating) == Evaluating:
                 case Woken:
                 case Done:
                     return;
             }
+        }
+    }
+
+    private void ResumeAfterBatch()
+    {
+        // A pool with a backlog is already awake.
+        if (isAtTail && ThreadPool.PendingWorkItemCount == 0 && IoBatch.TryFollowUp(this))
+        {
+            return;
+        }
+
+        resumption ??= new Resumption(this);
+        if (!IoBatch.TryDefer(resumption))
+        {
+            Resume();
         }
     }
 
@@ -192,6 +209,7 @@ internal sealed class FetchOperation : IThreadPoolWorkItem, IDisposable
         }
 
         tracked?.Settle(targets, read);
+        isAtTail = read is { Bytes: 0, IsLoading: false } && (tracked is not null || targets.Count <= MaxTargetsReadByWaker);
         read.Release();
         waiting ??= Park();
         waiting.Clear();

@@ -356,7 +356,7 @@ internal sealed class KafkaConnection
                 if (!pipeline.IsOpen)
                 {
                     await pipeline.FlushAsync().ConfigureAwait(false);
-                    receiver.ReleaseIfEmpty();
+                    await receiver.RestAsync(untilData: pipeline.WaitsForFetch).ConfigureAwait(false);
                     await pipeline.WaitForTurnAsync().ConfigureAwait(false);
                 }
             }

@@ -3,6 +3,7 @@ using System.Threading.Tasks.Sources;
 using ActorBroker.Model;
 using ActorBroker.Network;
 using ActorBroker.Platform;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Server.Network;
 
@@ -79,6 +80,9 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
             }
         }
     }
+
+    /// <summary>Gets whether a pending fetch holds back the next request.</summary>
+    public bool WaitsForFetch => Volatile.Read(ref exclusive) is { ApiKey: ApiKey.Fetch };
 
     private bool IsOpenNow => exclusive is null && !responses.IsFull && unsentBytes < MaxUnsentBytes;
 

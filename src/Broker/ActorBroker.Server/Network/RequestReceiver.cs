@@ -110,8 +110,21 @@ internal sealed class RequestReceiver(ConnectionServices services, IByteTranspor
         return stalledLooks >= StalledLooks;
     }
 
-    /// <summary>Gives back the memory when nothing is in it.</summary>
-    public void ReleaseIfEmpty() => reader.ReleaseIfEmpty();
+    /// <summary>Releases the buffer if it is empty.</summary>
+    /// <param name="untilData">
+    /// Whether to wait for the client's next bytes in that case. The pending response then does not have to wake the receive loop.
+    /// </param>
+    public ValueTask RestAsync(bool untilData)
+    {
+        reader.ReleaseIfEmpty();
+        if (!untilData || !isDry || reader.PartialBytes > 0)
+        {
+            return default;
+        }
+
+        isDry = false;
+        return transport.WaitForDataAsync();
+    }
 
     /// <summary>Gives back the memory and forgets what was received.</summary>
     public void Release() => reader.Release();
