@@ -16,6 +16,22 @@ public sealed class HeapSchedulerTests : IDisposable
     public void Dispose() => scheduler.Dispose();
 
     [Fact]
+    public async Task Slowed_work_resumes_as_soon_as_the_quiet_ends()
+    {
+        var slowed = new Ticks();
+        var others = 0;
+        scheduler.BeginQuiet(_ => TimeSpan.FromHours(1));
+        scheduler.ScheduleTellRepeatedlyCancelable(0, 5, slowed, "tick", ActorRefs.NoSender);
+        Work.ScheduleRepeatedly(0, 5, () => Interlocked.Increment(ref others));
+        await Eventually.Holds(() => others > 10);
+        Assert.Single(slowed);
+
+        scheduler.EndQuiet();
+
+        await Eventually.Holds(() => slowed.Count > 10);
+    }
+
+    [Fact]
     public async Task Work_runs_in_the_order_of_its_due_times_and_never_early()
     {
         ConcurrentQueue<int> ran;
@@ -94,5 +110,10 @@ public sealed class HeapSchedulerTests : IDisposable
         system.Scheduler.ScheduleTellOnce(TimeSpan.FromMilliseconds(1), inbox.Receiver, "due", ActorRefs.NoSender);
 
         Assert.Equal("due", await inbox.ReceiveAsync(Patience));
+    }
+
+    private sealed class Ticks : ConcurrentQueue<object>, ICanTell
+    {
+        public void Tell(object message, IActorRef sender) => Enqueue(message);
     }
 }

@@ -62,6 +62,20 @@ public sealed class IoBatchTests
         }
     }
 
+    [Fact]
+    public void A_batch_runs_a_few_follow_ups_and_leaves_the_rest_to_the_caller()
+    {
+        List<Destination> accepted;
+        using (IoBatch.Begin())
+        {
+            accepted = [.. Enumerable.Range(0, 100).Select(_ => new Destination()).Where(IoBatch.TryFollowUp)];
+        }
+
+        Assert.InRange(accepted.Count, 2, 10);
+        Assert.All(accepted, work => Assert.True(work.WaitForFlush()));
+        Assert.False(IoBatch.TryFollowUp(new Destination()));
+    }
+
     private sealed class Destination : IThreadPoolWorkItem
     {
         private int flushes;

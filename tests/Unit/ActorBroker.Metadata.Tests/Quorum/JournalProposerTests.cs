@@ -98,6 +98,23 @@ public sealed class JournalProposerTests
         Assert.Empty(proposer.Step(new Accepted(Replicas[1], new(2), new(4))));
     }
 
+    [Theory]
+    [InlineData(false, new[] { 2, 4, 6, 8, 10, 12 })]
+    [InlineData(true, new[] { 2, 12 })]
+    public void A_quiet_cluster_slows_heartbeats_only_after_the_commit_is_announced(bool isQuiet, int[] expectedTicks)
+    {
+        Prepare();
+        proposer.IsQuiet = isQuiet;
+
+        var heartbeatTicks = Enumerable.Range(1, 12).Where(_ =>
+        {
+            Array.ForEach(Replicas, replica => Accept(replica, 4));
+            return proposer.Tick().OfType<SendBatches>().Any();
+        }).ToArray();
+
+        Assert.Equal(expectedTicks, heartbeatTicks);
+    }
+
     /// <summary>Two promises: this node's journal is the newest, so nothing has to be fetched.</summary>
     private void Prepare()
     {
