@@ -10,6 +10,10 @@ namespace ActorBroker.Guarantees.Flows;
 /// <summary>A record counts as acknowledged once the relay has deleted its row.</summary>
 internal sealed class OutboxFlow() : Flow("outbox", "EF Core outbox", FlowRoles.Writer)
 {
+    public static readonly TimeSpan LeaseTimeout = TimeSpan.FromSeconds(2);
+
+    private const string SlowRound = "Kafka or the database has not responded within the lease's timeout.";
+
     protected override async Task CreateAsync(CancellationToken cancellation)
     {
         await using var database = new Store(Scene.PathOf(Name));
@@ -24,9 +28,11 @@ internal sealed class OutboxFlow() : Flow("outbox", "EF Core outbox", FlowRoles.
         var health = (await UseAsync(StartRelayAsync, StopRelayAsync)).GetRequiredService<HealthCheckService>();
         while (await database.Set<OutboxMessage>().AnyAsync(cancellation))
         {
-            if ((await health.CheckHealthAsync(cancellation)).Entries.Values.Single() is { Status: not HealthStatus.Healthy } failure)
+            // A slow round is still in progress, and gets the timeout of any other write. A restarted relay would need even longer.
+            var report = (await health.CheckHealthAsync(cancellation)).Entries.Values.Single();
+            if (report is { Status: not HealthStatus.Healthy, Description: not SlowRound })
             {
-                throw new IOException(failure.Description);
+                throw new IOException(report.Description);
             }
 
             await Task.Delay(Backoff, cancellation);
@@ -47,7 +53,7 @@ internal sealed class OutboxFlow() : Flow("outbox", "EF Core outbox", FlowRoles.
         services.AddActorBrokerOutbox<Store>(options =>
         {
             options.PollInterval = Backoff * 2;
-            options.LeaseTimeout = TimeSpan.FromSeconds(2);
+            options.LeaseTimeout = LeaseTimeout;
         });
         var provider = services.BuildServiceProvider();
         await Task.WhenAll(provider.GetServices<IHostedService>().Select(service => service.StartAsync(default)));
