@@ -59,7 +59,7 @@ public sealed class PartitionLog : ICommittable
         Publish();
         if (opening.RecoveryPoint < offsets.End)
         {
-            flusher.OnAppended(state.WallClockMs);
+            flusher.OnAppended(state.WallClockMs, config);
         }
         else if (!directory.IsUnsynced && !segments.Active.HasUnsyncedIndexes)
         {
@@ -407,12 +407,7 @@ public sealed class PartitionLog : ICommittable
     /// <summary>Makes everything that the current view shows survive a power failure. Any thread.
     /// An error takes the directory offline and is not tried again: after a failed fsync nobody knows what the disk has.</summary>
     /// <returns>The new recovery point.</returns>
-    public Offset Flush()
-    {
-        var recoveryPoint = flusher.Flush();
-        state.Scans.Request(DirectoryScans.RecoveryPoints);
-        return recoveryPoint;
-    }
+    public Offset Flush() => flusher.Flush();
 
     LogTail? ICommittable.FindTail() => flusher.FindTail();
 
@@ -605,11 +600,7 @@ public sealed class PartitionLog : ICommittable
     private void PublishAppend(long nowMs)
     {
         Publish();
-        flusher.OnAppended(nowMs);
-        if (config.HasFlushInterval)
-        {
-            state.Scans.Request(DirectoryScans.IntervalFlushes);
-        }
+        flusher.OnAppended(nowMs, config);
     }
 
     internal void Publish()

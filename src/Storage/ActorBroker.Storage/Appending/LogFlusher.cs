@@ -75,12 +75,17 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
     }
 
     /// <summary>Notes an append that is published: a flush that takes the mark away has seen it.</summary>
-    public void OnAppended(long nowMs)
+    public void OnAppended(long nowMs, LogConfig config)
     {
         state.Probe?.Request();
         if (firstUnflushedMs == long.MaxValue)
         {
             Volatile.Write(ref firstUnflushedMs, nowMs);
+        }
+
+        if (config.HasFlushInterval)
+        {
+            state.Scans.Request(DirectoryScans.IntervalFlushes);
         }
     }
 
@@ -167,6 +172,7 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
     {
         Volatile.Write(ref recoveryPoint, Math.Max(recoveryPoint, content.LogEndOffset.Value));
         Change(content, static (end, content) => content.LogEndOffset < end.Offset ? end : new FlushedEnd(content.LogEndOffset, content.Segments[^1].Log, content.ActiveSize));
+        state.Scans.Request(DirectoryScans.RecoveryPoints);
     }
 
     /// <param name="end">Where the log goes on.</param>
