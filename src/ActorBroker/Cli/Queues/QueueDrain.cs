@@ -76,14 +76,18 @@ internal sealed class QueueDrain(IChannel source, MigrationPublisher target, str
     /// </summary>
     public async Task<int> RescueAsync(long deliveryLimit)
     {
-        await CancelAsync();
-        while (await WaitAsync(CancellationToken.None))
+        // A cancellation requeues the deliveries in transit ahead of the received ones. Closing the channel requeues all in order.
+        using var window = new CancellationTokenSource(IdleTimeout);
+        await CollectAsync(window.Token);
+        if (unconfirmed.Count > 0 && !unconfirmed.Exists(IsEndangered))
         {
-            unconfirmed.Add(await received.Reader.ReadAsync());
+            return 0;
         }
 
+        await CancelAsync();
+        await CollectAsync(CancellationToken.None);
         var publisher = new MigrationPublisher(source);
-        var endangered = unconfirmed.FindAll(one => Convert.ToInt64(one.Header(DeliveryCount), null) + 1 >= deliveryLimit);
+        var endangered = unconfirmed.FindAll(IsEndangered);
         foreach (var message in endangered)
         {
             var (_, exchange, key, properties, body) = message.Restore();
@@ -96,6 +100,16 @@ internal sealed class QueueDrain(IChannel source, MigrationPublisher target, str
         }
 
         return endangered.Count;
+
+        bool IsEndangered(Message message) => Convert.ToInt64(message.Header(DeliveryCount), null) + 1 >= deliveryLimit;
+    }
+
+    private async Task CollectAsync(CancellationToken stop)
+    {
+        while (await WaitAsync(stop))
+        {
+            unconfirmed.Add(await received.Reader.ReadAsync(CancellationToken.None));
+        }
     }
 
     private Task CancelAsync() =>
