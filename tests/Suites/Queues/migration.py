@@ -1,5 +1,6 @@
 """Follows docs/guides/rabbitmq.md with a real RabbitMQ: a Celery application and a backlog move, despite kills, and a shovel goes back."""
 import contextlib
+import itertools
 import json
 import os
 import re
@@ -68,7 +69,9 @@ def check_order(server: Server, queue: str, count: int, routing_key: str) -> int
             numbers.append(int(body))
             if len(numbers) == total:
                 break
-    assert list(dict.fromkeys(numbers)) == list(range(count)), f"{queue}: {count - len(set(numbers))} are lost, or the order has changed"
+    unique = list(dict.fromkeys(numbers))
+    jumps = [pair for pair in itertools.pairwise(unique) if pair[1] != pair[0] + 1]
+    assert unique == list(range(count)), f"{queue}: {count - len(unique)} are lost, and the order jumps at {jumps[:10]}"
     return total - count
 
 
@@ -147,6 +150,21 @@ def an_application_and_its_backlog_move(rabbit: Server, ours: Server) -> None:
     print(f"{BACKLOG} messages moved in order, with {duplicates} duplicates; {len(application.sent)} tasks ran, {repeated} of them twice")
 
 
+def quorum_queues_keep_their_order_after_a_failure(rabbit: Server, ours: Server) -> None:
+    """Each failure follows an acknowledgement, so RabbitMQ has further deliveries in transit."""
+    queues = [f"full{number}" for number in range(8)]
+    for queue in queues:
+        fill(rabbit, queue, 3 * WINDOW, "quorum")
+    limit = {"max-length": WINDOW + 123, "overflow": "reject-publish"}
+    ours.call("PUT", "policies/shop/full", {"pattern": "^full", "definition": limit})
+    migrate = [*command_of(rabbit, ours), "--yes"]
+    assert subprocess.run(migrate, check=False).returncode == 1
+    ours.call("DELETE", "policies/shop/full")
+    subprocess.run(migrate, check=True)
+    for queue in queues:
+        assert check_order(ours, queue, 3 * WINDOW, f"{queue}.new") <= WINDOW
+
+
 def what_cannot_move_is_reported_and_stays(rabbit: Server, ours: Server) -> None:
     fill(rabbit, "held", 2)
     with rabbit.connect("shop") as connection:
@@ -182,7 +200,8 @@ def the_shovel_works_in_both_directions(rabbit: Server, ours: Server) -> None:
 
 
 def run(servers: list[Server]) -> Iterator[bool]:
-    for check in (an_application_and_its_backlog_move, what_cannot_move_is_reported_and_stays, the_shovel_works_in_both_directions):
+    for check in (an_application_and_its_backlog_move, quorum_queues_keep_their_order_after_a_failure,
+                  what_cannot_move_is_reported_and_stays, the_shovel_works_in_both_directions):
         try:
             check(*servers)
             print(f"{check.__name__} passed", flush=True)
