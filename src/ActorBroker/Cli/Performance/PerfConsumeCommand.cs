@@ -39,8 +39,8 @@ internal sealed class PerfConsumeCommand(CommandContext context)
         var self = new PerfConsumeCommand(context);
         var command = new Command("perf-consume", "Measure consumer throughput.")
         {
-            self.topic, self.include, self.records, self.group, self.fromLatest, self.fetchSize, self.timeout, self.interval, self.detailed, self.hideHeader,
-            self.threads, self.fetchThreads, self.access, self.json,
+            self.topic, self.include, self.records, self.group, self.fromLatest, self.fetchSize, self.timeout, self.interval,
+            self.detailed, self.hideHeader, self.threads, self.fetchThreads, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;

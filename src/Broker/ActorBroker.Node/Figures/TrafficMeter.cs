@@ -34,7 +34,9 @@ internal sealed class TrafficMeter(LocalPartitions partitions, TimeProvider time
         TopicFigures Of(string topic, long bytes)
         {
             var (last, first) = (now.GetValueOrDefault(topic) ?? Nothing, then.GetValueOrDefault(topic) ?? Nothing);
-            return new TopicFigures(topic, RateOf(last.BytesIn, first.BytesIn), RateOf(last.BytesOut, first.BytesOut), RateOf(last.RecordsIn, first.RecordsIn), bytes);
+            return new TopicFigures(
+                topic, RateOf(last.BytesIn, first.BytesIn), RateOf(last.BytesOut, first.BytesOut),
+                RateOf(last.RecordsIn, first.RecordsIn), bytes);
         }
 
         double RateOf(long last, long first) => Math.Max(0, last - first) / seconds;

@@ -13,7 +13,8 @@ internal sealed record HandshakeEnd(GuardedHandle? Handle, string Why, bool IsRe
 
 /// <summary>Leads one connection through its handshake, within a limit of time. Frames come on the transport's thread, one after the other.</summary>
 internal sealed class HandshakeConnection(
-    AssociationHandle below, Handshake handshake, TimeSpan limit, Func<GuardedHandle> createHandle, ILoggingAdapter log) : IHandleEventListener
+    AssociationHandle below, Handshake handshake, TimeSpan limit, Func<GuardedHandle> createHandle, ILoggingAdapter log)
+    : IHandleEventListener
 {
     /// <summary>How long the other side has for reading why it is refused.</summary>
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
