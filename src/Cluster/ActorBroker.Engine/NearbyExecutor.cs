@@ -24,7 +24,7 @@ public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prere
 
         public override void Execute(IRunnable run)
         {
-            if (!NearbyTurns.TryOwe(run))
+            if (!NearbyTurns.TryOwe(run) && !(WorkChain.IsOpen && WorkChain.TryAdd(Bulkhead.Guard(run))))
             {
                 turns.Enqueue(run);
                 RequestWorker();

@@ -1,19 +1,28 @@
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using System.Threading.Tasks.Sources;
 
 namespace ActorBroker.Network;
 
 /// <summary>Waits until one socket has something to receive. One may wait at a time.</summary>
-internal sealed class SocketReadiness(Socket socket) : IValueTaskSource, IThreadPoolWorkItem
+internal sealed class SocketReadiness(SafeHandle socket) : IValueTaskSource, IThreadPoolWorkItem
 {
     private ManualResetValueTaskSourceCore<bool> told;
     private bool isKnown;
     private bool hasEnded;
     private int isAwaited;
 
+    public SocketReadiness(Socket socket)
+        : this(socket.SafeHandle)
+    {
+    }
+
+    /// <summary>Gets the group that polls the socket; null for the shared polling threads.</summary>
+    public SocketWatch.Group? Group { get; init; }
+
     /// <summary>The system's number of the socket.</summary>
-    public int Number { get; } = (int)socket.SafeHandle.DangerousGetHandle();
+    public int Number { get; } = (int)socket.DangerousGetHandle();
 
     /// <summary>Completes when there is something to receive, or the connection ended; rarely without either.</summary>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
@@ -27,7 +36,11 @@ internal sealed class SocketReadiness(Socket socket) : IValueTaskSource, IThread
             ObjectDisposedException.ThrowIf(hasEnded, socket);
             told.Reset();
             Volatile.Write(ref isAwaited, 1);
-            SocketWatch.Arm(this, socket.SafeHandle, isNew: !isKnown);
+            if (Group is null || !isKnown)
+            {
+                SocketWatch.Arm(this, socket, isNew: !isKnown);
+            }
+
             isKnown = true;
             return new ValueTask(this, told.Version);
         }
@@ -49,6 +62,27 @@ internal sealed class SocketReadiness(Socket socket) : IValueTaskSource, IThread
         {
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
+    }
+
+    /// <summary>Continues the reader. Without one, the socket leaves its group's set until the next wait.</summary>
+    [SupportedOSPlatform("linux")]
+    public void TellFromGroup()
+    {
+        lock (this)
+        {
+            if (isAwaited == 0)
+            {
+                if (isKnown && !hasEnded)
+                {
+                    isKnown = false;
+                    Group!.Exclude(socket);
+                }
+
+                return;
+            }
+        }
+
+        Tell(here: true);
     }
 
     /// <summary>The socket is about to be closed: who waits finds out.</summary>

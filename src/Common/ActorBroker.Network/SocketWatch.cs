@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using ActorBroker.Model;
@@ -21,7 +20,9 @@ internal static partial class SocketWatch
     private const int Interrupted = 4;
 
     /// <summary>Something to receive, or the end of it, once.</summary>
-    private const uint Readable = 0x1 | 0x2000 | (1u << 30);
+    private const uint Readable = 0x1 | 0x2000 | OneShot;
+
+    private const uint OneShot = 1u << 30;
 
     private const int MostEvents = 256;
 
@@ -35,7 +36,8 @@ internal static partial class SocketWatch
     /// <summary>By the system's number of the socket.</summary>
     private static SocketReadiness?[] sockets = new SocketReadiness?[256];
 
-    private static readonly int Threads = 4;
+    /// <summary>With fewer, messages that overlap would go to the thread pool, even on two CPUs.</summary>
+    private const int Threads = 4;
 
     /// <summary>The system's number of the list of sockets; made for the first one.</summary>
     private static int queue = -1;
@@ -51,7 +53,7 @@ internal static partial class SocketWatch
     /// <exception cref="IOException">The system refuses.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
     [SupportedOSPlatform("linux")]
-    public static void Arm(SocketReadiness socket, SafeSocketHandle handle, bool isNew)
+    public static void Arm(SocketReadiness socket, SafeHandle handle, bool isNew)
     {
         if (isNew)
         {
@@ -61,7 +63,12 @@ internal static partial class SocketWatch
         Span<byte> request = stackalloc byte[EventBytes];
         MemoryMarshal.Write(request, Readable);
         MemoryMarshal.Write(request[NumberAt..], (long)socket.Number);
-        if (Control(queue, isNew ? Add : Change, handle, ref MemoryMarshal.GetReference(request)) != 0)
+        if (socket.Group is { } group)
+        {
+            MemoryMarshal.Write(request, Readable & ~OneShot);
+            group.Include(handle, request);
+        }
+        else if (Control(queue, isNew ? Add : Change, handle, ref MemoryMarshal.GetReference(request)) != 0)
         {
             throw Refused();
         }
@@ -150,4 +157,12 @@ internal static partial class SocketWatch
     [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
     private static partial int Wait(int queue, ref byte events, int mostEvents, int timeoutMs);
+
+    [SupportedOSPlatform("linux")]
+    [LibraryImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]
+    private static partial int Control(SafeHandle queue, int operation, SafeHandle socket, ref byte request);
+
+    [SupportedOSPlatform("linux")]
+    [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
+    private static partial int Wait(SafeHandle queue, ref byte events, int maxEvents, int timeoutMs);
 }

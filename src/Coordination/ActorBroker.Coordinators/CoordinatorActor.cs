@@ -223,7 +223,8 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         // A predecessor of the same id may still be stopping.
         var name = $"{Uri.EscapeDataString(core.Id)}.{++incarnations}";
         var (log, needed) = (this.log!, this.needed);
-        var owner = Context.ActorOf(ActorProps.Of(() => new CoordinatedActor<TRecord, TReply>(core, setup, log, needed, directory, clocks)), name);
+        var props = ActorProps.Of(() => new CoordinatedActor<TRecord, TReply>(core, setup, log, needed, directory, clocks));
+        var owner = Context.ActorOf(setup.WithDispatcher(props), name);
         owners.Add(core.Id, owner);
         if (setup.RestInterval is { } interval && !Timers.IsTimerActive(nameof(LookWhoRests)))
         {

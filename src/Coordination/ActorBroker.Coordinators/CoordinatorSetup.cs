@@ -36,5 +36,10 @@ public sealed record CoordinatorSetup<TRecord, TReply>(string Topic, Coordinator
     /// <summary>The longest such pause.</summary>
     public TimeSpan LoadRetryMaxPause { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Gets the dispatcher of the coordinators' and the cores' actors; null for the default one.</summary>
+    internal string? Dispatcher { get; init; }
+
     internal Backoff LoadBackoff => new((long)LoadRetryPause.TotalMilliseconds, (long)LoadRetryMaxPause.TotalMilliseconds);
+
+    internal Props WithDispatcher(Props props) => Dispatcher is null ? props : props.WithDispatcher(Dispatcher);
 }

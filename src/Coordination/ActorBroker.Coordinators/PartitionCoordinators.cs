@@ -142,7 +142,7 @@ public class PartitionCoordinators<TRecord, TReply>(
         }
     }
 
-    internal Props CoordinatorOf(int partition) => ActorProps.Of(() => new CoordinatorActor<TRecord, TReply>(
+    internal Props CoordinatorOf(int partition) => setup.WithDispatcher(ActorProps.Of(() => new CoordinatorActor<TRecord, TReply>(
         partition,
         () => EpochOf(partition),
         epoch => partitions.Find(setup.Topic, partition) is { IsServing: true } serving && serving.LeaderEpoch == epoch
@@ -151,7 +151,7 @@ public class PartitionCoordinators<TRecord, TReply>(
         setup, Directory, clocks)
     {
         IsQuorumStopped = () => cluster.Connectivity.IsQuorumStopped,
-    });
+    }));
 
     /// <summary>The epoch in which this node leads the partition by the latest image; unknown when it does not.</summary>
     private LeaderEpoch EpochOf(int partition) =>

@@ -23,7 +23,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
 {
     public const string Name = "queues";
 
-    private const int TickMs = 100;
+    private const int TickMs = ServiceTicks.IntervalMs;
     private const int TicksInSweep = 10;
     private const int SettlePolls = 25;
     private static readonly TimeSpan SettlePoll = TimeSpan.FromMilliseconds(20);
@@ -237,9 +237,9 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
         var refreshing = Task.CompletedTask;
         var cleaning = Task.CompletedTask;
         var watching = Task.CompletedTask;
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(TickMs), Context.Time);
-        for (var tick = 0L; await timer.WaitForNextTickAsync(stopping).ConfigureAwait(false); tick++)
+        for (var tick = 0L; ; tick++)
         {
+            await Context.Node.NextTickAsync(stopping, isLast: true).ConfigureAwait(false);
             var live = Context.LiveBrokers;
             Topology.Check(live.Contains(Home.Node) && !((IQueueGateway)Context.Node.Gateway!).MayBeFenced);
             refreshing = Topology.IsCurrent || !refreshing.IsCompleted ? refreshing : Topology.GetCurrentAsync().AsTask();

@@ -1,3 +1,5 @@
+using ActorBroker.Platform;
+
 namespace ActorBroker.Services.Runtime;
 
 /// <summary>Serializes the events of connections that are not an actor, on the thread that has read its socket if possible.</summary>
@@ -11,7 +13,7 @@ internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) 
     private bool isScheduled;
     private bool isWanted;
 
-    /// <summary>Gets the actor that runs each turn as one of its messages; null for the thread pool.</summary>
+    /// <summary>Gets the actor that runs each turn as one of its messages; null for the sender's chain or the thread pool.</summary>
     public SerialMailbox? Host { get; init; }
 
     public override void Post(Action? item = null)
@@ -41,6 +43,7 @@ internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) 
 
     public void Execute()
     {
+        using var chain = WorkChain.Begin();
         lock (gate)
         {
             (running, waiting, isWanted) = (waiting, running, false);
@@ -71,7 +74,7 @@ internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) 
     {
         if (Host is null)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            WorkChain.Schedule(this);
         }
         else
         {

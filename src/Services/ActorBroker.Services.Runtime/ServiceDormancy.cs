@@ -5,8 +5,6 @@ namespace ActorBroker.Services.Runtime;
 /// <summary>Decides whether a service must not work, because its state still belongs to another cluster or to a restore.</summary>
 internal sealed class ServiceDormancy(string service, IServiceNode node)
 {
-    private static readonly TimeSpan MetadataPoll = TimeSpan.FromMilliseconds(100);
-
     private volatile MirroredTopic? awaited;
 
     /// <summary>Gets the topics that the inventory lists by name as the service's state. The first is the main one.</summary>
@@ -34,8 +32,11 @@ internal sealed class ServiceDormancy(string service, IServiceNode node)
     {
         while (IsDormant != isDormant)
         {
-            await Task.Delay(MetadataPoll, node.Time, cancellation).ConfigureAwait(false);
+            await node.NextTickAsync(cancellation).ConfigureAwait(false);
         }
+
+        // Starting or stopping this service must not delay the ticks of the others.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
     private MirroredTopic? FindCause() =>

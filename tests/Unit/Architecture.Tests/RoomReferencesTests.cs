@@ -28,7 +28,8 @@ public sealed class RoomReferencesTests
         ["Controllers"] = ["Model", "Records", "Protocol", "Storage", "Metadata", "InternalTopics", "Engine", "Akka"],
         ["Replicas"] = ["Platform", "Model", "Links", "Records", "Storage", "Replication", "Metadata", "Engine", "Akka"],
         ["Mirroring"] = ["Model", "Records", "Protocol", "Storage", "Metadata", "Replicas", "Client", "Akka"],
-        ["Coordinators"] = ["Model", "Records", "Protocol", "Metadata", "Coordination", "InternalTopics", "Engine", "Replicas", "Akka"],
+        ["Coordinators"] =
+            ["Platform", "Model", "Records", "Protocol", "Metadata", "Coordination", "InternalTopics", "Engine", "Replicas", "Akka"],
         ["Schemas"] = ["Model"],
         ["Tiering"] = ["ObjectStorage", "Model", "Records", "Storage", "Metadata", "Replicas", "Akka"],
         ["Columns"] = [],
@@ -47,7 +48,7 @@ public sealed class RoomReferencesTests
         ["Streams.Serdes"] = ["Streams", "Client", "Client.Serdes", "Records"],
         ["Client.Outbox"] = ["Client.Hosting", "Client", "Model", "Protocol", "Records"],
         ["Streams.Hosting"] = ["Streams", "Client", "Model"],
-        ["Services.Runtime"] = ["Platform", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol"],
+        ["Services.Runtime"] = ["Platform", "Network", "Schemas", "Client", "Client.Serdes", "Model", "Records", "Protocol"],
         ["Http"] = ["Services.Runtime", "Client", "Model", "Protocol"],
         ["Queues"] = ["Services.Runtime", "Client", "Model", "Records", "Protocol"],
         ["Amqp"] = ["Queues", "Services.Runtime", "Client", "Model"],
@@ -99,7 +100,7 @@ public sealed class RoomReferencesTests
         ["Services"] = ["Services.Runtime", "Queues", "Amqp", "Azure", "Azure.Administration", "Amqp.Management", "Mqtt", "Stomp", "Sql",
             "Backup.Remote", "Engine", "Akka",
             "Connect", "SchemaRegistry", "Schemas", "Http", "Console", "Rest", "Node", "Server", "Metadata", "Network", "Client",
-            "Client.Serdes", "Model", "Records"],
+            "Client.Serdes", "Model", "Records", "Platform"],
         ["Console"] =
             ["Columns", "DataFiles", "Platform", "Services.Runtime", "Network", "Http", "Balancing", "Metadata", "Schemas", "Client",
             "Client.Serdes", "Diagnosis", "Model", "Records", "Protocol"],

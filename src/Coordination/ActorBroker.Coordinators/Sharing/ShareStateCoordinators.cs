@@ -3,6 +3,7 @@ using ActorBroker.InternalTopics;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Replicas.Dispatch;
 using ActorBroker.Replicas.Partitions;
 
 namespace ActorBroker.Coordinators.Sharing;
@@ -23,6 +24,7 @@ public sealed class ShareStateCoordinators(ClusterState cluster, LocalPartitions
             SweepInterval = TimeSpan.FromMilliseconds(options.StateColdIntervalMs),
             PruneInterval = TimeSpan.FromMilliseconds(options.StatePruneIntervalMs),
             LoadBufferBytes = options.StateLoadBufferBytes,
+            Dispatcher = ReplicaDispatcher.Id,
         };
     }
 }

@@ -2,6 +2,7 @@ using ActorBroker.Coordination;
 using ActorBroker.Coordination.Sharing;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using ActorBroker.Replicas.Partitions;
 using Akka.Actor;
 
@@ -75,7 +76,9 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
         var leader = coordinators.LeaderOf(id);
         if (leader == self)
         {
-            return await coordinators.AskAsync<ShareStateReply>(id, request with { Token = CoordinatorCall.NextToken() }).ConfigureAwait(false);
+            var local = new LocalReply();
+            coordinators.Send<ShareStateReply>(id, request with { Token = CoordinatorCall.NextToken() }, local.Complete);
+            return await local.Task.ConfigureAwait(false);
         }
 
         if (leader == NodeId.None || find(leader) is not { } service)
@@ -86,5 +89,19 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
         var reply = await service.AskBrokerAsync<ShareStateReply>(new AskShareState(key, request), leader, Cluster, NodeTimeout)
             .ConfigureAwait(false);
         return reply ?? new ShareStateReply(CoordinatorError.CoordinatorNotAvailable);
+    }
+
+    /// <summary>Continues the caller after the coordinator's mailbox run, on the same thread if possible.</summary>
+    private sealed class LocalReply : TaskCompletionSource<ShareStateReply>, IThreadPoolWorkItem
+    {
+        private ShareStateReply? reply;
+
+        public void Complete(ShareStateReply result)
+        {
+            reply = result;
+            WorkChain.Schedule(this);
+        }
+
+        public void Execute() => SetResult(reply!);
     }
 }

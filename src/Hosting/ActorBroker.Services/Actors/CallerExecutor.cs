@@ -1,10 +1,11 @@
+using ActorBroker.Platform;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 
 namespace ActorBroker.Services.Actors;
 
-/// <summary>Runs actors in the thread pool, or on the thread of a sender that has nothing else to do, which saves a wake-up.</summary>
+/// <summary>Runs actors in their sender's <see cref="WorkChain"/>, which saves a wake-up, or else in the thread pool.</summary>
 internal sealed class CallerExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
@@ -17,6 +18,7 @@ internal sealed class CallerExecutor(Config config, IDispatcherPrerequisites pre
     /// <summary>Sends a message, and runs its receiver if that was idle.</summary>
     public static void TellAndRun(IActorRef actor, object message)
     {
+        using var chain = WorkChain.Begin();
         isOffered = true;
         actor.Tell(message, ActorRefs.NoSender);
         isOffered = false;
@@ -26,6 +28,15 @@ internal sealed class CallerExecutor(Config config, IDispatcherPrerequisites pre
     }
 
     public override ExecutorService Produce(string id) => new Service(id);
+
+    private sealed class ChainedRun(IRunnable run) : IThreadPoolWorkItem
+    {
+        public void Execute()
+        {
+            using var chain = WorkChain.Begin();
+            run.Run();
+        }
+    }
 
     private sealed class Service(string id) : ExecutorService(id)
     {
@@ -38,7 +49,7 @@ internal sealed class CallerExecutor(Config config, IDispatcherPrerequisites pre
             }
             else
             {
-                ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
+                WorkChain.Schedule(new ChainedRun(run));
             }
         }
 

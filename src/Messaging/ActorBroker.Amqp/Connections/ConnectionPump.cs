@@ -34,8 +34,8 @@ internal sealed class ConnectionPump
         await finished.Task.ConfigureAwait(false);
     }
 
-    /// <summary>Advances the connection's timers by <see cref="TickMs"/>. Any thread may call it.</summary>
-    public void Tick() => mailbox.Post(onTick);
+    /// <summary>Advances the connection's timers by <see cref="TickMs"/>. An idle connection does so on the calling thread.</summary>
+    public void Tick() => mailbox.Dispatch(onTick);
 
     private void EndTurn()
     {

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Model;
 using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
+using ActorBroker.Services.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Mqtt.Core;
@@ -15,7 +16,7 @@ namespace ActorBroker.Mqtt.Core;
 /// <param name="fail">Gets an unexpected exception, after which the actor's state must be replaced.</param>
 internal sealed class EngineContext(MqttOptions options, int nodeId, long run, TimeProvider time, ILogger logger, Action<Exception> fail)
 {
-    public const int TickMs = 100;
+    public const int TickMs = ServiceTicks.IntervalMs;
 
     private const int MaxStepMs = 1000;
 

@@ -4,6 +4,7 @@ using ActorBroker.Mqtt.Sessions;
 using ActorBroker.Mqtt.State;
 using ActorBroker.Mqtt.Wire;
 using ActorBroker.Services.Runtime;
+using ActorBroker.Services.Runtime.Connections;
 using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Mqtt.Hosting;
@@ -28,7 +29,8 @@ internal sealed class EngineHost : IAsyncDisposable
     private readonly KafkaMessageLogs logs;
     private readonly MqttEngine engine;
     private readonly CancellationToken stopped;
-    private readonly ITimer ticker;
+    private readonly Task ticking;
+    private readonly Dictionary<SessionShare, MailboxPoller> pollers;
 
     public EngineHost(ServiceContext context)
     {
@@ -47,8 +49,8 @@ internal sealed class EngineHost : IAsyncDisposable
             },
             Cluster, logs, context.Actors, Math.Min(Environment.ProcessorCount, MaxShares));
         mailbox = engine.Mailbox;
-        var (interval, tick) = (TimeSpan.FromMilliseconds(EngineContext.TickMs), (Action)engine.Tick);
-        ticker = context.Time.CreateTimer(_ => mailbox.Post(tick), null, interval, interval);
+        pollers = engine.Shares.ToDictionary(static share => share, share => new MailboxPoller(share.Mailbox, Fail));
+        ticking = TickAsync();
     }
 
     public NodeCluster Cluster { get; }
@@ -96,6 +98,7 @@ internal sealed class EngineHost : IAsyncDisposable
             }
 
             var share = engine.NextShare(PacketDecoder.RequestsPersistence((await peeking.ConfigureAwait(false)).Span));
+            connection.PollWith(pollers[share]);
             var port = new ClientPort(connection, stream, share.Mailbox);
             share.Mailbox.Post(() => port.Start(share.Accept(port)));
             using (connection.Closing.UnsafeRegister(Abort, port))
@@ -113,8 +116,8 @@ internal sealed class EngineHost : IAsyncDisposable
         await AskAsync(static engine => engine.StopAsync(StopTimeoutMs)).Unwrap()
             .WaitAsync(TimeSpan.FromMilliseconds(StopTimeoutMs), context.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await ticker.DisposeAsync().ConfigureAwait(false);
         await stopping.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ticking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await logs.DisposeAsync().ConfigureAwait(false);
         stopping.Dispose();
         engine.Retained.Memory.Dispose();
@@ -122,7 +125,17 @@ internal sealed class EngineHost : IAsyncDisposable
         mailbox.Stop();
         foreach (var share in engine.Shares)
         {
+            pollers[share].Dispose();
             share.Mailbox.Stop();
+        }
+    }
+
+    private async Task TickAsync()
+    {
+        while (true)
+        {
+            await context.Node.NextTickAsync(stopped).ConfigureAwait(false);
+            mailbox.Post(engine.Tick);
         }
     }
 

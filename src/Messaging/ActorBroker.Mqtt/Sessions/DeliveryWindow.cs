@@ -43,8 +43,18 @@ internal sealed class DeliveryWindow(ClientSession session, int size)
         }
     }
 
-    public InFlightDelivery[]? Snapshot() =>
-        inFlight.Count == 0 ? null : [.. inFlight.Values.OrderBy(static one => one.Order).Select(static one => one.Entry)];
+    public InFlightDelivery[]? Snapshot()
+    {
+        if (inFlight.Count == 0)
+        {
+            return null;
+        }
+
+        var deliveries = new Delivery[inFlight.Count];
+        inFlight.Values.CopyTo(deliveries, 0);
+        Array.Sort(deliveries, static (left, right) => left.Order.CompareTo(right.Order));
+        return Array.ConvertAll(deliveries, static one => one.Entry);
+    }
 
     public bool HasRoom(int qos) =>
         (qos == 0 || inFlight.Count < size) && unsent.Count < MaxUnsent && unsentBytes < MaxUnsentBytes && MayWrite();

@@ -252,7 +252,7 @@ internal sealed class ActiveEntity : IActiveQueue
         }
 
         IsRetired |= idleMs <= nowMs;
-        parts.Progress.EndTurn(nowMs);
+        parts.Progress.EndTurn();
         mailbox.IsBehind = core.IsWaiting || MustReadTail || parts.Writer.IsInFlight;
         mailbox.SetDeadline(Math.Min(idleMs, core.NextDeadlineMs), nowMs);
     }

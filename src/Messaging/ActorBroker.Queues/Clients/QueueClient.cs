@@ -29,9 +29,6 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
 {
     private static readonly Backoff Retries = new(2, 100);
 
-    /// <summary>How long settlements are collected before the leader is asked whether they are stored.</summary>
-    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMilliseconds(100);
-
     private readonly Guid clientId = Guid.NewGuid();
     private readonly string tagPrefix = Convert.ToBase64String(RandomNumberGenerator.GetBytes(12));
     private readonly SortedDictionary<long, PendingCall> calls = [];
@@ -265,7 +262,7 @@ internal sealed class QueueClient(QueueDefinition queue, QueueClients clients)
         if (!isConfirming && !isDeleted && Ledger.HasPending)
         {
             isConfirming = true;
-            clients.RunAfter(ConfirmationDelay, () => Confirm(_ =>
+            clients.Confirmations.Add(() => Confirm(_ =>
             {
                 lock (Gate)
                 {

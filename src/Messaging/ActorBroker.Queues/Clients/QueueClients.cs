@@ -22,6 +22,9 @@ internal sealed class QueueClients(ServiceContext context, TopologyStore topolog
 
     public TimeProvider Time => context.Time;
 
+    /// <summary>Gets the delay during which settlements are collected, before their leaders are asked whether they are stored.</summary>
+    public SharedDelay Confirmations { get; } = new(context.Time, TimeSpan.FromMilliseconds(100));
+
     public int NodeId => context.NodeId;
 
     public int ServicesVersion => context.ServicesVersion;

@@ -49,6 +49,9 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
 
     public AppendBudget Appends { get; } = new(context.Time, Math.Min(AppendBudget.MaxBytes, context.Memory.SharedBytes / 16));
 
+    /// <summary>Gets the delay of acknowledgements that no client waits for. Their nodes remember them until they are stored.</summary>
+    public SharedDelay ProgressDelay { get; } = new(context.Time, TimeSpan.FromMilliseconds(25));
+
     /// <summary>Gets this node's exclusive queues, until they retire. One that disappears otherwise has been lost.</summary>
     public ConcurrentDictionary<Guid, QueueDefinition> ExclusiveQueues { get; } = [];
 

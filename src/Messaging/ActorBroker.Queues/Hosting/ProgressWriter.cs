@@ -11,18 +11,17 @@ namespace ActorBroker.Queues.Hosting;
 internal sealed class ProgressWriter(
     HostServices services, QueueMailbox mailbox, ILeaderLog log, IProgressSource core, QueueProgress progress)
 {
-    /// <summary>How long acknowledgements are collected if no client waits for them. Their nodes remember them meanwhile.</summary>
-    private const int LingerMs = 25;
-
     private const int TrimIntervalMs = 5000;
 
     private List<Action>? waiters;
     private Task<bool>? writing;
     private Task trimming = Task.CompletedTask;
-    private long dueMs = long.MaxValue;
     private long storedStart = core.StartOffset;
     private long nextTrimMs = services.NowMs + TrimIntervalMs;
     private bool isJustWritten;
+    private bool isLingering;
+    private bool isDue;
+    private long writeCount;
 
     /// <summary>Reads the state, and creates it for a new queue.</summary>
     /// <exception cref="IOException">The state is unavailable.</exception>
@@ -82,7 +81,7 @@ internal sealed class ProgressWriter(
         isJustWritten = false;
     }
 
-    public void EndTurn(long nowMs)
+    public void EndTurn()
     {
         if (writing is not null)
         {
@@ -96,15 +95,17 @@ internal sealed class ProgressWriter(
             return;
         }
 
-        dueMs = Math.Min(dueMs, nowMs + LingerMs);
-        if (progress.IsUrgent || waiters is not null || nowMs >= dueMs)
+        if (progress.IsUrgent || waiters is not null || isDue)
         {
             writing = WriteAsync(core.BeginWrite(), waiters);
-            (waiters, dueMs) = (null, long.MaxValue);
+            waiters = null;
+            isLingering = false;
+            isDue = false;
+            Volatile.Write(ref writeCount, writeCount + 1);
         }
-        else
+        else if (!isLingering)
         {
-            mailbox.WakeAt(dueMs, nowMs);
+            Linger(writeCount);
         }
     }
 
@@ -158,6 +159,19 @@ internal sealed class ProgressWriter(
         {
             throw new IOException($"failed to create share group {topic}: {error.Message}", error);
         }
+    }
+
+    /// <summary>Requests a write after the delay, unless another one starts first.</summary>
+    private void Linger(long writesSoFar)
+    {
+        isLingering = true;
+        services.ProgressDelay.Add(() =>
+        {
+            if (Volatile.Read(ref writeCount) == writesSoFar)
+            {
+                mailbox.Post(() => isDue |= writeCount == writesSoFar);
+            }
+        });
     }
 
     private async Task<bool> WriteAsync(ShareProgressState change, List<Action>? done)

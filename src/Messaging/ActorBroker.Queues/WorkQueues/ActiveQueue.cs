@@ -149,7 +149,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
         IsRetired |= endMs <= nowMs;
         core.Reservation?.Review(nowMs);
         mailbox.WakeAt(core.Reservation?.NextChangeMs ?? long.MaxValue, nowMs);
-        durable?.Writer.EndTurn(nowMs);
+        durable?.Writer.EndTurn();
 
         // A head that has already expired waits for a write or a load, which brings its own turn.
         mailbox.IsBehind = core.NextExpiryMs <= nowMs;

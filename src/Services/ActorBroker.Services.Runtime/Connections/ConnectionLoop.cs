@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Services.Runtime.Connections;
 
@@ -162,6 +163,11 @@ internal sealed class ConnectionLoop
             // A read without a buffer only waits for input.
             input = Rent(0);
             BeginRead();
+        }
+        else if (WorkChain.IsOpen)
+        {
+            // The mailbox runs once for all the sockets that this thread reads.
+            mailbox.Post(onRead);
         }
         else
         {

@@ -26,7 +26,7 @@ internal sealed class ProtocolHost : IDisposable
     {
         (this.host, supervisor, this.maxConnections) = (host, host[service], maxConnections);
         authenticator = host.CreateAuthenticator(service);
-        Listener = new ServiceListener(maxConnections, ServeAsync, host.Logger);
+        Listener = new ServiceListener(maxConnections, ServeAsync, host.Logger) { IsPolled = true };
         checks = host.Node.Time.CreateTimer(_ => CloseExpired(loginTimeoutMs), null, CheckInterval, CheckInterval);
         host.Meter.CreateObservableGauge(
             $"actorbroker.{service}.connections", () => Listener.Open, description: $"Open connections of the {service} service");

@@ -7,6 +7,7 @@ using ActorBroker.Model.Services;
 using ActorBroker.Model.Text;
 using ActorBroker.Platform;
 using ActorBroker.Services.Runtime.Access;
+using ActorBroker.Services.Runtime.Connections;
 using ActorBroker.Services.Runtime.Hosting;
 
 namespace ActorBroker.Services.Runtime.Listeners;
@@ -65,6 +66,9 @@ internal sealed class ServiceConnection(
         return (HttpHost ?? throw new NotSupportedException("These services have no HTTP host."))(
             accepted with { FirstBytes = firstBytes, Endpoint = accepted.Endpoint with { Service = service } });
     }
+
+    /// <summary>Lets a mailbox read the connection from now on. No read may be in progress.</summary>
+    public void PollWith(MailboxPoller poller) => poller.Add(accepted.RawStream);
 
     /// <summary>Names the client for the audit log.</summary>
     public void Identify(string protocolName, string? id)

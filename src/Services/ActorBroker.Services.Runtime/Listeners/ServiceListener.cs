@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Model;
+using ActorBroker.Network;
 using ActorBroker.Platform;
 using Microsoft.Extensions.Logging;
 
@@ -20,6 +21,9 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
 
     /// <summary>Gets the number of connections within the limit, including those in their TLS handshake.</summary>
     public int Open => Volatile.Read(ref open);
+
+    /// <summary>Gets whether reads continue on the polling thread, where the platform has one.</summary>
+    public bool IsPolled { get; init; }
 
     /// <summary>Takes ownership of a socket, and returns without waiting for its client.</summary>
     public void Accept(Socket socket, ServiceEndpoint endpoint)
@@ -81,7 +85,8 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
 
             // A client that has turned its protocol's heartbeats off, and then loses power, would stay connected forever.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            var plain = new AcceptedConnection(new NetworkStream(socket, ownsSocket: true), socket, endpoint, isOverLimit)
+            using var stream = IsPolled && SocketWatch.IsThere ? new PolledStream(socket) : new NetworkStream(socket, ownsSocket: true);
+            var plain = new AcceptedConnection(stream, socket, endpoint, isOverLimit)
             {
                 RemoteEndPoint = admitted.Client,
                 Users = users,
@@ -135,6 +140,9 @@ internal sealed class ServiceListener(int maxConnections, Func<AcceptedConnectio
 /// <param name="IsOverLimit">Whether the connection was accepted only to report that there are too many.</param>
 internal sealed record AcceptedConnection(Stream Stream, Socket Socket, ServiceEndpoint Endpoint, bool IsOverLimit)
 {
+    /// <summary>Gets the socket's own stream, below any encryption.</summary>
+    public Stream RawStream { get; } = Stream;
+
     public IPEndPoint RemoteEndPoint { get; init; } = (IPEndPoint)Socket.RemoteEndPoint!;
 
     /// <summary>Gets the client's address as ACLs and quotas name it.</summary>
