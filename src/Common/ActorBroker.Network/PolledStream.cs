@@ -15,9 +15,13 @@ internal sealed partial class PolledStream(Socket socket) : NetworkStream(socket
     private const int Interrupted = 4;
     private const int WouldBlock = 11;
 
+    /// <summary>TLS and WebSocket read until they have a payload, so a client that sends none could otherwise hold the thread.</summary>
+    private const int MaxReadsWithoutWait = 64;
+
     private readonly Lock gate = new();
     private SocketReadiness readiness = SystemLibrary.IsLinux ? new(socket) : throw new PlatformNotSupportedException();
     private bool isDisposed;
+    private int readsWithoutWait;
 
     /// <summary>Whether the last read has emptied the socket, so that the next one waits before it tries.</summary>
     private bool isDrained;
@@ -39,7 +43,7 @@ internal sealed partial class PolledStream(Socket socket) : NetworkStream(socket
     /// <summary>Reads at least one byte, or none at the end. With an empty buffer, it only waits for input.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<int>(cancellationToken)
-        : !isDrained && TryRead(buffer.Span) is >= 0 and var count ? new(count)
+        : !isDrained && readsWithoutWait < MaxReadsWithoutWait && TryRead(buffer.Span) is >= 0 and var count ? new(count)
         : WaitAndReadAsync(buffer, cancellationToken);
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
@@ -78,6 +82,7 @@ internal sealed partial class PolledStream(Socket socket) : NetworkStream(socket
 
                 cancellation.ThrowIfCancellationRequested();
                 isDrained = false;
+                readsWithoutWait = 0;
                 if ((buffer.IsEmpty ? 0 : TryRead(buffer.Span)) is >= 0 and var count)
                 {
                     return count;
@@ -100,6 +105,7 @@ internal sealed partial class PolledStream(Socket socket) : NetworkStream(socket
             throw new IOException($"Failed to read from the connection: {Marshal.GetLastPInvokeErrorMessage()}.");
         }
 
+        readsWithoutWait++;
         isDrained = count != 0 && count < buffer.Length;
         return Math.Min(count, buffer.Length);
     }

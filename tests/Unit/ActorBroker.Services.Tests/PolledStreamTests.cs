@@ -105,6 +105,39 @@ public sealed class PolledStreamTests : IDisposable
         Assert.Equal([2], await ReadAsync(stream, 8));
     }
 
+    /// <summary>TLS and WebSocket read like this while a client sends frames without a payload.</summary>
+    [EpollFact]
+    public async Task A_reader_that_always_finds_input_lets_the_other_sockets_be_read()
+    {
+        const int BacklogBytes = 1000;
+        var mailbox = new SteppedMailbox();
+        using var poller = new MailboxPoller(mailbox, error => Assert.Fail($"{error}"));
+        var (client, stream) = Connect();
+        poller.Add(stream);
+        var reading = ReadBacklogAsync();
+        client.Send(new byte[BacklogBytes]);
+
+        await mailbox.StepAsync();
+        await Eventually.Holds(() => mailbox.HasItem);
+        Assert.True(stream.DataAvailable);
+
+        while (stream.DataAvailable)
+        {
+            await mailbox.StepAsync();
+            await Eventually.Holds(() => mailbox.HasItem);
+        }
+
+        await reading.WaitAsync(Eventually.Deadline);
+
+        async Task ReadBacklogAsync()
+        {
+            for (var left = BacklogBytes; left > 0;)
+            {
+                left -= await stream.ReadAsync(new byte[1]).ConfigureAwait(false);
+            }
+        }
+    }
+
     public void Dispose() => open.ForEach(one => one.Dispose());
 
     private static async Task<byte[]> ReadAsync(PolledStream stream, int maxBytes, CancellationToken cancellation = default)
