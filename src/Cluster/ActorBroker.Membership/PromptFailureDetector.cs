@@ -140,8 +140,14 @@ public sealed class PromptFailureDetector : FailureDetector
         {
             contact = current;
             ReadContact();
+            if (hasEnded || current?.IsIntact(heardAt) != true)
+            {
+                // Only a message opens a connection, and the handshakes of both directions must fit in the acceptable pause.
+                return false;
+            }
+
             var silence = time.GetElapsedTime(contactAt);
-            return !hasEnded && silence <= PeerContact.SilentIntervals * interval && silence + interval < acceptablePause;
+            return silence <= PeerContact.SilentIntervals * interval && silence + interval < acceptablePause;
         }
     }
 

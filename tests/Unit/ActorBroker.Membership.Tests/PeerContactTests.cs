@@ -54,6 +54,30 @@ public sealed class PeerContactTests
         Assert.True(first.CanSleep && second.CanSleep);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_reset_restores_the_heartbeats_until_one_is_answered(bool reconnectsImmediately)
+    {
+        Pass(1);
+        first.Contact.OnClosed(first.Wire);
+        second.Contact.OnClosed(first.Wire);
+        if (reconnectsImmediately)
+        {
+            time.Advance(Interval / 2);
+            first.ConnectTo(second);
+        }
+
+        Pass(1);
+        Assert.False(second.CanSleep);
+        Assert.Equal(reconnectsImmediately, first.CanSleep);
+
+        first.ConnectTo(second);
+        second.Detector.HeartBeat();
+        Pass(1);
+        Assert.True(first.CanSleep && second.CanSleep);
+    }
+
     [Fact]
     public void Traffic_replaces_the_pulses()
     {

@@ -35,6 +35,15 @@ internal sealed class PeerContact(TimeProvider time)
         }
     }
 
+    /// <summary>Returns whether both directions are connected, and the peer has not reconnected since it was identified.</summary>
+    public bool IsIntact(long identifiedAt)
+    {
+        lock (gate)
+        {
+            return outbound is not null && inbound is not null && inboundOpenedAt <= identifiedAt;
+        }
+    }
+
     /// <summary>Returns the longest time between two received frames since the last call.</summary>
     public TimeSpan TakeLongestGap()
     {
