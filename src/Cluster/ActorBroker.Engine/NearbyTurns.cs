@@ -15,14 +15,6 @@ public sealed class NearbyTurns : ILinkRound
     /// <summary>Further runs go to the thread pool, which spreads them over the CPUs.</summary>
     private const int MaxRuns = 32;
 
-    /// <summary>After a slow run, the thread uses the pool for this multiple of the run's duration.</summary>
-    private const int BackoffFactor = 20;
-
-    /// <summary>A longer run has probably waited for a disk, which must not delay the other actors.</summary>
-    private static readonly TimeSpan SlowRun = TimeSpan.FromMilliseconds(5);
-
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
-
     [ThreadStatic]
     private static NearbyTurns? current;
 
@@ -30,14 +22,13 @@ public sealed class NearbyTurns : ILinkRound
     private static NearbyTurns? ofThread;
 
     private readonly DeferredWork runs = new(MaxRuns);
-    private long slowRunEndedAt;
-    private TimeSpan backoff;
+    private readonly InlineBackoff backoff = new(slowMs: 5);
 
     /// <summary>Gets the instance of the calling thread.</summary>
     public static NearbyTurns OfThread => ofThread ??= new NearbyTurns();
 
     /// <summary>Starts collecting mailbox runs on the calling thread, until <see cref="End"/>.</summary>
-    public void Begin() => current = Stopwatch.GetElapsedTime(slowRunEndedAt) < backoff ? null : this;
+    public void Begin() => current = backoff.IsActive ? null : this;
 
     /// <summary>Executes the collected runs. The runs that these cause go to the thread pool. The caller must not hold a lock.</summary>
     public void End()
@@ -50,10 +41,8 @@ public sealed class NearbyTurns : ILinkRound
             {
                 var startedAt = Stopwatch.GetTimestamp();
                 run.Execute();
-                if (Stopwatch.GetElapsedTime(startedAt) is var duration && duration >= SlowRun)
+                if (backoff.StartIfSlow(startedAt))
                 {
-                    slowRunEndedAt = Stopwatch.GetTimestamp();
-                    backoff = TimeSpan.FromTicks(Math.Min(BackoffFactor * duration.Ticks, MaxBackoff.Ticks));
                     break;
                 }
             }

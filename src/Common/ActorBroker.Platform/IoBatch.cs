@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace ActorBroker.Platform;
 
 /// <summary>
@@ -30,8 +32,9 @@ internal readonly ref struct IoBatch
         ofThread is { Depth: > 0, Work: var work } && (work.Contains(flush) || work.TryAdd(flush));
 
     /// <summary>Runs brief work on the current thread after the scope's writes. It must be safe to run on any thread.</summary>
-    /// <returns>False if there is no scope or it has enough follow-ups. The caller is then responsible for the work.</returns>
-    public static bool TryFollowUp(IThreadPoolWorkItem work) => ofThread is { Depth: > 0 } open && open.FollowUps.TryAdd(work);
+    /// <returns>False without a scope, with enough follow-ups, or after a slow one. The caller must then schedule the work.</returns>
+    public static bool TryFollowUp(IThreadPoolWorkItem work) =>
+        ofThread is { Depth: > 0, Backoff.IsActive: false } open && open.FollowUps.TryAdd(work);
 
     public void Dispose()
     {
@@ -40,7 +43,18 @@ internal readonly ref struct IoBatch
             return;
         }
 
-        while (batch.Work.TryTake(out var flush) || batch.FollowUps.TryTake(out flush))
+        Flush();
+        while (batch.FollowUps.TryTake(out var work))
+        {
+            var startedAt = Stopwatch.GetTimestamp();
+            work.Execute();
+            batch.Backoff.StartIfSlow(startedAt);
+        }
+    }
+
+    private void Flush()
+    {
+        while (batch.Work.TryTake(out var flush))
         {
             flush.Execute();
         }
@@ -51,6 +65,8 @@ internal readonly ref struct IoBatch
         public DeferredWork Work { get; } = new(MaxDestinations);
 
         public DeferredWork FollowUps { get; } = new(MaxFollowUps);
+
+        public InlineBackoff Backoff { get; } = new(slowMs: 5);
 
         public int Depth { get; set; }
     }

@@ -14,16 +14,8 @@ internal readonly ref struct WorkChain
     /// <summary>A pool with a longer backlog stays awake, and a mailbox that waits in it collects a larger batch.</summary>
     private const int MaxPoolBacklog = 8;
 
-    /// <summary>After a slow chain, the thread uses the pool for this multiple of the chain's duration.</summary>
-    private const int BackoffFactor = 20;
-
     /// <summary>Two milliseconds. A wake-up adds little to longer work, which gains more from other CPUs.</summary>
     private static readonly long MaxTicks = Stopwatch.Frequency / 500;
-
-    /// <summary>A chain of 20 ms has probably waited for a disk, which must not keep delaying other actors.</summary>
-    private static readonly long SlowTicks = Stopwatch.Frequency / 50;
-
-    private static readonly long MaxBackoffTicks = 10 * Stopwatch.Frequency;
 
     [ThreadStatic]
     private static ThreadChain? ofThread;
@@ -68,7 +60,7 @@ internal readonly ref struct WorkChain
             return false;
         }
 
-        open.AcceptsRuns ??= open.StartedAt >= open.BackoffEnd && ThreadPool.PendingWorkItemCount <= MaxPoolBacklog;
+        open.AcceptsRuns ??= !open.Backoff.IsActive && ThreadPool.PendingWorkItemCount <= MaxPoolBacklog;
         return open.AcceptsRuns.Value && open.Runs.TryAdd(run);
     }
 
@@ -85,7 +77,7 @@ internal readonly ref struct WorkChain
 
         public long StartedAt { get; set; }
 
-        public long BackoffEnd { get; private set; }
+        public InlineBackoff Backoff { get; } = new(slowMs: 20);
 
         public bool IsOverdue => Stopwatch.GetTimestamp() - StartedAt > MaxTicks;
 
@@ -104,11 +96,7 @@ internal readonly ref struct WorkChain
                 Runs.MoveToThreadPool();
             }
 
-            var now = Stopwatch.GetTimestamp();
-            if (now - StartedAt >= SlowTicks)
-            {
-                BackoffEnd = now + Math.Min(BackoffFactor * (now - StartedAt), MaxBackoffTicks);
-            }
+            Backoff.StartIfSlow(StartedAt);
         }
     }
 }

@@ -76,6 +76,32 @@ public sealed class IoBatchTests
         Assert.False(IoBatch.TryFollowUp(new Destination()));
     }
 
+    [Fact]
+    public async Task A_thread_declines_follow_ups_after_a_slow_one()
+    {
+        // A stall of the machine can outlast the backoff, or move the follow-up to the pool.
+        var attempts = Enumerable.Range(0, 5).Select(_ =>
+            Task.Factory.StartNew(IsNextAccepted, default, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+
+        Assert.Contains(false, await Task.WhenAll(attempts));
+
+        static bool IsNextAccepted()
+        {
+            using (IoBatch.Begin())
+            {
+                Assert.True(IoBatch.TryFollowUp(new SlowRead()));
+            }
+
+            using var next = IoBatch.Begin();
+            return IoBatch.TryFollowUp(new Destination());
+        }
+    }
+
+    private sealed class SlowRead : IThreadPoolWorkItem
+    {
+        public void Execute() => Thread.Sleep(100);
+    }
+
     private sealed class Destination : IThreadPoolWorkItem
     {
         private int flushes;
