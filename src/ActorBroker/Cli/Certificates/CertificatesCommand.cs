@@ -37,6 +37,7 @@ internal sealed class CertificatesCommand(CommandContext context)
             "Create a certificate authority (CA) and node and client certificates, as PEM and PKCS#12. Only you can read the private keys.")
         {
             self.output, self.authorityName, self.nodes, self.hosts, self.clients, self.days, self.password, self.overwrite,
+            CommonOptions.Json(),
         };
         create.SetAction(self.Create);
         return new Command("certificates", "Create certificates for testing TLS, or for clusters without a certificate authority.")
@@ -77,7 +78,15 @@ internal sealed class CertificatesCommand(CommandContext context)
             rows.AddRange(files.Write(subject, certificate, authority));
         }
 
-        context.Table(["file", "what it is", "valid until"], rows);
+        if (context.IsJson)
+        {
+            context.Json(rows.Select(static row => new { Path = row[0], Description = row[1], ValidUntil = row[2] }));
+        }
+        else
+        {
+            context.Table(["file", "what it is", "valid until"], rows);
+        }
+
         return ExitCode.Ok;
     }
 

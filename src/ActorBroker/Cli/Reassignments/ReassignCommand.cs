@@ -14,6 +14,7 @@ internal sealed class ReassignCommand(CommandContext context)
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
     private readonly ClusterAccess access = new();
+    private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<bool> generate = CommonOptions.Flag(
         "--generate", "Propose a reassignment of topics across brokers, without applying it.");
     private readonly Option<bool> execute = CommonOptions.Flag("--execute", "Start the reassignments in the file.");
@@ -47,7 +48,7 @@ internal sealed class ReassignCommand(CommandContext context)
         var command = new Command("reassign", "Move partitions to other brokers and other log directories.")
         {
             self.generate, self.execute, self.verify, self.cancel, self.list, self.topicsFile, self.brokers, self.ignoreRacks, self.file, self.throttle, self.directoryThrottle,
-            self.additional, self.preserve, self.wait, self.access,
+            self.additional, self.preserve, self.wait, self.access, self.json,
         };
         command.SetAction(self.RunAsync);
         return command;
@@ -108,10 +109,14 @@ internal sealed class ReassignCommand(CommandContext context)
             proposed[move.Partition] = new Placement(move.To);
         }
 
-        context.Line("Current partition replica assignment");
-        context.JsonLine(Placement.ToJson(now));
-        context.Line();
-        context.Line("Proposed partition reassignment configuration");
+        if (!context.IsJson)
+        {
+            context.Line("Current partition replica assignment");
+            context.JsonLine(Placement.ToJson(now));
+            context.Line();
+            context.Line("Proposed partition reassignment configuration");
+        }
+
         context.JsonLine(Placement.ToJson(proposed));
     }
 
@@ -136,10 +141,13 @@ internal sealed class ReassignCommand(CommandContext context)
     private async Task ListAsync(KafkaAdmin admin, CancellationToken cancellation)
     {
         var moves = await admin.Partitions.ListReassignmentsAsync(cancellation);
-        context.Line(moves.Count == 0 ? "No partition reassignments found." : "Current partition reassignments:");
+        WriteJson(moves.Select(static one => new { one.Partition.Topic, one.Partition.Partition, one.Replicas, one.Adding, one.Removing }));
+        WriteText(moves.Count == 0 ? "No partition reassignments found." : "Current partition reassignments:");
         foreach (var move in moves)
         {
-            context.Line($"{move.Partition}: replicas: {Join(move.Replicas)}.{(move.Adding.Count == 0 ? "" : $" adding: {Join(move.Adding)}.")}{(move.Removing.Count == 0 ? "" : $" removing: {Join(move.Removing)}.")}");
+            WriteText($"{move.Partition}: replicas: {Join(move.Replicas)}."
+                + (move.Adding.Count == 0 ? "" : $" adding: {Join(move.Adding)}.")
+                + (move.Removing.Count == 0 ? "" : $" removing: {Join(move.Removing)}."));
         }
     }
 
@@ -156,11 +164,11 @@ internal sealed class ReassignCommand(CommandContext context)
             throw new CommandException($"there is no partition {unknown.Partition}.");
         }
 
-        context.Line("Current partition replica assignment");
-        context.Line();
+        WriteText("Current partition replica assignment");
+        WriteText();
         context.JsonLine(Placement.ToJson(before.Select(static one => KeyValuePair.Create(one.Partition, new Placement(one.Brokers)))));
-        context.Line();
-        context.Line("Save this to use as the --reassignment-json-file option during rollback");
+        WriteText();
+        WriteText("Save this to use as the --reassignment-json-file option during rollback");
         await context.Out.FlushAsync(cancellation); // It is the only way back, whatever happens to this process.
         await LimitAsync(admin, arguments, [.. before.Select(one => (one.Partition, one.Brokers, wanted[one.Partition].Brokers))], cancellation);
         var results = await admin.Partitions.ReassignAsync(wanted.ToDictionary(static one => one.Key, static one => (IReadOnlyList<int>?)one.Value.Brokers), cancellation);
@@ -181,10 +189,13 @@ internal sealed class ReassignCommand(CommandContext context)
         await new MoveThrottle(admin).SetAsync(moves, rate, directoryRate, cancellation);
         if (!arguments.GetValue(wait))
         {
-            context.Line("Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.");
+            await (context.IsJson ? context.Error : context.Out).WriteLineAsync(
+                "Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.");
         }
 
-        context.Line(rate is null ? $"The replica-alter-dir throttle limit was set to {directoryRate} B/s" : $"The inter-broker throttle limit was set to {rate} B/s");
+        WriteText(rate is null
+            ? $"The replica-alter-dir throttle limit was set to {directoryRate} B/s"
+            : $"The inter-broker throttle limit was set to {rate} B/s");
 
         long? Positive(Option<long?> option) => arguments.GetValue(option) is { } given and > 0 ? given : null;
     }
@@ -204,7 +215,8 @@ internal sealed class ReassignCommand(CommandContext context)
                 }
             }
 
-            context.Line($"Successfully started log directory moves for: {string.Join(',', broker.Select(static one => $"{one.Partition}-{one.Broker}"))}");
+            WriteText("Successfully started log directory moves for: "
+                + string.Join(',', broker.Select(static one => $"{one.Partition}-{one.Broker}")));
         }
     }
 
@@ -228,10 +240,10 @@ internal sealed class ReassignCommand(CommandContext context)
         }
 
         var moves = await progress.PartitionsAsync(cancellation);
-        context.Line("Status of partition reassignment:");
+        WriteText("Status of partition reassignment:");
         foreach (var move in moves)
         {
-            context.Line(move.State switch
+            WriteState(move.State, move.State switch
             {
                 MoveState.Complete => $"Reassignment of partition {move.Partition} is completed.",
                 MoveState.UnderWay => $"Reassignment of partition {move.Partition} is still in progress.",
@@ -242,7 +254,7 @@ internal sealed class ReassignCommand(CommandContext context)
         var directories = await progress.DirectoriesAsync(cancellation);
         foreach (var (partition, broker, state) in directories)
         {
-            context.Line(state switch
+            WriteState(state, state switch
             {
                 MoveState.Complete => $"Reassignment of replica {partition}-{broker} completed successfully.",
                 MoveState.UnderWay => $"Reassignment of replica {partition}-{broker} is still in progress.",
@@ -254,6 +266,19 @@ internal sealed class ReassignCommand(CommandContext context)
         if (!states.Contains(MoveState.UnderWay) && !arguments.GetValue(preserve))
         {
             await UnlimitAsync(admin, wanted, cancellation);
+        }
+
+        // The only JSON output of --execute is the rollback plan.
+        if (arguments.GetValue(verify))
+        {
+            WriteJson(new
+            {
+                Completed = states.All(static state => state == MoveState.Complete),
+                Partitions = moves.Select(static one =>
+                    new { one.Partition.Topic, one.Partition.Partition, Replicas = one.Brokers, Status = StatusOf(one.State) }),
+                Directories = directories.Select(static one =>
+                    new { one.Partition.Topic, one.Partition.Partition, one.Broker, Status = StatusOf(one.State) }),
+            });
         }
 
         return states.Contains(MoveState.Elsewhere) ? ExitCode.Failed : ExitCode.Ok;
@@ -281,9 +306,9 @@ internal sealed class ReassignCommand(CommandContext context)
     {
         int[] ids = [.. (await admin.DescribeClusterAsync(cancellation)).Brokers.Select(static broker => broker.NodeId)];
         string[] topics = [.. wanted.Keys.Select(static one => one.Topic).Distinct().Order(StringComparer.Ordinal)];
-        context.Line();
-        context.Line($"Clearing broker-level throttles on broker{(ids.Length == 1 ? "" : "s")} {Join(ids)}");
-        context.Line($"Clearing topic-level throttles on topic{(topics.Length == 1 ? "" : "s")} {string.Join(',', topics)}");
+        WriteText();
+        WriteText($"Clearing broker-level throttles on broker{(ids.Length == 1 ? "" : "s")} {Join(ids)}");
+        WriteText($"Clearing topic-level throttles on topic{(topics.Length == 1 ? "" : "s")} {string.Join(',', topics)}");
         await new MoveThrottle(admin).ClearAsync(ids, topics, cancellation);
     }
 
@@ -291,14 +316,24 @@ internal sealed class ReassignCommand(CommandContext context)
     {
         var active = (await admin.Partitions.ListReassignmentsAsync(cancellation)).Select(static one => one.Partition).Where(wanted.ContainsKey).ToArray();
         var exit = ExitCode.Ok;
+        IReadOnlyList<OperationResult<TopicPartition>> results = [];
         if (active.Length == 0)
         {
-            context.Line("None of the specified partition reassignments are active.");
+            WriteText("None of the specified partition reassignments are active.");
         }
         else
         {
-            exit = Report(await admin.Partitions.ReassignAsync(active.ToDictionary(static one => one, static _ => (IReadOnlyList<int>?)null), cancellation), "Successfully cancelled partition reassignment", "Error cancelling partition reassignment(s):");
+            results = await admin.Partitions.ReassignAsync(
+                active.ToDictionary(static one => one, static _ => (IReadOnlyList<int>?)null), cancellation);
+            exit = Report(results, "Successfully cancelled partition reassignment", "Error cancelling partition reassignment(s):");
         }
+
+        var directories = await CancelDirectoryMovesAsync(admin, wanted, cancellation);
+        WriteJson(new
+        {
+            Partitions = results.Where(static one => one.Succeeded).Select(static one => new { one.Item.Topic, one.Item.Partition }),
+            Directories = directories.Select(static one => new { one.Partition.Topic, one.Partition.Partition, one.Broker }),
+        });
 
         if (!arguments.GetValue(preserve))
         {
@@ -308,12 +343,41 @@ internal sealed class ReassignCommand(CommandContext context)
         return exit;
     }
 
+    /// <summary>Cancels each move between log directories by requesting the directory that the replica is still in.</summary>
+    private async Task<List<(TopicPartition Partition, int Broker)>> CancelDirectoryMovesAsync(
+        KafkaAdmin admin, Dictionary<TopicPartition, Placement> wanted, CancellationToken cancellation)
+    {
+        var live = (await admin.DescribeClusterAsync(cancellation)).Brokers.Select(static broker => broker.NodeId).ToHashSet();
+        var targets = wanted.SelectMany(static one => one.Value.Brokers.Zip(
+            one.Value.Directories, (broker, path) => (Partition: one.Key, Broker: broker, Path: path)));
+        var cancelled = new List<(TopicPartition Partition, int Broker)>();
+        foreach (var broker in targets.Where(one => one.Path is not null && live.Contains(one.Broker)).GroupBy(static one => one.Broker))
+        {
+            var replicas = (await admin.DescribeLogDirsAsync([broker.Key], cancellation: cancellation))
+                .SelectMany(static directory => directory.Replicas.Select(one => (one.Partition, directory.Path, one.IsFuture)))
+                .ToHashSet();
+            var moving = broker.Where(one => replicas.Contains((one.Partition, one.Path!, true)))
+                .Select(static one => one.Partition).ToHashSet();
+            var origins = replicas.Where(one => !one.IsFuture && moving.Contains(one.Partition))
+                .ToDictionary(static one => one.Partition, static one => one.Path);
+            var results = origins.Count == 0 ? [] : await admin.Partitions.MoveToDirectoriesAsync(broker.Key, origins, cancellation);
+            foreach (var result in results)
+            {
+                result.ThrowIfFailed();
+                cancelled.Add((result.Item, broker.Key));
+                WriteText($"Successfully cancelled the log directory move for {result.Item}-{broker.Key}");
+            }
+        }
+
+        return cancelled;
+    }
+
     private int Report(IReadOnlyList<OperationResult<TopicPartition>> results, string done, string failed)
     {
         var names = results.Where(static one => one.Succeeded).Select(static one => one.Item.ToString()).Order(StringComparer.Ordinal).ToArray();
         if (names.Length > 0)
         {
-            context.Line($"{done}{(names.Length == 1 ? "" : "s")} for {string.Join(',', names)}");
+            WriteText($"{done}{(names.Length == 1 ? "" : "s")} for {string.Join(',', names)}");
         }
 
         if (names.Length == results.Count)
@@ -329,6 +393,38 @@ internal sealed class ReassignCommand(CommandContext context)
 
         return ExitCode.Failed;
     }
+
+    private void WriteText(string text = "")
+    {
+        if (!context.IsJson)
+        {
+            context.Line(text);
+        }
+    }
+
+    private void WriteJson(object value)
+    {
+        if (context.IsJson)
+        {
+            context.Json(value);
+        }
+    }
+
+    private void WriteState(MoveState state, string text)
+    {
+        WriteText(text);
+        if (context.IsJson && state == MoveState.Elsewhere)
+        {
+            context.Fail(text);
+        }
+    }
+
+    private static string StatusOf(MoveState state) => state switch
+    {
+        MoveState.Complete => "completed",
+        MoveState.UnderWay => "running",
+        _ => "different",
+    };
 
     private static string Join(IEnumerable<int> numbers) => string.Join(',', numbers);
 }

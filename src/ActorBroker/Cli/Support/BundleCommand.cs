@@ -25,7 +25,7 @@ internal sealed class BundleCommand(CommandContext context)
         var self = new BundleCommand(context);
         var command = new Command("bundle", "Create a support bundle with a node's logs, redacted settings, metadata, threads and actors.")
         {
-            self.output, self.logs, self.metrics, self.access,
+            self.output, self.logs, self.metrics, self.access, CommonOptions.Json(),
         };
         self.node.AddTo(command);
         command.SetAction(self.RunAsync);
@@ -55,7 +55,7 @@ internal sealed class BundleCommand(CommandContext context)
 
         context.EndProgress();
         missing.ForEach(one => context.Error.WriteLine($"Not in the bundle: {one}"));
-        context.Line($"Wrote {path}. Review it before sharing: it contains topic, group, user and host names.");
+        context.Done($"Wrote {path}. Review it before sharing: it contains topic, group, user and host names.", new { path, missing });
         return ExitCode.Ok;
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace ActorBroker.Tests.Cli;
 
@@ -49,6 +50,54 @@ public sealed class OperatingCommandsTests(RunningNode node) : IClassFixture<Run
         Assert.EndsWith("Successfully started partition reassignment for moved-0\n", started.Out);
         Assert.Equal(new CommandRun(0, "Status of partition reassignment:\nReassignment of partition moved-0 is completed.\n", ""), verified);
         Assert.Equal("No partition reassignments found.\n", (await node.Run("", "reassign", "--list")).Out);
+    }
+
+    [Fact]
+    public async Task Each_reassign_verb_prints_one_json_value()
+    {
+        await node.Run("", "topics", "create", "scripted");
+        var plan = await Reassign("generate", Write("""{"topics":[{"topic":"scripted"}]}"""), "--broker-list", "1");
+
+        Assert.Equal("""{"version":1,"partitions":[{"topic":"scripted","partition":0,"replicas":[1],"log_dirs":["any"]}]}""", plan);
+        Assert.Equal(plan, await Reassign("execute", Write(plan), "--throttle", "1000000"));
+        Assert.Equal(plan, await Reassign("execute", Write(plan), "--wait"));
+        Assert.Equal(
+            """{"completed":true,"partitions":[{"topic":"scripted","partition":0,"replicas":[1],"status":"completed"}],"directories":[]}""",
+            await Reassign("verify", Write(plan)));
+        Assert.Equal("[]", await Reassign("list"));
+        Assert.Equal("""{"partitions":[],"directories":[]}""", await Reassign("cancel", Write(plan)));
+
+        async Task<string> Reassign(params string[] arguments)
+        {
+            var run = await node.Run("", ["reassign", .. arguments, "--json"]);
+            Assert.True(run.ExitCode == 0, run.Error);
+            return JsonNode.Parse(run.Out)!.ToJsonString();
+        }
+    }
+
+    [Fact]
+    public async Task Verifying_a_plan_that_was_not_executed_fails_in_json()
+    {
+        await node.Run("", "topics", "create", "unmoved");
+        var plan = Write("""{"partitions":[{"topic":"unmoved","partition":0,"replicas":[2]}]}""");
+
+        var run = await node.Run("", "reassign", "verify", plan, "--json");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Equal("different", (string?)JsonNode.Parse(run.Out)!["partitions"]![0]!["status"]);
+        Assert.Contains("1 rather than 2", (string?)JsonNode.Parse(run.Error)!["error"]);
+    }
+
+    [Fact]
+    public async Task A_bundle_reports_its_missing_parts_in_json()
+    {
+        var path = Path.Combine(files.FullName, "json.tar.gz");
+
+        var run = await node.Run("", "bundle", "--output", path, "--data-dir", node.DataDirectory, "--log", path + ".absent", "--json");
+
+        var result = JsonNode.Parse(run.Out)!;
+        Assert.Equal(path, (string?)result["path"]);
+        Assert.Contains(".absent", (string?)Assert.Single(result["missing"]!.AsArray()));
     }
 
     [Fact]

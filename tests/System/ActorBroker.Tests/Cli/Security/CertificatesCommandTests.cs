@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
 using ActorBroker.Tests.Deploy;
 
 namespace ActorBroker.Tests.Cli.Security;
@@ -26,6 +27,14 @@ public sealed class CertificatesCommandTests : IDisposable
         Assert.All([node, other, client], static certificate => Assert.True(certificate.HasPrivateKey));
         Assert.Equal([true, true, false], new[] { node, other, client }.Select(certificate => IsTrusted(certificate, ForServers)));
         Assert.Equal([true, true, true], new[] { node, other, client }.Select(certificate => IsTrusted(certificate, ForClients)));
+    }
+
+    [Fact]
+    public async Task Json_lists_the_written_files()
+    {
+        var files = JsonNode.Parse((await Create("--nodes", "a", "--json")).Out)!.AsArray();
+
+        Assert.Equal(Directory.GetFiles(directory.FullName).Order(), files.Select(static file => (string)file!["path"]!).Order());
     }
 
     [Fact]
