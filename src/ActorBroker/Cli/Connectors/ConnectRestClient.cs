@@ -31,9 +31,9 @@ internal sealed class ConnectRestClient : IDisposable
 
         await using var admin = new KafkaAdmin(cluster);
         var (clusterId, reason) = ((await admin.DescribeClusterAsync(cancellation)).ClusterId, "");
-        foreach (var host in ServiceAccess.HostsOf(cluster))
+        foreach (var console in await ConsoleLocator.FindAsync(cluster, cancellation))
         {
-            var client = new ConnectRestClient(new Uri($"http://{host}:8080/connect"), cluster);
+            var client = new ConnectRestClient(new Uri($"{console}/connect"), cluster);
             try
             {
                 if ($"{(await client.GetAsync<JsonObject>("", cancellation))["kafka_cluster_id"]}" == clusterId)

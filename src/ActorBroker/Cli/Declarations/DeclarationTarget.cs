@@ -134,7 +134,7 @@ internal sealed class DeclarationTarget : IAsyncDisposable
     public async Task<Inventory> ReadInventoryAsync()
     {
         var reason = "";
-        foreach (var candidate in url is null ? ServiceAccess.HostsOf(Options).Select(static host => $"http://{host}:8080") : [url])
+        foreach (var candidate in url is null ? await ConsoleLocator.FindAsync(Options, cancellation) : [url])
         {
             var address = new Uri($"{candidate}/api/v1");
             using var http = new ServiceHttpClient(

@@ -27,9 +27,9 @@ internal sealed class ConsoleApiClient(string url, ClientOptions cluster) : IDis
 
         await using var admin = new KafkaAdmin(cluster);
         var (clusterId, reason) = ((await admin.DescribeClusterAsync(cancellation)).ClusterId, "");
-        foreach (var host in ServiceAccess.HostsOf(cluster))
+        foreach (var console in await ConsoleLocator.FindAsync(cluster, cancellation))
         {
-            var client = new ConsoleApiClient($"http://{host}:8080", cluster);
+            var client = new ConsoleApiClient(console, cluster);
             try
             {
                 if ($"{(await client.SendAsync("session", null, cancellation))["clusterId"]}" == clusterId)

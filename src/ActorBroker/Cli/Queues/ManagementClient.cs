@@ -37,9 +37,9 @@ internal sealed class ManagementClient(Uri address, ServiceAccess access) : IDis
 
         await using var admin = new KafkaAdmin(cluster);
         var (clusterId, reason) = ((await admin.DescribeClusterAsync(cancellation)).ClusterId, "");
-        foreach (var host in ServiceAccess.HostsOf(cluster))
+        foreach (var console in await ConsoleLocator.FindAsync(cluster, cancellation))
         {
-            var client = new ManagementClient(new Uri($"http://{host}:8080/rabbitmq"), cluster);
+            var client = new ManagementClient(new Uri($"{console}/rabbitmq"), cluster);
             try
             {
                 if ($"{(await client.GetAsync<JsonObject>("cluster-name", cancellation))["name"]}" == clusterId)

@@ -50,7 +50,7 @@ internal static class RegistryConnection
             return Create(context, chosen, settings, cluster);
         }
 
-        var guess = string.Join(',', ServiceAccess.HostsOf(cluster).Select(static host => $"http://{host}:8080/registry"));
+        var guess = string.Join(',', (await ConsoleLocator.FindAsync(cluster, cancellation)).Select(static one => $"{one}/registry"));
         await using var admin = new KafkaAdmin(cluster);
         var clusterId = (await admin.DescribeClusterAsync(cancellation)).ClusterId;
         var registry = Create(context, guess, settings, cluster);

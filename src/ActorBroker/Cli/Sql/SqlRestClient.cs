@@ -29,8 +29,8 @@ internal sealed class SqlRestClient(Uri address, ClientOptions cluster, int conn
         ClientOptions cluster, string? clusterId, CancellationToken cancellation)
     {
         // An ad-hoc query on Apache Kafka waits for this search, and a firewall may drop its packets.
-        var clients = ServiceAccess.HostsOf(cluster)
-            .Select(host => new SqlRestClient(new($"http://{host}:8080/sql"), cluster, connectTimeoutSeconds: 2)).ToList();
+        var clients = (await ConsoleLocator.FindAsync(cluster, cancellation))
+            .Select(console => new SqlRestClient(new($"{console}/sql"), cluster, connectTimeoutSeconds: 2)).ToList();
         var problems = await Task.WhenAll(clients.Select(client => client.CheckAsync(clusterId, cancellation)));
         var found = clients.ElementAtOrDefault(Array.IndexOf(problems, null));
         clients.FindAll(client => client != found).ForEach(static client => client.Dispose());
