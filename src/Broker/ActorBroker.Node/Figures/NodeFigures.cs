@@ -45,8 +45,8 @@ internal sealed class NodeFigures : IAsyncDisposable
     private readonly LagReader lags;
     private readonly GroupReporter reporter;
     private readonly ITimer timer;
+    private readonly CancellationTokenSource stopping = new();
     private volatile Task looking = Task.CompletedTask;
-    private volatile bool isStopping;
     private TimeSpan usedBefore = Environment.CpuUsage.TotalTime;
     private long lookedAt;
     private int looks;
@@ -80,9 +80,10 @@ internal sealed class NodeFigures : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        isStopping = true;
+        await stopping.CancelAsync().ConfigureAwait(false);
         await timer.DisposeAsync().ConfigureAwait(false);
         await looking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stopping.Dispose();
         history?.Dispose();
     }
 
@@ -145,14 +146,16 @@ internal sealed class NodeFigures : IAsyncDisposable
         {
             var (topics, node) = traffic.Look();
             SweepTopicClients();
-            var groups = await lags.LookAsync().ConfigureAwait(false);
+
+            // A node that was removed gets no responses, and must not wait for them before it rejoins.
+            var groups = await lags.LookAsync().WaitAsync(stopping.Token).ConfigureAwait(false);
             var (used, at) = (Environment.CpuUsage.TotalTime, time.GetTimestamp());
             var elapsed = time.GetElapsedTime(lookedAt, at);
             last = new Found(topics, groups, elapsed > TimeSpan.Zero ? Math.Round(100 * (used - usedBefore) / elapsed, 1) : 0);
             (usedBefore, lookedAt) = (used, at);
             Remember(node);
         }
-        catch (Exception e) when (!isStopping)
+        catch (Exception e) when (!stopping.IsCancellationRequested)
         {
             // Figures for people: the node goes on without them.
             FiguresTrace.NoLook(logger, e);
