@@ -24,7 +24,10 @@ internal readonly struct ReadCheck(LogContent content, int index)
     private int FindEndOfHeaders(int start, int end, Span<byte> window)
     {
         var size = content.SizeOf(index);
-        var scanner = new HeaderScanner(segment.Log, start, size, window);
+        using var indexed = end - start < IndexedHeaders.MinRangeBytes
+            ? null
+            : new IndexedHeaders(segment.Log, content.OffsetIndexOf(index), size, end);
+        var scanner = new HeaderScanner(segment.Log, start, size, window) { Indexed = indexed };
         var isInTail = index == content.Segments.Length - 1 && content.Tail.CoversPosition(start);
         BatchHeader? previous = null;
         var position = start;

@@ -14,7 +14,7 @@ internal ref struct HeaderScanner(LogFile file, long start, long end, Span<byte>
     public const int WindowSize = 4096;
 
     /// <summary>The batch size from which a system call for each header costs less than copying the records between them.</summary>
-    private const int MinSkippedBytes = 8192;
+    public const int MinSkippedBytes = 8192;
 
     /// <summary>Holds a transaction marker and the header after it.</summary>
     private const int ShortReadBytes = 160;
@@ -23,6 +23,9 @@ internal ref struct HeaderScanner(LogFile file, long start, long end, Span<byte>
     private long windowStart;
     private int windowLength;
     private long next = start;
+
+    /// <summary>Gets a source of headers that saves reads of the file; null for none.</summary>
+    public IndexedHeaders? Indexed { get; init; }
 
     /// <summary>Where the current batch starts in the file.</summary>
     public long Position { get; private set; }
@@ -68,6 +71,11 @@ internal ref struct HeaderScanner(LogFile file, long start, long end, Span<byte>
         var wanted = (int)Math.Min(BatchHeader.MaxSize, end - position);
         if (position < windowStart || position + wanted > windowStart + windowLength)
         {
+            if (Indexed is not null && Indexed.Find(position) is { IsEmpty: false } found)
+            {
+                return found[..wanted];
+            }
+
             var length = Header.Size >= Math.Min(window.Length, MinSkippedBytes) ? ShortReadBytes : Math.Max(WindowSize, 2 * windowLength);
             windowStart = position;
             windowLength = file.Read(window[..(int)Math.Min(Math.Min(window.Length, length), end - position)], position);

@@ -140,6 +140,28 @@ internal readonly struct IndexView(LogFile file, int entrySize, int persisted, b
         return true;
     }
 
+    /// <summary>Copies the positions of consecutive entries of .index, and returns their number. More entries may follow.</summary>
+    public int ReadPositions(int first, Span<int> positions)
+    {
+        Span<byte> entries = stackalloc byte[BlockEntries * SparseIndex.OffsetEntrySize];
+        var count = Math.Clamp((first < persisted ? persisted : Count) - first, 0, Math.Min(BlockEntries, positions.Length));
+        if (first < persisted)
+        {
+            count = file.Read(entries[..(count * entrySize)], (long)first * entrySize) / entrySize;
+        }
+        else
+        {
+            entries = pending.AsSpan((first - persisted) * entrySize);
+        }
+
+        for (var i = 0; i < count; i++)
+        {
+            positions[i] = (int)Key(entries, i, sizeof(int), isInt64: false);
+        }
+
+        return count;
+    }
+
     public bool TryGetTimeEntry(int index, out long timestamp, out int relativeOffset)
     {
         Span<byte> entry = stackalloc byte[SparseIndex.TimeEntrySize];
