@@ -48,9 +48,16 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
     /// <summary>Returns the response. A claim is refused after mqtt.request-timeout, but an update is repeated until it has one.</summary>
     public Task<ConnectionMessage> CallAsync(ConnectionMessage message)
     {
-        var request = requests[message.Connection] = new(message, context.UptimeMs);
+        var response = new TaskCompletionSource<ConnectionMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Call(message, response.SetResult);
+        return response.Task;
+    }
+
+    /// <summary>As <see cref="CallAsync"/>, with a callback that must not call this class.</summary>
+    public void Call(ConnectionMessage message, Action<ConnectionMessage> respond)
+    {
+        var request = requests[message.Connection] = new(message, context.UptimeMs, respond);
         Send(request);
-        return request.Response.Task;
     }
 
     /// <exception cref="IOException">The coordinator runs an earlier release.</exception>
@@ -223,7 +230,7 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
                     held.Remove(response.Connection);
                 }
 
-                request.Response.SetResult(response);
+                request.Respond(response);
                 break;
             case UnknownMessage(var connection, var reason):
                 notify(connection, new EvictConnection(connection, (byte)ReasonCode.ImplementationSpecificError, reason));
@@ -234,11 +241,9 @@ internal sealed class CoordinatorClient(EngineContext context, IMqttCluster clus
         }
     }
 
-    private sealed record Request(ConnectionMessage Message, long SentMs)
+    private sealed record Request(ConnectionMessage Message, long SentMs, Action<ConnectionMessage> Respond)
     {
         public bool WasSent { get; set; }
-
-        public TaskCompletionSource<ConnectionMessage> Response { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     private sealed class Link(CoordinatorClient owner, (int Node, int Epoch) leader, long openedMs) : INodeChannel

@@ -20,10 +20,19 @@ internal sealed class EngineClient(EngineParts engine, ShareLink link, SerialMai
     public bool IsFull => PendingBytes * shares >= Math.Min(MaxNodePendingBytes, engine.Context.Memory.SharedBytes / 4);
 
     /// <inheritdoc cref="CoordinatorClient.CallAsync"/>
-    public Task<ConnectionMessage> CallAsync(ConnectionMessage request) =>
-        link.IsInEngine && request is UpdateSession { End: null, Subscriptions: null }
-            ? link.CallAsync(request)
-            : engine.Mailbox.AskAsync(mailbox, () => link.CallAsync(request));
+    public Task<ConnectionMessage> CallAsync(ConnectionMessage request) => engine.Mailbox.AskAsync(mailbox, () => link.CallAsync(request));
+
+    /// <summary>Starts an update if it needs no message to the engine's actor. Otherwise, the caller must use a call.</summary>
+    public bool TryUpdate(UpdateSession update, SessionJournal journal)
+    {
+        if (!link.IsInEngine || update is not { End: null, Subscriptions: null })
+        {
+            return false;
+        }
+
+        link.Update(update, journal);
+        return true;
+    }
 
     /// <summary>Ends a connection's claim after its unanswered request. The stored session stays as it is.</summary>
     public void Release(long connection, string clientId, ConnectionEnd end) =>

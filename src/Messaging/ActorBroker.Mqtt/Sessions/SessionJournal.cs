@@ -10,6 +10,8 @@ internal sealed class SessionJournal(ClientSession session, long connection)
     private List<(long Version, TaskCompletionSource Done)>? waiters;
     private long version;
     private long urgent;
+    private long sent;
+    private bool hasSentEnd;
     private bool hasNewSubscriptions;
     private bool isUpdating;
     private UpdateSession? last;
@@ -52,7 +54,7 @@ internal sealed class SessionJournal(ClientSession session, long connection)
     {
         if (!isUpdating && !IsLost && !session.Connection.IsAborted && (includesLazy ? version : urgent) > Stored)
         {
-            session.Connection.Run(UpdateAsync());
+            StartUpdate();
         }
     }
 
@@ -64,19 +66,11 @@ internal sealed class SessionJournal(ClientSession session, long connection)
         Advance(includesLazy: true);
     }
 
-    private UpdateSession Snapshot(ConnectionEnd? end)
+    /// <summary>Handles the response to the update in progress.</summary>
+    public void OnUpdated(ConnectionMessage response)
     {
-        var subscriptions = hasNewSubscriptions ? session.Subscriptions.Snapshot() : null;
-        hasNewSubscriptions = false;
-        return new(connection, session.ClientId, subscriptions, session.IsJournaled ? session.Progress() : null, end);
-    }
-
-    private async Task UpdateAsync()
-    {
-        var (sent, update) = (version, last ?? Snapshot(null));
-        isUpdating = true;
-        var response = await session.Services.Engine.CallAsync(update);
-        (isUpdating, IsLost) = (false, response is not SessionUpdated { IsStored: true } || update.End is not null);
+        isUpdating = false;
+        IsLost = response is not SessionUpdated { IsStored: true } || hasSentEnd;
         Stored = IsLost ? Stored : sent;
         if (IsLost)
         {
@@ -86,4 +80,32 @@ internal sealed class SessionJournal(ClientSession session, long connection)
         waiters?.RemoveAll(waiter => (IsLost || waiter.Version <= Stored) && waiter.Done.TrySetResult());
         session.Wake();
     }
+
+    private UpdateSession Snapshot(ConnectionEnd? end)
+    {
+        var subscriptions = hasNewSubscriptions ? session.Subscriptions.Snapshot() : null;
+        hasNewSubscriptions = false;
+        return new(connection, session.ClientId, subscriptions, session.IsJournaled ? session.Progress() : null, end);
+    }
+
+    private void StartUpdate()
+    {
+        try
+        {
+            var update = last ?? Snapshot(null);
+            sent = version;
+            hasSentEnd = update.End is not null;
+            isUpdating = true;
+            if (!session.Services.Engine.TryUpdate(update, this))
+            {
+                session.Connection.Run(UpdateAsync(update));
+            }
+        }
+        catch (Exception error)
+        {
+            session.Connection.Abort(error);
+        }
+    }
+
+    private async Task UpdateAsync(UpdateSession update) => OnUpdated(await session.Services.Engine.CallAsync(update));
 }

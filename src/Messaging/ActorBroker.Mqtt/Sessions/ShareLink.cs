@@ -47,19 +47,19 @@ internal sealed class ShareLink
         var number = request.Connection;
         connections[number] = true;
         var response = await engine.Coordinator.CallAsync(request);
-        SendTail();
-        connections[number] = false;
-        if (!engine.Coordinator.Holds(number))
-        {
-            connections.Remove(number);
-        }
-
-        if (releases.Remove(number, out var end))
-        {
-            Release(end);
-        }
-
+        EndCall(number);
         return response;
+    }
+
+    /// <summary>Stores the progress of a session in the engine's actor. It uses no tasks, since every delivery can cause a call.</summary>
+    public void Update(UpdateSession update, SessionJournal journal)
+    {
+        connections[update.Connection] = true;
+        engine.Coordinator.Call(update, response => Share.Mailbox.Post(() =>
+        {
+            EndCall(response.Connection);
+            journal.OnUpdated(response);
+        }));
     }
 
     /// <summary>Stores the end of a connection, unless it has no session.</summary>
@@ -154,6 +154,21 @@ internal sealed class ShareLink
         {
             written = null;
             Share.Mailbox.Post(() => batch.ForEach(static write => write.Return()));
+        }
+    }
+
+    private void EndCall(long number)
+    {
+        SendTail();
+        connections[number] = false;
+        if (!engine.Coordinator.Holds(number))
+        {
+            connections.Remove(number);
+        }
+
+        if (releases.Remove(number, out var end))
+        {
+            Release(end);
         }
     }
 
