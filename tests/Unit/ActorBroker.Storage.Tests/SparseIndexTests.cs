@@ -59,6 +59,31 @@ public sealed class SparseIndexTests
         Assert.Equal(1000, reads);
     }
 
+    [Fact]
+    public void The_last_timestamp_is_read_once_and_follows_appends_and_truncations()
+    {
+        disk.CreateDirectory("/log");
+        var file = new LogFile(new FileHandleCache(disk, 10), new PartitionDirectory("/log"), "0.timeindex");
+        var index = new SparseIndex(file, SparseIndex.TimeEntrySize, 0);
+        var entry = new byte[SparseIndex.TimeEntrySize];
+        for (var i = 1; i <= 3; i++)
+        {
+            SparseIndex.WriteTimeEntry(entry, i * 1000, i);
+            index.Append(entry);
+            index.WritePending();
+            Assert.Equal(i * 1000, index.LastTimestamp);
+        }
+
+        var readsBefore = disk.Reads;
+        Assert.Equal(3000, index.LastTimestamp);
+        Assert.Equal(readsBefore, disk.Reads);
+
+        index.TruncateTo(1);
+        Assert.Equal(1000, index.LastTimestamp);
+        index.TruncateTo(0);
+        Assert.Null(index.LastTimestamp);
+    }
+
     private (IndexView Index, int[] Positions) Write(Func<int, int> spread)
     {
         disk.CreateDirectory("/log");

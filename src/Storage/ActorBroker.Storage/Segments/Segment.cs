@@ -236,7 +236,7 @@ internal sealed class Segment
     public void AddTimeEntry()
     {
         var timestamp = MaxTimestamp;
-        if (timestamp < 0 || (TimeIndex.View.TryGetTimeEntry(TimeIndex.Count - 1, out var last, out _) && last >= timestamp))
+        if (timestamp < 0 || TimeIndex.LastTimestamp >= timestamp)
         {
             return;
         }

@@ -21,6 +21,7 @@ internal sealed class SparseIndex(LogFile file, int entrySize, int persisted)
     private byte[] pending = [];
     private int pendingCount;
     private bool unsynced;
+    private long? lastTimestamp;
 
     public LogFile File => file;
 
@@ -36,6 +37,12 @@ internal sealed class SparseIndex(LogFile file, int entrySize, int persisted)
     /// <summary>Whether entries were written that no <see cref="Sync"/> has covered.</summary>
     public bool IsUnsynced => Volatile.Read(ref unsynced);
 
+    /// <summary>
+    /// Gets the last timestamp of a time index, or null if it is empty. It is cached because records that are older than their
+    /// predecessors add no entry, and each of their appends would read the file. Only the writer may use it.
+    /// </summary>
+    public long? LastTimestamp => lastTimestamp ??= View.TryGetTimeEntry(Count - 1, out var timestamp, out _) ? timestamp : null;
+
     /// <summary>Adds an entry, in memory.</summary>
     public void Append(ReadOnlySpan<byte> entry)
     {
@@ -50,6 +57,7 @@ internal sealed class SparseIndex(LogFile file, int entrySize, int persisted)
         entry.CopyTo(pending.AsSpan(at));
         pendingCount++;
         Count++;
+        lastTimestamp = null;
     }
 
     /// <summary>Writes the gathered entries to the file; without entries no file is made.</summary>
@@ -95,6 +103,7 @@ internal sealed class SparseIndex(LogFile file, int entrySize, int persisted)
         pending = count <= persistedCount ? [] : pending.AsSpan(0, (count - persistedCount) * entrySize).ToArray();
         pendingCount = Math.Max(0, count - persistedCount);
         Count = count;
+        lastTimestamp = null;
         if (count < persistedCount)
         {
             file.SetLength((long)count * entrySize);
