@@ -1,19 +1,21 @@
-"""AMQP 0-9-1, Service Bus, Event Hubs and MQTT, with their usual clients."""
+"""AMQP 0-9-1, Service Bus, Event Hubs, MQTT and STOMP, with their usual clients."""
 import importlib
 import queue
 import subprocess
 import sys
 import uuid
 from pathlib import Path
+from typing import Any
 
 import wire
 from beside_kafka import root
 
-from .target import AMQP, MQTT, SHORT_LIVED, TIMEOUT, Target, require
+from .target import AMQP, MQTT, SHORT_LIVED, STOMP, TIMEOUT, Target, require
 
 sys.path.append("/usr/lib/python3/dist-packages")
 pika = importlib.import_module("pika")
 paho = importlib.import_module("paho.mqtt.client")
+stomp = importlib.import_module("stomp")
 
 MESSAGES, DEVICES = 30, 100
 AZURE_PACKAGES = Path(root, "tests", "Suites", "Azure")
@@ -75,6 +77,29 @@ class MessagingLoads:
         finally:
             if client.socket():
                 client.socket().close()
+
+    def use_stomp(self) -> None:
+        """Sends messages to a durable queue in a transaction, and acknowledges each delivery."""
+        connection = stomp.Connection12([("127.0.0.1", self._target.port(STOMP))], vhost="/", reconnect_attempts_max=1)
+        listener, frames = stomp.ConnectionListener(), queue.Queue[Any]()
+        listener.on_message = listener.on_error = frames.put
+        listener.on_disconnected = lambda: frames.put(None)
+        connection.set_listener("", listener)
+        connection.connect("guest", "guest")
+        try:
+            missing, transaction = {uuid.uuid4().hex for _ in range(MESSAGES)}, connection.begin()
+            for body in missing:
+                connection.send("/queue/texts", body, persistent="true", transaction=transaction)
+            connection.commit(transaction)
+            connection.subscribe("/queue/texts", "1", ack="client-individual")
+            while missing:
+                frame = frames.get(timeout=TIMEOUT)
+                require(frame, "the connection has ended")
+                require(frame.cmd == "MESSAGE", frame.body)
+                connection.ack(frame.headers["ack"])
+                missing.discard(frame.body)
+        finally:
+            connection.transport.disconnect_socket()
 
     def use_azure(self) -> None:
         assert self._azure.stdin and self._azure.stdout

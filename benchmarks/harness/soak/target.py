@@ -7,7 +7,7 @@ from typing import Any
 
 from beside_kafka import Cluster
 
-HTTP, AMQP, MQTT, METRICS = 300, 310, 320, 330  # The distances from a node's Kafka port.
+HTTP, AMQP, MQTT, METRICS, STOMP = 300, 310, 320, 330, 340  # The distances from a node's Kafka port.
 TIMEOUT = 30
 # Short retention keeps the amount of data constant, so that any growth of the process is its own.
 SHORT_LIVED = {"segment.bytes": 4 << 20, "segment.ms": 30_000, "retention.ms": 60_000, "file.delete.delay.ms": 1000}
@@ -23,7 +23,7 @@ def require(holds: object, message: str) -> None:
 
 
 def settings(directory: Path) -> list[str]:
-    listeners = {"console": HTTP, "amqp": AMQP, "mqtt": MQTT, "metrics": METRICS}
+    listeners = {"console": HTTP, "amqp": AMQP, "mqtt": MQTT, "metrics": METRICS, "stomp": STOMP}
     return [*(f"{name}.listener=127.0.0.1:{{port+{distance}}}" for name, distance in listeners.items()),
             f"tiering.store={directory / 'tiered'}", "tiering.task-interval=5s", f"connect.allowed-paths={directory / 'files'}",
             "log.retention.check.interval.ms=10000", "log.retention.ms=120000", "log.roll.ms=60000", "log.segment.delete.delay.ms=1000",
