@@ -29,7 +29,8 @@ async function explore({ browser, check, picturePath, ready }) {
     const { page, complaints, close } = await open(browser, ready.console, { viewport: { width: 1600, height: 560 } });
     const main = page.getByRole("main");
     await page.goto(ready.suggestions[0].action);
-    for (const name of ["checkout", "orders", "archive", "billing", "mailer", "dlq.invoices", "bestsellers", "till_orders", "packing"]) {
+    const names = ["checkout", "orders", "archive", "billing", "mailer", "dlq.invoices", "bestsellers", "till_orders", "queue.packing"];
+    for (const name of names) {
         await main.getByText(name, { exact: true }).first().waitFor();
     }
 
