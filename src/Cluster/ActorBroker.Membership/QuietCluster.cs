@@ -14,6 +14,8 @@ namespace ActorBroker.Membership;
 /// </summary>
 internal sealed class QuietCluster(ActorSystem system)
 {
+    public const string PulseDispatcher = "akka.remote.default-remote-dispatcher";
+
     /// <summary>The interval of <see cref="SlowedTicks"/> in a quiet cluster.</summary>
     public static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(5);
 
@@ -38,6 +40,7 @@ internal sealed class QuietCluster(ActorSystem system)
     private long disturbedAt;
     private long tickedAt;
     private bool isSettled;
+    private volatile bool arePulsesQueued;
 
     public static QuietCluster Of(ActorSystem system) => BySystem.GetValue(system, static created => new QuietCluster(created));
 
@@ -75,12 +78,34 @@ internal sealed class QuietCluster(ActorSystem system)
 
     private static TimeSpan QuietIntervalOf(object tick) => SlowedTicks.Contains(tick.GetType().FullName!) ? SlowInterval : TimeSpan.Zero;
 
+    /// <summary>Pulses need the same threads as messages, so a node whose threads are all blocked falls silent.</summary>
+    private void SchedulePulses(TimeSpan interval)
+    {
+        if (arePulsesQueued)
+        {
+            return;
+        }
+
+        arePulsesQueued = true;
+        system.Dispatchers.Lookup(PulseDispatcher).Schedule(() =>
+        {
+            try
+            {
+                contacts.SendPulses(interval);
+            }
+            finally
+            {
+                arePulsesQueued = false;
+            }
+        });
+    }
+
     private void Tick(AkkaCluster cluster, ILogger log)
     {
         var interval = cluster.Settings.HeartbeatInterval;
         var elapsed = tickedAt == 0 ? interval : Stopwatch.GetElapsedTime(tickedAt);
         tickedAt = Stopwatch.GetTimestamp();
-        contacts.SendPulses(interval);
+        SchedulePulses(interval);
         if (elapsed > (PeerContact.SilentIntervals + 1) * interval)
         {
             // Frames that waited during this node's own pause prove nothing about the present.

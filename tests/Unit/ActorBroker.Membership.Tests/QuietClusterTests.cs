@@ -37,6 +37,36 @@ public sealed class QuietClusterTests
         Assert.False(survivor.IsQuiet());
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_member_whose_threads_are_blocked_sends_no_pulses()
+    {
+        var ports = FreePorts.Some(2);
+        using var observer = Start(ports, 0);
+        using var blocked = Start(ports, 1);
+        var cluster = AkkaCluster.Get(observer);
+        await cluster.JoinAsync(cluster.SelfAddress).WaitAsync(TimeSpan.FromMinutes(1));
+        await AkkaCluster.Get(blocked).JoinAsync(cluster.SelfAddress).WaitAsync(TimeSpan.FromMinutes(1));
+        await Eventually.Holds(() => observer.IsQuiet() && blocked.IsQuiet(), "both members are quiet");
+        var contact = PeerContacts.Of(observer).Find(AkkaCluster.Get(blocked).SelfAddress)!;
+        var release = new TaskCompletionSource();
+        try
+        {
+            blocked.Dispatchers.Lookup(QuietCluster.PulseDispatcher).Schedule(release.Task.Wait);
+
+            await Eventually.Holds(() => !observer.IsQuiet() && IsSilent(), "the pulses have stopped");
+            Assert.Empty(cluster.State.Unreachable);
+        }
+        finally
+        {
+            release.SetResult();
+        }
+
+        await Eventually.Holds(() => !IsSilent(), "the pulses have resumed");
+
+        bool IsSilent() => TimeProvider.System.GetElapsedTime(contact.GetLastContact() ?? 0) > 3 * cluster.Settings.HeartbeatInterval;
+    }
+
     private static ActorSystem Start(int[] ports, int index)
     {
         var config = ConfigurationFactory.ParseString($$"""
@@ -46,6 +76,10 @@ public sealed class QuietClusterTests
               loglevel = OFF
               actor.provider = cluster
               remote.use-passive-connections = off
+              remote.default-remote-dispatcher {
+                executor = fork-join-executor
+                fork-join-executor { parallelism-min = 1, parallelism-max = 1 }
+              }
               remote.dot-netty.tcp { hostname = 127.0.0.1, port = {{ports[index]}} }
               cluster.roles = [controller, node-{{index + 1}}]
               cluster.gossip-interval = 100ms
