@@ -180,7 +180,7 @@ public sealed record LinkSettings
     /// <summary>
     /// The host:port on which this node accepts links. An empty host means all interfaces, and port 0 any free port. null uses the host of
     /// cluster.listener and the next higher port. If advertised is null too, the node falls back to a free port when that port is in use or
-    /// may be needed by another node on this host (docs/operations/availability.md).
+    /// may be needed by another node on this host (docs/operations/deployment.md).
     /// </summary>
     [NodeSetting("listener", Default = "null", IsCustom = true)]
     public HostPort Listener { get; init; } = new("127.0.0.1", 9094);
