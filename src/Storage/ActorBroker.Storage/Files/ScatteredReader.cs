@@ -77,7 +77,7 @@ internal sealed unsafe partial class ScatteredReader : IDisposable
 
         var number = Interlocked.Increment(ref created);
         reader = new ScatteredReader();
-        return number <= MaxReaders && reader.TrySetUp() ? reader : null;
+        return number <= MaxReaders && !MayBeFiltered() && reader.TrySetUp() ? reader : null;
     }
 
     /// <summary>Replaces the earlier reads. The caller must keep the file open.</summary>
@@ -134,6 +134,19 @@ internal sealed unsafe partial class ScatteredReader : IDisposable
         if (!hasFailed)
         {
             Idle.Enqueue(this);
+        }
+    }
+
+    /// <summary>A seccomp filter can kill a process that tries a forbidden call, as systemd's do by default.</summary>
+    private static bool MayBeFiltered()
+    {
+        try
+        {
+            return !File.ReadLines("/proc/self/status").Contains("Seccomp:\t0");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return true;
         }
     }
 
