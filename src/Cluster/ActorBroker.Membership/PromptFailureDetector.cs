@@ -135,7 +135,6 @@ public sealed class PromptFailureDetector : FailureDetector
     /// <summary>Adopts the member's contact, and returns whether it makes heartbeats and checks unnecessary for one interval.</summary>
     internal bool CanRelyOn(PeerContact? current, TimeSpan interval)
     {
-        ownPauses.Look();
         lock (gate)
         {
             contact = current;

@@ -40,7 +40,7 @@ internal sealed class QuietCluster(ActorSystem system)
     private long disturbedAt;
     private long tickedAt;
     private bool isSettled;
-    private volatile bool arePulsesQueued;
+    private volatile bool isTickQueued;
 
     public static QuietCluster Of(ActorSystem system) => BySystem.GetValue(system, static created => new QuietCluster(created));
 
@@ -50,7 +50,7 @@ internal sealed class QuietCluster(ActorSystem system)
         var interval = cluster.Settings.HeartbeatInterval;
         return scheduler is null
             ? null
-            : system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(interval, interval, () => Tick(cluster, log));
+            : system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(interval, interval, () => ScheduleTick(cluster, log));
     }
 
     /// <param name="settled">Whether all members are up, reachable and in agreement.</param>
@@ -78,24 +78,29 @@ internal sealed class QuietCluster(ActorSystem system)
 
     private static TimeSpan QuietIntervalOf(object tick) => SlowedTicks.Contains(tick.GetType().FullName!) ? SlowInterval : TimeSpan.Zero;
 
-    /// <summary>Pulses need the same threads as messages, so a node whose threads are all blocked falls silent.</summary>
-    private void SchedulePulses(TimeSpan interval)
+    /// <summary>Ticks need the same threads as messages, so a node whose threads are blocked falls silent, and notices its pause.</summary>
+    private void ScheduleTick(AkkaCluster cluster, ILogger log)
     {
-        if (arePulsesQueued)
+        if (isTickQueued)
         {
             return;
         }
 
-        arePulsesQueued = true;
+        isTickQueued = true;
         system.Dispatchers.Lookup(PulseDispatcher).Schedule(() =>
         {
             try
             {
-                contacts.SendPulses(interval);
+                Tick(cluster, log);
+            }
+            catch (Exception error)
+            {
+                // The thread pool would end the process.
+                EngineTrace.ScheduledWorkFailed(log, error);
             }
             finally
             {
-                arePulsesQueued = false;
+                isTickQueued = false;
             }
         });
     }
@@ -105,7 +110,7 @@ internal sealed class QuietCluster(ActorSystem system)
         var interval = cluster.Settings.HeartbeatInterval;
         var elapsed = tickedAt == 0 ? interval : Stopwatch.GetElapsedTime(tickedAt);
         tickedAt = Stopwatch.GetTimestamp();
-        SchedulePulses(interval);
+        contacts.SendPulses(interval);
         if (elapsed > (PeerContact.SilentIntervals + 1) * interval)
         {
             // Frames that waited during this node's own pause prove nothing about the present.
@@ -125,6 +130,12 @@ internal sealed class QuietCluster(ActorSystem system)
         {
             if (isSettled && Stopwatch.GetElapsedTime(disturbedAt) >= QuietAfter)
             {
+                if (cluster.State.Members.Count > 1)
+                {
+                    // At other times the failure detector's checks measure the pauses, and a tick between two of them would hide one.
+                    PromptFailureDetector.OfThisProcess.Look();
+                }
+
                 scheduler!.BeginQuiet(QuietIntervalOf);
                 PromptFailureDetector.OfThisProcess.ExpectSleep(interval - cluster.Settings.UnreachableNodesReaperInterval);
             }

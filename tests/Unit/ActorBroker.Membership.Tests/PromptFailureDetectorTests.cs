@@ -47,6 +47,23 @@ public sealed class PromptFailureDetectorTests
     }
 
     [Fact]
+    public void Checking_a_contact_does_not_hide_a_pause_of_the_membership_actors()
+    {
+        var interval = TimeSpan.FromMilliseconds(200);
+        Hear(20, everyMs: 200);
+        Look(afterMs: 50);
+        for (var tick = 0; tick < 3; tick++)
+        {
+            time.Advance(interval);
+            Assert.False(detector.CanRelyOn(null, interval));
+        }
+
+        Look(afterMs: 0);
+
+        Assert.Equal(3 * interval, ownPauses.Longest);
+    }
+
+    [Fact]
     public void A_process_that_was_stopped_is_not_a_busy_machine()
     {
         Hear(20, everyMs: 200);
