@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorBroker.Membership;
 using ActorBroker.Membership.Bootstrap;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
@@ -27,6 +28,7 @@ internal static class NodeProgram
         Events.Emit("process", Environment.ProcessId.ToString());
         Costs.StartTelling();
         var system = NodeSystem.Create(RuntimeCluster.NodeOf(name), config);
+        OwnStart.Begin(system);
         using var onTerminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal =>
         {
             signal.Cancel = true; // the actor system ends first
@@ -59,7 +61,9 @@ internal static class NodeProgram
         {
             system.ActorOf(ClusterSingletonManager.Props(Props.Create(() => new Singleton(name)), PoisonPill.Instance, ClusterSingletonManagerSettings.Create(system)), SingletonName);
             var proxy = system.ActorOf(ClusterSingletonProxy.Props($"/user/{SingletonName}", ClusterSingletonProxySettings.Create(system)), "single-proxy");
-            Probe.Start(proxy, "answer", interval, _ => "who");
+
+            // Like a broker, the node tolerates longer pauses of the others until it has reached the controller.
+            Probe.Start(proxy, "answer", interval, _ => "who", () => OwnStart.End(system));
         }
 
         if (settings.GetBoolean("sharding"))

@@ -1,4 +1,6 @@
+using ActorBroker.Engine;
 using ActorBroker.Engine.Remoting;
+using ActorBroker.Membership;
 using ActorBroker.Membership.Bootstrap;
 using ActorBroker.Model;
 using Akka.Actor;
@@ -21,7 +23,11 @@ internal static class NodeSystem
             return ActorSystem.Create("faults", config);
         }
 
-        var guarded = ConfigurationFactory.ParseString(RemotingHocon.Text).WithFallback(config).WithFallback(ConfigurationFactory.ParseString(RemotingHocon.Defaults));
+        // The scheduler, the transport and the executor are a broker's, so that these nodes send pulses and become quiet too.
+        var required = ConfigurationFactory.ParseString(string.Join('\n', RemotingHocon.Text, HeapScheduler.Hocon, GossipMailbox.Hocon));
+        var guarded = TransportChoice.AddTo(required.WithFallback(config))
+            .WithFallback(ConfigurationFactory.ParseString(ChainExecutor.Hocon))
+            .WithFallback(ConfigurationFactory.ParseString(RemotingHocon.Defaults));
         return ActorSystem.Create("faults", ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(guarded), new PeerSetup(new NodeId(number), faults.GetString("cluster-id")!, faults.GetString("cookie")!)));
     }
