@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from . import environment
 from .results import Figures, Section
 
-MAX_STEAL = 0.1  # Syncs on a virtual disk cause some steal time themselves. Repeating those rounds would select the lucky ones.
+MAX_STEAL = 0.08  # Syncs on a virtual disk cause some steal time themselves. Repeating those rounds would select the lucky ones.
 MAX_PER_STEP = 2
 MAX_SECONDS = 360  # Once the discarded rounds of a run have taken this long, only errors cause a repeat.
 
