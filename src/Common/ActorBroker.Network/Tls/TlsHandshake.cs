@@ -11,6 +11,7 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
 
     private TimeSpan waited;
     private bool hasTurn;
+    private bool isAbandoned;
     private volatile bool isTooLate;
     private int firstByte = -1;
 
@@ -62,14 +63,24 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
     public string? Explain() =>
         isTooLate ? $"it did not finish the TLS handshake in time (tls.handshake-timeout, {limit.TotalSeconds:0.#} s)"
         : firstByte is >= 0 and not HandshakeRecord ? "it sent plaintext to a TLS listener (check the client's security.protocol)"
+        : isAbandoned && HasBegun ? "it left while its TLS handshake waited behind others (limits.tls-handshakes)"
         : null;
 
     private async ValueTask TakeTurnAsync()
     {
+        if (hasTurn)
+        {
+            return;
+        }
+
+        // Later in the handshake, a client that has closed its connection may already have sent requests.
+        hasTurn = await HandshakeQueue.Of(turns).WaitAsync(() => !HasBegun && socket.HasEnded).ConfigureAwait(false);
         if (!hasTurn)
         {
-            await turns.WaitAsync().ConfigureAwait(false);
-            hasTurn = true;
+            isAbandoned = true;
+            var first = new byte[1];
+            firstByte = socket.TryReceive(first) > 0 ? first[0] : firstByte;
+            throw new IOException("the client closed the connection");
         }
     }
 
