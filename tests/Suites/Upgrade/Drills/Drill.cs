@@ -108,14 +108,30 @@ internal sealed class Drill(DrillCluster cluster, string release, string program
         report.Add(name, true, $"at {started:HH:mm:ss}, for {clock.Elapsed.TotalSeconds:0} s; slowest: {string.Join(", ", slowest)}");
     }
 
+    /// <summary>An audit that cannot finish fails only its own workload's check.</summary>
+    private async Task<(string Check, bool Passed, string Detail)> AuditAsync(Workload workload, Dictionary<string, int> upgraded)
+    {
+        var check = $"{workload.Name} delivers {(workload.IsExactlyOnce ? "exactly once" : "at least once")}";
+        var clock = Stopwatch.StartNew();
+        try
+        {
+            var (acknowledged, violations) = await FindViolationsAsync(workload, upgraded);
+            return (check, violations is "", $"{acknowledged} acknowledged, audited in {clock.Elapsed.TotalSeconds:0} s{violations}");
+        }
+        catch (Exception error)
+        {
+            return (check, false, error is TimeoutException ? error.Message : error.ToString());
+        }
+    }
+
     /// <summary>Checks the messages that were acknowledged so far. The load continues, so that tiering uploads their segments.</summary>
     /// <param name="upgraded">The deliveries up to the end of the upgrade.</param>
-    private async Task<(string Check, bool Passed, string Detail)> AuditAsync(Workload workload, Dictionary<string, int> upgraded)
+    private async Task<(int Acknowledged, string Violations)> FindViolationsAsync(Workload workload, Dictionary<string, int> upgraded)
     {
         var ledger = workload.Ledger;
         var acknowledged = ledger.Acknowledged;
         var missing = await AwaitEmptyAsync(() => ledger.FindMissing(acknowledged));
-        var stored = (await workload.ReadStoredAsync().WaitAsync(timeout))?.ToList();
+        var stored = (await LimitAsync("Reading the stored messages", workload.ReadStoredAsync()))?.ToList();
         var storedTwice = (stored ?? []).CountBy(static id => id).Where(static one => one.Value > 1).Select(static one => one.Key);
 
         // A fault repeats the latest messages. Only a lost position repeats the first message of every sender.
@@ -129,12 +145,15 @@ internal sealed class Drill(DrillCluster cluster, string release, string program
             ("repeated", workload.IsExactlyOnce ? [.. ledger.Repeated.Union(storedTwice)] : []),
             ("unexpected", ledger.FindUnexpected(stored ?? [])),
             ("delivered again from the start", hasRewound ? first : []),
-            ("with lost state", await workload.FindLostStateAsync().WaitAsync(timeout)),
+            ("with lost state", await LimitAsync("Checking the state", workload.FindLostStateAsync())),
         ];
         var violations = string.Concat(findings.Where(static finding => finding.Ids.Count > 0)
             .Select(static finding => $"; {finding.Ids.Count} {finding.Kind}: {string.Join(' ', finding.Ids.Take(5))}"));
-        var guarantee = workload.IsExactlyOnce ? "exactly once" : "at least once";
-        return ($"{workload.Name} delivers {guarantee}", violations is "", $"{acknowledged.Count} acknowledged{violations}");
+        return (acknowledged.Count, violations);
+
+        async Task<T> LimitAsync<T>(string step, Task<T> task) => await Task.WhenAny(task, Task.Delay(timeout)) == task
+            ? await task
+            : throw new TimeoutException($"{step} took over {timeout.TotalSeconds} s, for {acknowledged.Count} acknowledged messages.");
     }
 
     /// <summary>Polls until the list is empty or the timeout has passed, and returns what remains.</summary>
