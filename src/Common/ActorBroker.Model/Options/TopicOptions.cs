@@ -21,7 +21,7 @@ public sealed record TopicOptions
 
     /// <summary>
     /// The default replication factor for a new topic; at most the number of brokers. Unless it is set, a cluster that was created by
-    /// 0.6.0 or later uses 3 once it has three brokers.
+    /// 1.0.0 or later uses 3 once it has three brokers.
     /// </summary>
     [NodeSetting("default-replication-factor", Min = 1, Kafka = "default.replication.factor")]
     public short DefaultReplicationFactor { get; init; } = 1;

@@ -74,7 +74,7 @@ public sealed class KubernetesClusterTests
     [Trait("Category", "Slow")]
     public async Task An_existing_cluster_keeps_its_min_insync_replicas()
     {
-        // This default is that of a cluster from before 0.6.0.
+        // This default is that of a cluster from before 1.0.0.
         string[] settings = ["first-min-insync-replicas=1"];
         await using var cluster = new ThreeNodes { SettingsOf = _ => settings };
         await cluster.InitializeAsync();
