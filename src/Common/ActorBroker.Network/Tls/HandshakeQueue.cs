@@ -3,15 +3,17 @@ using System.Runtime.CompilerServices;
 namespace ActorBroker.Network.Tls;
 
 /// <summary>
-/// The TLS handshakes that wait for a slot of one semaphore. The newest goes first, and abandoned ones are skipped. In arrival order,
-/// an overloaded node would serve every client just after its timeout, and their retries would keep it overloaded. Thread-safe.
+/// The TLS handshakes that wait for a slot of one semaphore. Those that the node has responded to go first, and then the newest.
+/// Abandoned ones are skipped. In arrival order, an overloaded node would serve every client just after its timeout, and their
+/// retries would keep it overloaded. Thread-safe.
 /// </summary>
 internal sealed class HandshakeQueue
 {
     private static readonly ConditionalWeakTable<SemaphoreSlim, HandshakeQueue> BySemaphore = [];
 
     private readonly Lock gate = new();
-    private readonly LinkedList<Waiter> waiting = [];
+    private readonly Queue<Waiter> continuing = [];
+    private readonly LinkedList<Waiter> starting = [];
     private readonly SemaphoreSlim slots;
     private int requestedSlots;
 
@@ -23,7 +25,7 @@ internal sealed class HandshakeQueue
         {
             lock (gate)
             {
-                return waiting.Count;
+                return continuing.Count + starting.Count;
             }
         }
     }
@@ -31,8 +33,9 @@ internal sealed class HandshakeQueue
     public static HandshakeQueue Of(SemaphoreSlim slots) => BySemaphore.GetValue(slots, static created => new HandshakeQueue(created));
 
     /// <summary>Returns true with a slot, which the caller releases to the semaphore, or false if the handshake was abandoned.</summary>
+    /// <param name="isContinuing">Whether the node has already responded to the client, which is most of a handshake's cost.</param>
     /// <param name="isAbandoned">Must not block or throw.</param>
-    public Task<bool> WaitAsync(Func<bool> isAbandoned)
+    public Task<bool> WaitAsync(bool isContinuing, Func<bool> isAbandoned)
     {
         if (slots.Wait(0))
         {
@@ -42,8 +45,16 @@ internal sealed class HandshakeQueue
         var waiter = new Waiter(isAbandoned);
         lock (gate)
         {
-            waiting.AddLast(waiter);
-            if (requestedSlots >= waiting.Count)
+            if (isContinuing)
+            {
+                continuing.Enqueue(waiter);
+            }
+            else
+            {
+                starting.AddLast(waiter);
+            }
+
+            if (requestedSlots >= Count)
             {
                 return waiter.Task;
             }
@@ -60,9 +71,9 @@ internal sealed class HandshakeQueue
     {
         await slots.WaitAsync().ConfigureAwait(false);
         List<Waiter> abandoned = [];
-        if (TakeNewest(abandoned) is { } newest)
+        if (TakeNext(abandoned) is { } next)
         {
-            newest.SetResult(true);
+            next.SetResult(true);
         }
         else
         {
@@ -75,32 +86,42 @@ internal sealed class HandshakeQueue
         }
     }
 
-    private Waiter? TakeNewest(List<Waiter> abandoned)
+    private Waiter? TakeNext(List<Waiter> abandoned)
     {
         lock (gate)
         {
             requestedSlots--;
 
             // During a lasting overload, the oldest handshakes never reach the front.
-            while (waiting.First?.Value is { } oldest && oldest.IsAbandoned())
+            while (starting.First?.Value is { } oldest && oldest.IsAbandoned())
             {
-                waiting.RemoveFirst();
+                starting.RemoveFirst();
                 abandoned.Add(oldest);
             }
 
-            while (waiting.Last?.Value is { } newest)
+            while (RemoveNext() is { } next)
             {
-                waiting.RemoveLast();
-                if (!newest.IsAbandoned())
+                if (!next.IsAbandoned())
                 {
-                    return newest;
+                    return next;
                 }
 
-                abandoned.Add(newest);
+                abandoned.Add(next);
             }
 
             return null;
         }
+    }
+
+    private Waiter? RemoveNext()
+    {
+        if (continuing.TryDequeue(out var next) || starting.Last is not { } newest)
+        {
+            return next;
+        }
+
+        starting.RemoveLast();
+        return newest.Value;
     }
 
     private sealed class Waiter(Func<bool> isAbandoned) : TaskCompletionSource<bool>

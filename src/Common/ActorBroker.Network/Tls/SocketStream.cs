@@ -37,6 +37,7 @@ internal sealed class SocketStream(SocketTransport socket) : SequentialStream
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        Handshake?.OnSent();
         if (IsEnding)
         {
             Write(buffer.Span);

@@ -12,6 +12,8 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
     private TimeSpan waited;
     private bool hasTurn;
     private bool isAbandoned;
+    private bool hasResponded;
+    private volatile bool isClosed;
     private volatile bool isTooLate;
     private int firstByte = -1;
 
@@ -24,22 +26,17 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
     {
         while (true)
         {
-            var arrival = socket.WaitForDataAsync();
-            if (arrival.IsCompleted)
+            if (!socket.HasData)
             {
-                await arrival.ConfigureAwait(false);
-            }
-            else
-            {
-                await AwaitClientAsync(arrival).ConfigureAwait(false);
+                await AwaitClientAsync(socket.WaitForDataAsync()).ConfigureAwait(false);
             }
 
-            await TakeTurnAsync().ConfigureAwait(false);
             if (buffer.IsEmpty)
             {
                 return 0;
             }
 
+            await TakeTurnAsync().ConfigureAwait(false);
             var received = socket.TryReceive(buffer);
             if (received >= 0)
             {
@@ -48,6 +45,12 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
             }
         }
     }
+
+    /// <summary>Notes that the node has sent its part of the handshake.</summary>
+    public void OnSent() => hasResponded = true;
+
+    /// <summary>Notes that the node has closed the connection, so the handshake needs no further turn. Thread-safe.</summary>
+    public void OnClosed() => isClosed = true;
 
     /// <summary>Gives back the turn.</summary>
     public void EndTurn()
@@ -73,14 +76,15 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
             return;
         }
 
-        // Later in the handshake, a client that has closed its connection may already have sent requests.
-        hasTurn = await HandshakeQueue.Of(turns).WaitAsync(() => !HasBegun && socket.HasEnded).ConfigureAwait(false);
+        // A client that closes its connection after the node's response may already have sent requests.
+        var queue = HandshakeQueue.Of(turns);
+        hasTurn = await queue.WaitAsync(hasResponded, () => isClosed || (!hasResponded && socket.HasEnded)).ConfigureAwait(false);
         if (!hasTurn)
         {
             isAbandoned = true;
             var first = new byte[1];
-            firstByte = socket.TryReceive(first) > 0 ? first[0] : firstByte;
-            throw new IOException("the client closed the connection");
+            firstByte = !HasBegun && socket.TryReceive(first) > 0 ? first[0] : firstByte;
+            throw new IOException("the connection was closed");
         }
     }
 

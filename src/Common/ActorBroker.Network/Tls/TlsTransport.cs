@@ -135,6 +135,7 @@ public sealed class TlsTransport : IByteTransport
     /// <summary>Who is not being sent to is told of the end when the connection is disposed: by TLS's rules, anything else could be an attacker's cut.</summary>
     public void Abort()
     {
+        encrypted.Handshake?.OnClosed();
         if (Interlocked.CompareExchange(ref sendState, Ended, Idle) == Idle)
         {
             socket.EndReceiving();
