@@ -24,6 +24,8 @@ internal sealed class CredentialCache(IServiceNode node)
     /// <summary>Keeps password hashing from taking every core from the broker.</summary>
     private readonly SemaphoreSlim hashing = new(Math.Max(1, Environment.ProcessorCount / 2));
 
+    private int evictAtCount = MaxEntries;
+
     /// <param name="isRepeat">Whether the connection has already been accepted with this login.</param>
     /// <returns>The credential, or null if it is rejected, and the time at which to verify it again.</returns>
     /// <exception cref="ServiceException">The user has too many failed logins.</exception>
@@ -42,9 +44,9 @@ internal sealed class CredentialCache(IServiceNode node)
         {
             if (!entries.TryGetValue(key, out entry) || entry.IsStale)
             {
-                if (entries.Count >= MaxEntries)
+                if (entries.Count >= evictAtCount)
                 {
-                    entries.Clear();
+                    EvictCompleted();
                 }
 
                 // A client that repeats an outdated password is not guessing, and must not lock out its neighbours.
@@ -60,6 +62,20 @@ internal sealed class CredentialCache(IServiceNode node)
         }
 
         return (credential, entry.StartedMs + AcceptedMs);
+    }
+
+    /// <summary>A pending verification stays, so that a client's retry joins it instead of adding to the backlog.</summary>
+    private void EvictCompleted()
+    {
+        foreach (var (key, entry) in entries)
+        {
+            if (entry.Result.IsCompleted)
+            {
+                entries.Remove(key);
+            }
+        }
+
+        evictAtCount = entries.Count + MaxEntries;
     }
 
     private async Task<VerifiedCredential?> CheckAsync(string? user, string secret, IPAddress address, bool isGuess)
