@@ -131,7 +131,7 @@ internal sealed class Drill(DrillCluster cluster, string release, string program
         var ledger = workload.Ledger;
         var acknowledged = ledger.Acknowledged;
         var missing = await AwaitEmptyAsync(() => ledger.FindMissing(acknowledged));
-        var stored = (await LimitAsync("Reading the stored messages", workload.ReadStoredAsync()))?.ToList();
+        var stored = (await AwaitAuditAsync(workload, "Reading the stored messages", workload.ReadStoredAsync()))?.ToList();
         var storedTwice = (stored ?? []).CountBy(static id => id).Where(static one => one.Value > 1).Select(static one => one.Key);
 
         // A fault repeats the latest messages. Only a lost position repeats the first message of every sender.
@@ -145,15 +145,28 @@ internal sealed class Drill(DrillCluster cluster, string release, string program
             ("repeated", workload.IsExactlyOnce ? [.. ledger.Repeated.Union(storedTwice)] : []),
             ("unexpected", ledger.FindUnexpected(stored ?? [])),
             ("delivered again from the start", hasRewound ? first : []),
-            ("with lost state", await LimitAsync("Checking the state", workload.FindLostStateAsync())),
+            ("with lost state", await AwaitAuditAsync(workload, "Checking the state", workload.FindLostStateAsync())),
         ];
         var violations = string.Concat(findings.Where(static finding => finding.Ids.Count > 0)
             .Select(static finding => $"; {finding.Ids.Count} {finding.Kind}: {string.Join(' ', finding.Ids.Take(5))}"));
         return (acknowledged.Count, violations);
+    }
 
-        async Task<T> LimitAsync<T>(string step, Task<T> task) => await Task.WhenAny(task, Task.Delay(timeout)) == task
-            ? await task
-            : throw new TimeoutException($"{step} took over {timeout.TotalSeconds} s, for {acknowledged.Count} acknowledged messages.");
+    /// <summary>A slow machine produces more messages and reads them more slowly, so the timeout applies only to a stall.</summary>
+    private async Task<T> AwaitAuditAsync<T>(Workload workload, string step, Task<T> task)
+    {
+        var audited = workload.Audited;
+        while (await Task.WhenAny(task, Task.Delay(timeout)) != task)
+        {
+            if (workload.Audited == audited)
+            {
+                throw new TimeoutException($"{step} made no progress for {timeout.TotalSeconds} s, after {audited} messages.");
+            }
+
+            audited = workload.Audited;
+        }
+
+        return await task;
     }
 
     /// <summary>Polls until the list is empty or the timeout has passed, and returns what remains.</summary>

@@ -15,6 +15,7 @@ internal abstract class Workload(DrillCluster cluster, string name)
     protected static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(400);
 
     private readonly ConcurrentQueue<string> errors = new();
+    private int audited;
 
     /// <summary>Gets the name of the workload, and of its topic or queue.</summary>
     public string Name => name;
@@ -33,6 +34,9 @@ internal abstract class Workload(DrillCluster cluster, string name)
     /// <summary>Gets the clients' errors, which are expected during a fault.</summary>
     public IEnumerable<string> Errors => errors;
 
+    /// <summary>Gets the number of messages that the audit has read so far.</summary>
+    public int Audited => Volatile.Read(ref audited);
+
     protected DrillCluster Cluster => cluster;
 
     public abstract Task CreateAsync();
@@ -49,6 +53,8 @@ internal abstract class Workload(DrillCluster cluster, string name)
 
     /// <summary>Returns the messages for which the service has lost state that deliveries do not show, such as an aggregate.</summary>
     public virtual Task<List<string>> FindLostStateAsync() => Task.FromResult<List<string>>([]);
+
+    protected void OnAudited() => Interlocked.Increment(ref audited);
 
     /// <summary>Connects, and calls <see cref="SendEachAsync"/>.</summary>
     protected abstract Task SendAsync(int node, CancellationToken stop);

@@ -77,7 +77,7 @@ internal static class KeptView
 
     /// <summary>Returns all committed records of a topic.</summary>
     public static async Task<List<ConsumeResult>> ConsumeAllAsync(
-        string bootstrap, string topic, CancellationToken cancellation, ClientSecurity? security = null)
+        string bootstrap, string topic, CancellationToken cancellation, ClientSecurity? security = null, Action? onRecord = null)
     {
         await using var consumer = new KafkaConsumer(new ConsumerOptions
         {
@@ -95,6 +95,7 @@ internal static class KeptView
             if (await consumer.ConsumeAsync(Look, cancellation) is { } record)
             {
                 records.Add(record);
+                onRecord?.Invoke();
             }
         }
 

@@ -56,8 +56,8 @@ internal sealed class ServiceClient(Nodes nodes, int node = 1, Credentials? user
         }
     }
 
-    public Task<List<ConsumeResult>> ConsumeAsync(string topic) =>
-        Kept.KeptView.ConsumeAllAsync(Bootstrap, topic, CancellationToken.None, Security);
+    public Task<List<ConsumeResult>> ConsumeAsync(string topic, Action? onRecord = null) =>
+        Kept.KeptView.ConsumeAllAsync(Bootstrap, topic, CancellationToken.None, Security, onRecord);
 
     public Task<JsonNode> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null);
 

@@ -22,6 +22,8 @@ internal sealed class RegistryWorkload(DrillCluster cluster) : Workload(cluster,
             {
                 changed.Add(subject);
             }
+
+            OnAudited();
         }
 
         return changed;

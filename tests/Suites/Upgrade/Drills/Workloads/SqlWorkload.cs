@@ -23,7 +23,7 @@ internal sealed class SqlWorkload(DrillCluster cluster) : TopicWorkload(cluster,
         var deliveries = Ledger.Deliveries.GetValueOrDefault(id);
         await InsertAsync(1, id);
         await Eventually.Holds(() => Ledger.Deliveries.GetValueOrDefault(id) > deliveries, "the query counts the first key again");
-        var latest = (await Cluster.Client.ConsumeAsync(Name)).Last(record => IdOf(record) == id);
+        var latest = (await Cluster.Client.ConsumeAsync(Name, OnAudited)).Last(record => IdOf(record) == id);
         return (int)JsonNode.Parse(latest.ValueText!)!["TOTAL"]! > 1 ? [] : [id];
     }
 

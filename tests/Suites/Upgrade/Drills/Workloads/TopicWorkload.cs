@@ -13,7 +13,8 @@ internal abstract class TopicWorkload(DrillCluster cluster, string name) : Workl
 
     public override Task CreateAsync() => CreateTopicAsync(Name);
 
-    public override async Task<IEnumerable<string>?> ReadStoredAsync() => (await Cluster.Client.ConsumeAsync(Name)).Select(IdOf);
+    public override async Task<IEnumerable<string>?> ReadStoredAsync() =>
+        (await Cluster.Client.ConsumeAsync(Name, OnAudited)).Select(IdOf);
 
     protected Task CreateTopicAsync(string topic, Dictionary<string, string?>? configs = null) =>
         Cluster.Client.CreateTopicAsync(topic, configs, Cluster.Nodes.Count);
