@@ -153,6 +153,10 @@ public sealed class PeerContactTests
         {
             time.Advance(Interval);
             traffic?.Invoke();
+
+            // A running node checks for its own pauses at least once in each interval.
+            first.Pauses.Look();
+            second.Pauses.Look();
             first.Contact.SendPulse(Interval);
             second.Contact.SendPulse(Interval);
             first.CanSleep = first.Detector.CanRelyOn(first.Contact, Interval);
@@ -164,7 +168,9 @@ public sealed class PeerContactTests
     {
         public PeerContact Contact { get; } = new(time);
 
-        public PromptFailureDetector Detector { get; } = new(TimeSpan.FromSeconds(1), time, new OwnPauses(time), () => false);
+        public OwnPauses Pauses { get; } = new(time);
+
+        public PromptFailureDetector Detector => field ??= new(TimeSpan.FromSeconds(1), time, Pauses, () => false);
 
         public Wire Wire { get; private set; } = null!;
 
