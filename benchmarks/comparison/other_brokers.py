@@ -2,6 +2,7 @@
 import contextlib
 import importlib
 import math
+import shutil
 import sys
 from argparse import Namespace
 from collections.abc import Callable, Iterator
@@ -32,6 +33,20 @@ CLASSIC_CASES = {
     "100 queues": f"--queue-pattern load-%d --queue-pattern-from 1 --queue-pattern-to 100 {PERSISTENT} "
                   "--producers 100 --rate 8 --confirm 10 --consumers 100 --qos 10",
 }
+
+
+def find_missing(sections: list[str]) -> str | None:
+    """Returns what these sections need but the machine does not have. They run last, so the report checks this before it starts."""
+    if {"queues", "classic-queues"} & set(sections):
+        try:
+            launcher = importlib.import_module("queue_brokers").RABBITMQ
+        except ImportError as error:
+            return f"The sections for queues need python3-pika: {error}"
+        if not shutil.which(launcher):
+            return f"The sections for queues need RabbitMQ's launcher, {launcher}. Set PEERS to the folder that has rabbitmq/run."
+    if "mqtt" in sections and not (shutil.which("mosquitto") or shutil.which("/usr/sbin/mosquitto")):
+        return "The section `mqtt` needs the packages mosquitto and mosquitto-clients."
+    return None
 
 
 def _sample(broker: Any, command: list[str], options: Namespace) -> Any:
