@@ -195,7 +195,8 @@ Both brokers check retention every second here too, instead of every five minute
     "partition-costs": ("Operating 10,000 partitions", """\
 One round on a new ActorBroker node. The first two rows use three new nodes with 10,000 replicas each, one of which is
 killed. *Idle CPU* covers 4 s shortly after the load, when the node still collects its garbage. *Settled idle CPU* covers
-a minute that starts about 90 s after the load. The two are not comparable."""),
+a minute that starts about 90 s after the load. The two are not comparable. With 10,000 partitions, that minute contains
+the [retention check](../internals/profiles.md#many-partitions) that runs every five minutes."""),
     "reading": ("Reading", """\
 Consumers receive from the page cache and discard the records. *one* reads eight partitions of 64 KiB batches, and
 *four* is four such consumers. *small* has 16 KiB batches. *single* reads one partition in 1 MiB responses. *tail* is

@@ -17,7 +17,7 @@ def idle(c):
 
 
 def settled_idle(c, a):
-    """Returns CPU ms/s after the collections that follow a burst (80 s), over the longest period of a timer (60 s)."""
+    """Returns CPU ms/s after the collections that follow a burst (80 s), over one period of the checkpoint timers (60 s)."""
     time.sleep(1 if a.quick else 80)
     cpu, seconds = c.cpu(), 1 if a.quick else 60
     time.sleep(seconds)
