@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
@@ -10,10 +11,14 @@ namespace ActorBroker.Node.Gateway;
 
 /// <summary>Connects services to this node in process, and to other nodes through tunnels.</summary>
 /// <param name="current">Returns the current incarnation's parts, or null while the node does not serve clients.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore never creates a wait handle.")]
 internal sealed partial class NodeGateway(BrokerOptions options, Func<GatewayTarget?> current) : INodeGateway
 {
     /// <summary>A name that never resolves (RFC 6761).</summary>
     private const string LocalHost = "this-node.invalid";
+
+    /// <summary>Keeps the password hashing of all services together from taking every core from the broker.</summary>
+    private readonly SemaphoreSlim hashing = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     public string BootstrapServers => $"{LocalHost}:9092";
 
@@ -49,13 +54,20 @@ internal sealed partial class NodeGateway(BrokerOptions options, Func<GatewayTar
         return client;
     }
 
-    public ValueTask<VerifiedCredential?> VerifyPasswordAsync(
+    public async ValueTask<VerifiedCredential?> VerifyPasswordAsync(
         string listener, string user, string password, IPAddress from, CancellationToken cancellation)
     {
-        var isValidIn = Target.Host.AccessOf(listener).VerifyPassword(user, password, from);
-        return ValueTask.FromResult(isValidIn is null
-            ? null
-            : new VerifiedCredential($"{Principal.UserType}:{user}", null, () => Image is { } image && isValidIn(image)));
+        await hashing.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return Target.Host.AccessOf(listener).VerifyPassword(user, password, from) is { } isValidIn
+                ? new VerifiedCredential($"{Principal.UserType}:{user}", null, () => Image is { } image && isValidIn(image))
+                : null;
+        }
+        finally
+        {
+            hashing.Release();
+        }
     }
 
     public ValueTask<VerifiedCredential?> VerifyTokenAsync(string listener, string token, IPAddress from, CancellationToken cancellation) =>

@@ -21,7 +21,7 @@ internal sealed class CredentialCache(IServiceNode node)
     private readonly Dictionary<(IPAddress, string), Verification> entries = [];
     private readonly LoginLimit limit = new(node.Time, node.Options.Http.MaxFailedLogins);
 
-    /// <summary>Keeps password hashing from taking every core from the broker.</summary>
+    /// <summary>Guesses queue here instead of in the gateway, so that each is checked against the failures before it.</summary>
     private readonly SemaphoreSlim hashing = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     private int evictAtCount = MaxEntries;

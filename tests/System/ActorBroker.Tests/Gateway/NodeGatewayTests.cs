@@ -133,6 +133,35 @@ public sealed class NodeGatewayTests(GatewayCluster cluster) : IClassFixture<Gat
         await Eventually.Holds(() => !credential.IsCurrent());
     }
 
+    [Fact]
+    public async Task Password_checks_queue_instead_of_using_every_core()
+    {
+        var queued = 0;
+        async Task GuessAsync()
+        {
+            for (var i = 0; i < 200 && Volatile.Read(ref queued) == 0; i++)
+            {
+                var check = cluster[1].Gateway.VerifyPasswordAsync(GatewayCluster.Listener, "nobody", "guess", IPAddress.Loopback, default);
+                Interlocked.Add(ref queued, check.IsCompleted ? 0 : 1);
+                Assert.Null(await check);
+            }
+        }
+
+        await Task.WhenAll(Enumerable.Range(0, Environment.ProcessorCount + 1).Select(_ =>
+            Task.Factory.StartNew(GuessAsync, default, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap()));
+
+        Assert.NotEqual(0, queued);
+    }
+
+    [Fact]
+    public async Task An_abandoned_login_is_not_checked()
+    {
+        var check = cluster[1].Gateway.VerifyPasswordAsync(
+            GatewayCluster.Listener, "pat", "plain-secret", IPAddress.Loopback, new CancellationToken(canceled: true));
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(check.AsTask);
+    }
+
     [Theory]
     [InlineData(3_600, "User:tom")]
     [InlineData(-3_600, null)]
