@@ -65,7 +65,7 @@ GOALS = {
         absolute("silent.*median", 1.2, "failover"),
         absolute("silent.*longest", 2, "a-silent-controller"),
         absolute("^orderly stop.*median", 0.05, "failover")],
-    "connections": [absolute("10,000 idle connections", 8, "many-connections")],
+    "connections": [absolute("10,000 idle connections", 8, IDLE)],
     "catch-up": [absolute("ratio of catch-up to quiet", 3, "catching-up")],
     "classic-queues": [Goal("without syncs, CPU", 0.25, MESSAGING)],
     "mqtt": [Goal("persistent fan-out", 1.1, MESSAGING)],

@@ -11,6 +11,7 @@ from .results import THEIRS, Section, ratio
 START, END = "<!-- benchmarks/report replaces these figures. -->", "<!-- End of the figures. -->"
 # The section and the start of the keys.
 THROUGHPUTS = [("cluster", "produce RF3"), ("equal", BOTH_SYNC), ("equal", NEITHER_SYNCS)]
+DURABILITIES = ["defaults: only ActorBroker syncs", BOTH_SYNC, NEITHER_SYNCS]
 SECTIONS = ("equal", "cluster", "everyday", "idle")
 MISSING = "not measured"
 
@@ -33,8 +34,18 @@ def add_cross_check(path: Path, sections: dict[str, Section]) -> None:
                          f"{', '.join(prefix for _, prefix in THROUGHPUTS)}; see benchmarks/README.md.") from error
 
 
+def _ratios(section: Section, prefix: str) -> list[float]:
+    return [value for key, rounds in section.figures.items() if _is_throughput(key, prefix) and (value := ratio(rounds))]
+
+
+def cross_check_rows(sections: dict[str, Section]) -> list[dict[str, str]]:
+    return [{"durability": durability, "this report": f"{min(ratios):.2f}", "second harness": f"{sections[name].cross_check[prefix]:.2f}"}
+            for durability, (name, prefix) in zip(DURABILITIES, THROUGHPUTS, strict=True)
+            if name in sections and prefix in sections[name].cross_check and (ratios := _ratios(sections[name], prefix))]
+
+
 def _throughput(section: Section, prefix: str) -> str:
-    ratios = [value for key, rounds in section.figures.items() if _is_throughput(key, prefix) and (value := ratio(rounds))]
+    ratios = _ratios(section, prefix)
     return f"{math.floor(10 * min(*ratios, section.cross_check.get(prefix, math.inf))) / 10} ×" if ratios else MISSING
 
 
@@ -48,15 +59,16 @@ def render(sections: dict[str, Section]) -> list[str]:
     everyday = sections["everyday"]
     is_checked = all(prefix in sections[name].cross_check for name, prefix in THROUGHPUTS)
     rows = [
-        ["", "defaults: only ActorBroker syncs", BOTH_SYNC, NEITHER_SYNCS],
+        ["", *DURABILITIES],
         ["---"] * 4,
         ["Produce throughput of three nodes", *(_throughput(sections[name], prefix) for name, prefix in THROUGHPUTS)],
-        ["Their CPU time at 300 records/s", _cost(everyday, "default settings, CPU microseconds a record"), "",
+        ["CPU time of three nodes at 300 records/s", _cost(everyday, "default settings, CPU microseconds a record"), "",
          _cost(everyday, f"{NEITHER_SYNCS}, CPU microseconds a record")],
-        ["Their CPU time when idle", _cost(everyday, "idle cluster, CPU ms/s"), "", ""],
-        ["Memory of an idle node", _cost(sections["idle"], "idle RSS MiB"), "", ""]]
+        ["CPU time of three idle nodes", _cost(everyday, "idle cluster, CPU ms/s"), "", ""],
+        ["Memory of a new, idle node", _cost(sections["idle"], "idle RSS MiB"), "", ""]]
     introduction = (f"Relative to a warmed-up Apache Kafka {sections['equal'].kafka} on the same small machine. Each throughput is "
-                    f"the lowest ratio of three loads{', as measured by two independent harnesses' if is_checked else ''}.")
+                    f"the lowest ratio of three loads{', as measured by two independent harnesses' if is_checked else ''}. "
+                    "For CPU time and memory, lower is better.")
     return [introduction, "\n".join(f"| {' | '.join(row)} |" for row in rows)]
 
 

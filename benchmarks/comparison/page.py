@@ -134,8 +134,9 @@ def _repeats(sections: dict[str, Section]) -> Iterator[str]:
     if rounds := sum(section.rounds for section in sections.values()):
         repeated = sum(len(section.repeated) for section in sections.values())
         disturbed = sum(len(section.disturbed) for section in sections.values())
+        reasons = " [The results](performance/results.md) give each reason." if repeated or disturbed else ""
         yield _fill(f"The figures come from {rounds} rounds. **Repeats: {repeated}.** Disturbed rounds that count, because no repeat was "
-                    f"left: {disturbed}. [The results](performance/results.md) give each reason.")
+                    f"left: {disturbed}.{reasons}")
 
 
 def _write_headlines(docs: Path, sections: dict[str, Section]) -> None:
@@ -154,6 +155,8 @@ def write(docs: Path, sections: dict[str, Section]) -> None:
     blocks = [text.INTRODUCTION, *(block for group in text.GROUPS for block in _summary(docs, group, sections))]
     if incomplete := [name for name, section in sections.items() if section.errors]:
         blocks.append(f"**Incomplete sections:** {', '.join(incomplete)}.")
+    if cross_check := headlines.cross_check_rows(sections):
+        blocks += [text.CROSS_CHECK, _table(cross_check)]
     _write(docs / "performance.md", [*blocks, text.COMMAND, *_conditions(sections), *_repeats(sections), text.METHOD])
     _write(docs / "performance" / "results.md", [text.RESULTS, *(block for group in text.GROUPS for block in _details(group, sections))])
     _write_goals(_goals_path(docs), sections)

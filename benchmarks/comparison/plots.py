@@ -4,7 +4,7 @@ import math
 from typing import NamedTuple
 
 WIDTH, LEFT, RIGHT, TOP, ROW = 960, 440, 760, 42, 16
-BETTER, WORSE = "#2a7ab0", "#c8552b"
+COLOURS = {"better": "#2a7ab0", "equal": "#777", "worse": "#c8552b"}
 
 
 class Bar(NamedTuple):
@@ -33,7 +33,7 @@ def draw(bars: list[Bar], peer: str) -> str:
         parts += [f'<rect x="{x(2 ** power)}" y="{TOP - 6}" width="1" height="{height - TOP}" fill="{"#ddd" if power else "#777"}"/>',
                   f'<text x="{x(2 ** power)}" y="{TOP - 10}" text-anchor="middle">{2 ** power:.4g}</text>']
     for row, bar in enumerate(bars):
-        y, (start, end), colour = TOP + ROW * row, sorted((x(1), x(bar.advantage))), BETTER if bar.advantage >= 1 else WORSE
+        y, (start, end), colour = TOP + ROW * row, sorted((x(1), x(bar.advantage))), COLOURS[describe(bar.advantage).split()[-1]]
         parts += [f'<text x="{LEFT - 10}" y="{y + 10}" text-anchor="end">{html.escape(bar.label)}</text>',
                   f'<rect x="{start}" y="{y}" width="{max(1, end - start)}" height="12" fill="{colour}"/>',
                   f'<text x="{RIGHT + 10}" y="{y + 10}" fill="{colour}">{describe(bar.advantage)}</text>',

@@ -60,7 +60,9 @@ GROUPS = [
         ("idle", "start s", "Start, s"),
         ("recovery", "recovery s", "Recovery after a crash, s"),
         ("failover", "kill -9 of a leader, median s", "Failover after a leader is killed, s")]),
-    Group("RabbitMQ and Mosquitto", "the other", "RabbitMQ's quorum queues sync like ActorBroker. Mosquitto stores nothing.", (
+    Group("RabbitMQ and Mosquitto", "the other",
+          "RabbitMQ has a quorum queue, which syncs as ActorBroker does, or classic queues. For MQTT, ActorBroker writes without "
+          "syncing, and Mosquitto stores nothing.", (
         "queues", "classic-queues", "mqtt"), [
         ("queues", "queue, messages/s", "RabbitMQ: a quorum queue, messages/s"),
         ("queues", "queue, half load, p99 ms", "p99 at half load, ms"),
@@ -68,8 +70,8 @@ GROUPS = [
         ("classic-queues", "one at a time, CPU microseconds a message", "one message at a time, CPU µs per message"),
         ("mqtt", "MQTT publish, 1 in flight, messages/s", "Mosquitto: 1,000 publishers with 1 in flight, messages/s"),
         ("mqtt", "MQTT publish, 16 in flight, messages/s", "with 16 in flight, messages/s"),
-        ("mqtt", "MQTT fan-out at QoS 0, 100 in flight, messages/s", "1,000 subscribers at QoS 0, deliveries/s"),
-        ("mqtt", "MQTT persistent fan-out at QoS 1, 1 in flight, messages/s", "with persistent sessions at QoS 1, deliveries/s")]),
+        ("mqtt", "MQTT fan-out at QoS 0, 100 in flight, messages/s", "1,000 subscribers at QoS 0, 100 in flight, deliveries/s"),
+        ("mqtt", "MQTT persistent fan-out at QoS 1, 1 in flight, messages/s", "persistent at QoS 1, 1 in flight, deliveries/s")]),
     Group("The last release", PREVIOUS, f"The same loads run on this build and on ActorBroker {PREVIOUS}.", ("release",), [
         ("release", "both sync, 16K batches MB/s", "Three nodes with syncs: 16 KiB batches, MB/s"),
         ("release", "neither syncs, 16K batches MB/s", "without syncs, MB/s"),
@@ -96,11 +98,13 @@ METHOD = f"""\
 - **Warm-up.** Each system starts once per cluster size, and is warmed up with the loads that are then measured. Kafka
   continues until its JIT compiler takes at most 5 % of its CPU time for 30 s, up to 3.5 times its minimum warm-up.
   Plaintext writes come first. TLS and reads, the everyday load and application traffic then each have another warm-up.
-  The results say where the compiler later took more than 10 %.
+  The results say where the compiler later took more than 10 %. Application traffic is warmed up only without syncs, and
+  its topics' durability is set before each turn. Both can favour ActorBroker in its *both sync* rows.
 - **Rounds.** The systems take turns, and one idles while the other is measured. The order changes with each round.
   Dirty pages are synced between turns, and the disk rests for 6 s before the main latency measurements. A slice lasts
   15 s for the everyday load, and 12 s for application traffic or 6 s at its maximum. The other slices against Kafka
-  last 2 to 3 s, so their p99 can vary severalfold.
+  last 2 to 3 s, so their p99 can vary severalfold. The queue loads have one round. The machine's speed drifts, and the
+  same load can differ more than twofold between sections, so compare figures only within a row.
 - **Repeats.** A round is discarded and repeated for both systems if either had an error, elected a controller or a
   partition leader, or had more than {repeats.MAX_STEAL * 100:g} % steal time in its turn. The figures play no part in this.
   A step has at most {repeats.MAX_PER_STEP} repeats. After {repeats.MAX_SECONDS} s of discarded rounds in a run, only errors cause one.
@@ -112,14 +116,22 @@ METHOD = f"""\
 - **Settings.** Otherwise both use their defaults, Kafka with the 1 GiB heap of its start script, and ActorBroker's
   clusters with `hocon/cluster.conf`. To bound disk use, sustained loads write to 64 MiB segments with a retention of
   32 MiB per partition. It is enforced every 5 s, or every second on one node, and files are deleted after 100 ms.
-- **Load.** The everyday load uses librdkafka. Otherwise a Python generator sends prepared batches, which are compressed
-  and idempotent only in application traffic. Latency loads are open-loop: a latency starts when the request was due.
+- **Load.** The everyday load uses librdkafka. The other loads against Kafka come from a Python generator with prepared
+  batches, which are compressed and idempotent only in application traffic. Its latency loads are open-loop: a latency
+  starts when the request was due. Queues use RabbitMQ's PerfTest, and MQTT uses `benchmarks/clients/MqttLoad`.
 - **Figures.** A result is the median of the rounds, and the tables add their range. A ratio is ActorBroker's median
   divided by the other broker's. Differences below 5 % count as equal. CPU time is that of all nodes, without clients.
 
 [All results](performance/results.md) describes each load, and [results.json](performance/results.json) has every round.
 [Sizing](operations/sizing.md) applies the figures to a deployment. Groups and clients have
 [separate benchmarks](internals/component-benchmarks.md)."""
+
+CROSS_CHECK = """\
+## Cross-check
+
+A second harness, which is not part of this repository, has sent the same three loads to three nodes of each system. The
+table has each harness's lowest ratio of throughput. The README shows the lower of the two, whereas the plots and the
+results show only this report's. [Profiles](internals/profiles.md#why-harnesses-disagree) compares the methods."""
 
 # These replacements, applied in order, turn the keys of results.json into row labels.
 LABELS = {
