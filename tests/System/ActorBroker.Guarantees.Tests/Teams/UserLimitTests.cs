@@ -115,7 +115,8 @@ public sealed class UserLimitTests : TeamTest
         await DeclareAsync(Red, "red.jobs");
         await EntitiesOf("red").CreateQueueAsync("red.entity");
         await SendAsync(Red, "", "red.jobs", Large);
-        await Eventually.Holds(async () => await UsageAsync("max_stored_bytes") > Large.Length);
+        await Eventually.Holds(async () =>
+            await Record.ExceptionAsync(() => SendAsync(Red, "amq.kafka.red.events", "", "x")) is PublishException);
         await RestartAsync();
         device = await MqttAsync("admin");
 
@@ -138,7 +139,8 @@ public sealed class UserLimitTests : TeamTest
     {
         await SendAsync(Red, "amq.kafka.red.events", "", Large);
         await LimitRedAsync("max_stored_bytes=50000");
-        await Eventually.Holds(async () => await UsageAsync("max_stored_bytes") > Large.Length);
+        await Eventually.Holds(async () =>
+            await Record.ExceptionAsync(() => SendAsync(Red, "amq.kafka.red.events", "", "x")) is PublishException);
         await Blue.ExchangeDeclareAsync("blue.news", "fanout");
         await Red.ExchangeBindAsync("amq.kafka.red.events", "blue.news", "");
         await DeclareAsync(Blue, "blue.jobs", ("x-dead-letter-exchange", "blue.news"), ("x-message-ttl", 0));
