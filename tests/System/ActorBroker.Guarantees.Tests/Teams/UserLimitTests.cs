@@ -115,8 +115,7 @@ public sealed class UserLimitTests : TeamTest
         await DeclareAsync(Red, "red.jobs");
         await EntitiesOf("red").CreateQueueAsync("red.entity");
         await SendAsync(Red, "", "red.jobs", Large);
-        await Eventually.Holds(async () =>
-            await Record.ExceptionAsync(() => SendAsync(Red, "amq.kafka.red.events", "", "x")) is PublishException);
+        await Eventually.Holds(async () => await UsageAsync("max_stored_bytes") > Large.Length);
         await RestartAsync();
         device = await MqttAsync("admin");
 
