@@ -36,11 +36,16 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
                 return 0;
             }
 
-            await TakeTurnAsync().ConfigureAwait(false);
+            // The bytes are read before the wait: except on Linux, unread bytes hide that the client has left.
             var received = socket.TryReceive(buffer);
+            if (received > 0)
+            {
+                firstByte = firstByte < 0 ? buffer.Span[0] : firstByte;
+                await TakeTurnAsync().ConfigureAwait(false);
+            }
+
             if (received >= 0)
             {
-                firstByte = firstByte < 0 && received > 0 ? buffer.Span[0] : firstByte;
                 return received;
             }
         }
@@ -66,7 +71,7 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
     public string? Explain() =>
         isTooLate ? $"it did not finish the TLS handshake in time (tls.handshake-timeout, {limit.TotalSeconds:0.#} s)"
         : firstByte is >= 0 and not HandshakeRecord ? "it sent plaintext to a TLS listener (check the client's security.protocol)"
-        : isAbandoned && HasBegun ? "it left while its TLS handshake waited behind others (limits.tls-handshakes)"
+        : isAbandoned ? "it left while its TLS handshake waited behind others (limits.tls-handshakes)"
         : null;
 
     private async ValueTask TakeTurnAsync()
@@ -82,8 +87,6 @@ internal sealed class TlsHandshake(SocketTransport socket, SemaphoreSlim turns, 
         if (!hasTurn)
         {
             isAbandoned = true;
-            var first = new byte[1];
-            firstByte = !HasBegun && socket.TryReceive(first) > 0 ? first[0] : firstByte;
             throw new IOException("the connection was closed");
         }
     }
