@@ -111,24 +111,24 @@ public sealed partial class SocketTransport : IByteTransport
         return TrySendFile(file, ref position, ref count) ? default : SendFileRestAsync(file, position, count);
     }
 
-    public bool HasEnded
-    {
-        get
-        {
-            try
-            {
-                if (!SystemLibrary.IsLinux)
-                {
-                    return HasData && socket.Available == 0;
-                }
+    public bool HasEnded => HasClosed(socket);
 
-                Span<byte> state = stackalloc byte[1];
-                return socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, state) == 1 && state[0] != Established;
-            }
-            catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
+    /// <summary>Returns whether either end has closed the connection. On Linux, unread bytes do not hide that.</summary>
+    internal static bool HasClosed(Socket socket)
+    {
+        try
+        {
+            if (!SystemLibrary.IsLinux)
             {
-                return true;
+                return socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0;
             }
+
+            Span<byte> state = stackalloc byte[1];
+            return socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, state) == 1 && state[0] != Established;
+        }
+        catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
+        {
+            return true;
         }
     }
 

@@ -20,6 +20,7 @@ internal sealed class NodeServices : IAsyncDisposable
     private readonly ILoggerFactory loggers;
     private readonly ILogger logger;
     private PortEncryption? httpEncryption;
+    private SemaphoreSlim? handshakes;
     private volatile BrokerNode? node;
     private volatile Task<LoadedHost>? host;
     private volatile Task? stopping;
@@ -207,7 +208,8 @@ internal sealed class NodeServices : IAsyncDisposable
             return null;
         }
 
-        encryptions.Add(new PortEncryption(tls, new(Options, () => node?.CurrentOptions), isHttp, Time, logger));
+        handshakes ??= HandshakeQueue.CreateSlots(Options.Limits.TlsHandshakes);
+        encryptions.Add(new PortEncryption(tls, new(Options, () => node?.CurrentOptions), isHttp, handshakes, Time, logger));
         return encryptions[^1];
     }
 

@@ -7,7 +7,9 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Services;
 
 /// <summary>Encrypts ports with a certificate, and reloads it when it changes.</summary>
-internal sealed class PortEncryption(TlsOptions options, ListenerChanges changes, bool isHttp, TimeProvider time, ILogger logger) : IDisposable
+/// <param name="handshakes">The slots for computing handshakes, which all ports of the services share.</param>
+internal sealed class PortEncryption(
+    TlsOptions options, ListenerChanges changes, bool isHttp, SemaphoreSlim handshakes, TimeProvider time, ILogger logger) : IDisposable
 {
     /// <summary>HTTP/1.1 comes first, because only its responses to oversized or slow headers name the limit.</summary>
     private static readonly SslApplicationProtocol[] HttpVersions =
@@ -26,7 +28,7 @@ internal sealed class PortEncryption(TlsOptions options, ListenerChanges changes
     public async Task<(Stream Stream, string? Principal)> AcceptAsync(Stream plain)
     {
         var isCurrent = TryFollowChanges();
-        var (stream, name) = await EncryptedStream.AcceptAsync(plain, credentials.Current, isHttp ? HttpVersions : null)
+        var (stream, name) = await EncryptedStream.AcceptAsync(plain, credentials.Current, isHttp ? HttpVersions : null, handshakes)
             .ConfigureAwait(false);
         if (name is not null && !isCurrent)
         {

@@ -6,6 +6,7 @@ using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Network;
+using ActorBroker.Network.Tls;
 using ActorBroker.Platform;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Auditing;
@@ -111,7 +112,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         connections = new ConnectionRegistry(currentLimits);
         arrivals = new ConnectionArrivals(quotas, currentLimits, pauses, metrics, quotaTime);
         Admission = new(new(network), currentLimits, arrivals, metrics, connectionLogger);
-        handshakeTurns = new SemaphoreSlim(limits.TlsHandshakes > 0 ? limits.TlsHandshakes : Math.Max(1, Environment.ProcessorCount / 2));
+        handshakeTurns = HandshakeQueue.CreateSlots(limits.TlsHandshakes);
         metrics.Observe(() => connections.Count, () => PausedCount, () => DelayedCount, this.buffers, limits.QueuedRequestMaxBytes);
     }
 

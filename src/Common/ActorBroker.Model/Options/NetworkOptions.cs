@@ -41,8 +41,8 @@ public sealed record NetworkOptions
 
     /// <summary>
     /// The socket send buffer size. -1 lets the OS grow the buffer, so the sending thread rarely waits for a fast consumer
-    /// (docs/performance.md). A slow consumer can then occupy up to the OS limit (net.ipv4.tcp_wmem on Linux, 4 MiB by default). Records
-    /// sent from files share page cache memory, except with TLS, which copies them. Set a size to cap the buffer.
+    /// (docs/operations/tuning.md). A slow consumer can then occupy up to the OS limit (net.ipv4.tcp_wmem on Linux, 4 MiB by default).
+    /// Records sent from files share page cache memory, except with TLS, which copies them. Set a size to cap the buffer.
     /// </summary>
     [NodeSetting("socket-send-buffer-bytes", Min = -1, Kafka = "socket.send.buffer.bytes", Note = "default 100 KiB")]
     public int SocketSendBufferBytes { get; init; } = -1;
@@ -168,7 +168,8 @@ public sealed record LimitOptions
 
     /// <summary>
     /// Maximum TLS handshakes computed concurrently, so that a burst of new clients cannot starve existing clients of CPU. Handshakes that
-    /// are waiting for the client are not counted. 0 uses half the number of CPUs.
+    /// are waiting for the client are not counted. Kafka's listeners share one such limit, and the other protocols another. 0 uses half
+    /// the number of CPUs.
     /// </summary>
     [NodeSetting("tls-handshakes", Max = 65_536)]
     public int TlsHandshakes { get; init; }

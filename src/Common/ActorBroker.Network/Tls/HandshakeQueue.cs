@@ -30,6 +30,9 @@ internal sealed class HandshakeQueue
         }
     }
 
+    /// <param name="limit">The value of limits.tls-handshakes.</param>
+    public static SemaphoreSlim CreateSlots(int limit) => new(limit > 0 ? limit : Math.Max(1, Environment.ProcessorCount / 2));
+
     public static HandshakeQueue Of(SemaphoreSlim slots) => BySemaphore.GetValue(slots, static created => new HandshakeQueue(created));
 
     /// <summary>Returns true with a slot, which the caller releases to the semaphore, or false if the handshake was abandoned.</summary>
