@@ -119,6 +119,7 @@ METHOD = f"""\
 - **Load.** The everyday load uses librdkafka. The other loads against Kafka come from a Python generator with prepared
   batches, which are compressed and idempotent only in application traffic. Its latency loads are open-loop: a latency
   starts when the request was due. Queues use RabbitMQ's PerfTest, and MQTT uses `benchmarks/clients/MqttLoad`.
+  The other brokers are RabbitMQ 4.2.5 and Debian's Mosquitto 2.0.11.
 - **Figures.** A result is the median of the rounds, and the tables add their range. A ratio is ActorBroker's median
   divided by the other broker's. Differences below 5 % count as equal. CPU time is that of all nodes, without clients.
 
