@@ -44,6 +44,8 @@ internal sealed class BackupDirectory : IBackupReader, IBackupWriter, IDisposabl
 
     public long MaxFileBytes => 128 * 1024 * 1024;
 
+    public bool ReplacesPrevious => true;
+
     private string Data => Path.Combine(Location, "data");
 
     public static BackupDirectory OpenForWriting(string root, KeyRing? keys = null)

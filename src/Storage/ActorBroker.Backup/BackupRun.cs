@@ -70,6 +70,11 @@ internal sealed class BackupRun(BatchClient client, Func<IBackupWriter> open, IT
 
         var writer = open();
         var (previous, interrupted) = await writer.BeginAsync(clusterId, all, cancellation);
+        if (previous is not null && writer.ReplacesPrevious)
+        {
+            RebuildCheck.ThrowIfNotRestored(previous, all, request.IsExplicit, users, acls);
+        }
+
         BackupManifest? manifest = null;
         for (var plan = 1; manifest is null; plan++)
         {

@@ -11,6 +11,9 @@ internal interface IBackupWriter : IAsyncDisposable
 
     KeyRing Keys { get; }
 
+    /// <summary>Gets whether the commit replaces the previous run's manifest, instead of adding a restore point.</summary>
+    bool ReplacesPrevious { get; }
+
     /// <summary>Returns the last completed run and the run that was interrupted after it. Either can be null.</summary>
     /// <param name="topics">All topics of the cluster, including internal ones.</param>
     /// <exception cref="BackupException">The destination belongs to another cluster, or is damaged.</exception>

@@ -39,6 +39,8 @@ internal sealed class PointWriter(BackupStore store, BatchClient client, ITransf
 
     public KeyRing Keys => store.Keys;
 
+    public bool ReplacesPrevious => false;
+
     private BackupSeries Series => series ?? throw new InvalidOperationException("The run has not begun.");
 
     public async Task<(BackupManifest? Completed, BackupManifest? Interrupted)> BeginAsync(
