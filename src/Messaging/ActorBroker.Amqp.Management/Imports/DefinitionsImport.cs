@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Amqp.Management.Common;
 using ActorBroker.Amqp.Management.Routes;
+using ActorBroker.Amqp.Management.Users;
 using ActorBroker.Client;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
@@ -188,6 +189,18 @@ internal sealed class DefinitionsImport(ManagementScope call, DefinitionsFile fi
             elevated.SessionIn(host).DeclareExchangeAsync(name, type, isDurable, isAutoDelete, isInternal, arguments),
         BindingDefinition(var (host, source), var destination, var isToQueue, var key, var arguments, _) binding =>
             ScopeOf(binding).SessionIn(host).BindAsync(source, destination, isToQueue, key, arguments),
+        VirtualHostDefinition host when !call.State.HasVirtualHost(host.Name) => CreateAsync(host),
         _ => call.ChangeClusterAsync(definition),
     };
+
+    /// <summary>As in RabbitMQ, the creator gets all permissions in a virtual host, unless the file specifies them.</summary>
+    private async Task CreateAsync(VirtualHostDefinition host)
+    {
+        await call.ChangeClusterAsync(host);
+        var listed = file.UserEntries.Where(entry => entry.Section == "permissions" && entry.VirtualHost == host.Name);
+        if (call.Permissions.RabbitUser is { } creator && !listed.Any(entry => entry.User == creator.Name))
+        {
+            await new RabbitAccounts(call).SetAsync(RabbitPermission.Full(host.Name, creator.Name));
+        }
+    }
 }

@@ -182,6 +182,22 @@ public sealed class RabbitUserTests(LoginNode node) : IClassFixture<LoginNode>, 
     }
 
     [Theory]
+    [InlineData("", 200)]
+    [InlineData("{'user':'boss','vhost':'HOST','configure':'','write':'','read':''}", 403)]
+    public async Task An_import_gives_its_caller_a_new_virtual_host_unless_the_file_restricts_it(string permission, int code)
+    {
+        var host = AmqpCluster.UniqueName("h");
+        var file = $"{{'vhosts':[{{'name':'HOST'}}],'permissions':[{permission}]}}".Replace("HOST", host, StringComparison.Ordinal);
+
+        await api.ExpectAsync(204, "POST definitions", file);
+
+        Assert.Equal(code, await TryAsync(node.Cluster, Admin, host, static channel => channel.QueueDeclareAsync("q", true, false, false)));
+        await api.ExpectAsync(204, $"DELETE permissions/{host}/boss");
+        await api.ExpectAsync(204, "POST definitions", $"{{'vhosts':[{{'name':'{host}','description':'changed'}}]}}");
+        Assert.Equal(530, await TryAsync(node.Cluster, Admin, host));
+    }
+
+    [Theory]
     [InlineData("users/USER", 401)]
     [InlineData("permissions/@/USER", 530)]
     [InlineData("vhosts/@", 530)]
