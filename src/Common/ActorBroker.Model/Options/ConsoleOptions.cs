@@ -37,8 +37,8 @@ public sealed record ConsoleOptions
     public TlsOptions? Tls { get; init; }
 
     /// <summary>
-    /// Host names allowed in requests, in addition to IP addresses, localhost and the machine's name. Other names are rejected to prevent
-    /// DNS rebinding.
+    /// Host names allowed in requests, in addition to IP addresses, localhost, and the machine's and the node's advertised names. Other
+    /// names are rejected to prevent DNS rebinding.
     /// </summary>
     [NodeSetting("hosts")]
     public IReadOnlyList<string> Hosts { get; init; } = [];

@@ -4,10 +4,11 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Http.Access;
 
 /// <summary>Stops pages on other sites from using a browser to reach the host.</summary>
+/// <param name="advertised">The names that the node gives to clients and other nodes.</param>
 /// <param name="isShared">Whether the operator allows remote clients without a login.</param>
-internal sealed class HostCheck(IReadOnlyList<string> names, bool isShared)
+internal sealed class HostCheck(IReadOnlyList<string> names, IEnumerable<string> advertised, bool isShared)
 {
-    private readonly string machineName = Dns.GetHostName();
+    private readonly string[] ownNames = [Dns.GetHostName(), .. advertised];
 
     /// <summary>Rejects an unknown host name, which could be the result of DNS rebinding. An IP address cannot be rebound.</summary>
     public void CheckHost(HttpRequest request, IPAddress listening)
@@ -15,7 +16,7 @@ internal sealed class HostCheck(IReadOnlyList<string> names, bool isShared)
         var host = request.Host.Host;
         var isKnown = IPAddress.IsValid(host.AsSpan().Trim("[]")) || host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
             || names.Contains(host, StringComparer.OrdinalIgnoreCase)
-            || (!IPAddress.IsLoopback(listening) && host.Equals(machineName, StringComparison.OrdinalIgnoreCase));
+            || (!IPAddress.IsLoopback(listening) && ownNames.Contains(host, StringComparer.OrdinalIgnoreCase));
 
         // No public site has a name without a dot, such as that of a container. A neighbour on the LAN could claim one, so a port that
         // relies on loopback for its protection does not accept it.

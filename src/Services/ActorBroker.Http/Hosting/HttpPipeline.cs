@@ -36,7 +36,10 @@ internal sealed class HttpPipeline : IHttpApplication<HttpContext>, IDisposable
         (node, this.services, logger, health) = (host.Node, services, host.Logger, host.Health);
         console = Array.Find(services, static service => service.Mount.IsConsole);
         var (names, publicUrl) = (node.Options.Console.Hosts, node.Options.Console.Oidc.PublicUrl);
-        hosts = new HostCheck(publicUrl is null ? names : [.. names, new Uri(publicUrl).Host], node.Options.Console.AllowRemoteAnonymous);
+        var advertised = node.Options.Listeners.Select(static listener => listener.AdvertisedHost ?? listener.Host)
+            .Append(node.Options.Cluster.Advertised.Host);
+        hosts = new HostCheck(
+            publicUrl is null ? names : [.. names, new Uri(publicUrl).Host], advertised, node.Options.Console.AllowRemoteAnonymous);
         crossOrigin = Options.CorsOrigins.Count > 0 ? new CrossOriginAccess(Options) : null;
         forwarder = new(() => new RequestForwarder(node));
         Limits = new RequestLimits(Options, node.Time);

@@ -79,6 +79,20 @@ public sealed class ImageTests : IDisposable
         Assert.Equal(HttpStatusCode.MisdirectedRequest, await GetAsync(consolePort, "/api/v1/topics", "neighbour"));
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task An_open_console_accepts_the_name_that_the_node_advertises()
+    {
+        await StartAsync(
+        [
+            $"ACTORBROKER__ADVERTISED_LISTENERS=PLAINTEXT://broker-1.example.test:{port}", "ACTORBROKER__NETWORK__CHECK_ADVERTISED=false",
+            "ACTORBROKER__CONSOLE__ALLOW_REMOTE_ANONYMOUS=true",
+        ]);
+
+        await Eventually.Holds(async () => await GetAsync(consolePort, "/api/v1/session", "Broker-1.example.test") == HttpStatusCode.OK);
+        Assert.Equal(HttpStatusCode.MisdirectedRequest, await GetAsync(consolePort, "/api/v1/session", "broker-2.example.test"));
+    }
+
     [Theory]
     [InlineData(false, "actorbroker storage import")]
     [InlineData(true, "with ZooKeeper")]
