@@ -34,6 +34,13 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
                 "Start the missing controllers; actorbroker cluster lists them"));
         }
 
+        if (quorum.Voters.Count == 2)
+        {
+            found.Add(Finding.Warning(
+                "the cluster has two controllers, so it has no majority if either fails",
+                "Add a third controller (docs/operations/balancing.md)"));
+        }
+
         var last = quorum.Voters.Max(static voter => (long?)voter.LastFetchTimestamp) ?? -1;
         if (last <= 0)
         {
@@ -110,7 +117,8 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
 
             yield return alive.Contains(broker.Key) ? Lagging(broker.Key, [.. broker]) : Finding.Problem(
                 $"broker {broker.Key} is down: {broker.Count()} partition(s) are under-replicated, including {broker.First()}",
-                $"Start broker {broker.Key}, or remove it with actorbroker cluster --decommission --id {broker.Key}")
+                $"Start broker {broker.Key}, with an empty data directory if its disk is lost. Or move its replicas to other brokers with "
+                + $"actorbroker cluster --decommission --id {broker.Key}")
                 with { Subject = new(FindingSubject.Broker, $"{broker.Key}") };
         }
     }

@@ -48,6 +48,20 @@ public sealed class AvailabilityTests : IAsyncLifetime
         Assert.Single(BrokerCalls.ReadToEnd(connection, Unreplicated, LedBy(survivor, Unreplicated), 0));
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Two_controllers_are_diagnosed()
+    {
+        const string warning = "the cluster has two controllers, so it has no majority if either fails";
+        Assert.DoesNotContain(warning, await DiagnoseAsync(kafka.Nodes[0]));
+        await Eventually.Holds(async () => (await kafka.Admin.DescribeQuorumAsync()).Voters.Count == 3);
+        var quorum = await kafka.Admin.DescribeQuorumAsync();
+
+        await kafka.Admin.RemoveVoterAsync(quorum.Voters.First(voter => voter.NodeId != quorum.LeaderId));
+
+        await Eventually.Holds(async () => (await DiagnoseAsync(kafka.Nodes[0])).Contains(warning));
+    }
+
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 3)]
