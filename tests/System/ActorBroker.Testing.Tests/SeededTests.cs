@@ -20,6 +20,28 @@ public sealed class SeededTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_failure_in_a_busy_process_names_that_cause()
+    {
+        var failure = await Assert.ThrowsAsync<SeededRunException>(() => SeededRun.RunAsync(static async run =>
+        {
+            using var busy = new CancellationTokenSource();
+            new Thread(() => SpinWait.SpinUntil(() => busy.IsCancellationRequested)) { IsBackground = true }.Start();
+            await using var consumer = run.Consumer("reader", "readers");
+            try
+            {
+                await consumer.CommittedAsync([new("orders", 0)]).WaitAsync(TimeSpan.FromSeconds(3));
+            }
+            finally
+            {
+                busy.CancelAfter(1000);
+            }
+        }));
+
+        Assert.Contains("waiting for the process to be idle", failure.Message);
+    }
+
+    [Fact]
     public async Task No_group_waits_for_a_member_whose_id_was_lost()
     {
         var trace = await SeededRun.RunAsync(Shop, seed: 1329548978, faultRate: 0.2);

@@ -21,6 +21,7 @@ internal sealed class SeededNetwork : IDisposable
     private readonly Thread thread;
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool isFinishing;
+    private long waitingSinceMs = long.MaxValue;
 
     /// <param name="faultRate">From 0 to 1: how many requests something happens to.</param>
     /// <param name="connect">Gives the node a connection.</param>
@@ -43,6 +44,9 @@ internal sealed class SeededNetwork : IDisposable
             }
         }
     }
+
+    /// <summary>Gets whether a message has been waiting for more than a second, because the process has not been idle.</summary>
+    public bool IsStalled => Volatile.Read(ref waitingSinceMs) < Environment.TickCount64 - 1000;
 
     /// <summary>Makes a connection for a client.</summary>
     public Stream Connect(string client)
@@ -102,7 +106,9 @@ internal sealed class SeededNetwork : IDisposable
                 }
             }
 
+            Volatile.Write(ref waitingSinceMs, Environment.TickCount64);
             stillness.Await(ending.Token);
+            Volatile.Write(ref waitingSinceMs, long.MaxValue);
             if (!ending.IsCancellationRequested)
             {
                 Choose()();

@@ -62,7 +62,7 @@ public sealed class SeededRun : IDisposable
         }
         catch (Exception problem)
         {
-            throw new SeededRunException(run.Seed, run.Write(faultRate), run.Trace, problem);
+            throw new SeededRunException(run.Seed, run.Write(faultRate), run.Trace, run.network.IsStalled, problem);
         }
         finally
         {
