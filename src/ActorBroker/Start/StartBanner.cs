@@ -24,10 +24,11 @@ internal static class StartBanner
             bootstrap += $" -X security.protocol={easiest.Protocol.KafkaName()}";
         }
 
+        var needs = easiest.Protocol == SecurityProtocol.Plaintext ? "" : ", with your client's security settings added";
         output.WriteLine($"""
             {Summary(options, clusterId, addresses, console)}
 
-            Try it from another terminal:
+            Try it from another terminal{needs}:
               echo hello | kcat -P -b {bootstrap} -t greetings
               kcat -C -b {bootstrap} -t greetings -o beginning -e
             or with this program: actorbroker produce --topic greetings, actorbroker consume --topic greetings --from-beginning
