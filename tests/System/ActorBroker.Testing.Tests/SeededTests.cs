@@ -23,22 +23,27 @@ public sealed class SeededTests
     [Trait("Category", "Slow")]
     public async Task A_failure_in_a_busy_process_names_that_cause()
     {
-        var failure = await Assert.ThrowsAsync<SeededRunException>(() => SeededRun.RunAsync(static async run =>
+        using var stop = new CancellationTokenSource();
+        var busy = new Thread(() =>
         {
-            using var busy = new CancellationTokenSource();
-            new Thread(() => SpinWait.SpinUntil(() => busy.IsCancellationRequested)) { IsBackground = true }.Start();
-            await using var consumer = run.Consumer("reader", "readers");
-            try
+            while (!stop.IsCancellationRequested)
             {
-                await consumer.CommittedAsync([new("orders", 0)]).WaitAsync(TimeSpan.FromSeconds(3));
+                Thread.SpinWait(1000);
             }
-            finally
-            {
-                busy.CancelAfter(1000);
-            }
-        }));
+        });
+        KafkaConsumer? consumer = null;
 
-        Assert.Contains("waiting for the process to be idle", failure.Message);
+        var failure = await Record.ExceptionAsync(() => SeededRun.RunAsync(async run =>
+        {
+            busy.Start();
+            consumer = run.Consumer("reader", "readers");
+            await consumer.CommittedAsync([new("orders", 0)]).WaitAsync(TimeSpan.FromSeconds(3));
+        }));
+        await stop.CancelAsync();
+        busy.Join();
+        await consumer!.DisposeAsync();
+
+        Assert.Contains("waiting for the process to be idle", Assert.IsType<SeededRunException>(failure).Message);
     }
 
     [Fact]
