@@ -31,6 +31,9 @@ public sealed class SeededTests
                 Thread.SpinWait(1000);
             }
         });
+
+        // Otherwise it inherits a pool thread's name, and the run ignores it.
+        busy.Name = "busy";
         KafkaConsumer? consumer = null;
 
         var failure = await Record.ExceptionAsync(() => SeededRun.RunAsync(async run =>
