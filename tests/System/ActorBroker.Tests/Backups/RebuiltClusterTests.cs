@@ -56,6 +56,32 @@ public sealed class RebuiltClusterTests : IAsyncLifetime
         Assert.Equal(2, Succeeded(await BackUpAsync(lost, "--topic invoices")).GetProperty("topics").GetArrayLength());
     }
 
+    [Fact]
+    public async Task A_backup_without_topics_recognizes_its_cluster_by_a_credential_or_an_ACL()
+    {
+        await RunAsync(lost, "topics delete orders --yes");
+        await RunAsync(lost, "acls add --allow-principal User:admin --operation Read --topic orders");
+        Assert.Equal(0, (await lost.Run("admin-password\n", "users", "add", "admin")).ExitCode);
+        await Eventually.Holds(async () =>
+        {
+            directory.Delete(recursive: true);
+            var saved = Succeeded(await BackUpAsync(lost, "--acls --users"));
+            return (saved.GetProperty("topics").GetArrayLength(), saved.GetProperty("users").GetInt32()) == (0, 2);
+        });
+        var before = Manifest;
+
+        Assert.Equal(0, (await rebuilt.Run("admin-password\n", "users", "add", "admin")).ExitCode);
+        Failed(await BackUpAsync(rebuilt, "--acls"), "lacks an ACL");
+        await RunAsync(rebuilt, "acls add --allow-principal User:admin --operation Read --topic orders");
+        Failed(await BackUpAsync(rebuilt, "--acls --users"), "lacks user");
+        Assert.Equal(before, Manifest);
+
+        await RunAsync(lost, "acls remove --allow-principal User:shop --operation Read --topic orders --force");
+        await Eventually.Holds(async () => Succeeded(await BackUpAsync(lost, "--acls")).GetProperty("acls").GetInt32() == 1);
+        await RunAsync(lost, "users remove shop");
+        await Eventually.Holds(async () => Succeeded(await BackUpAsync(lost, "--users")).GetProperty("users").GetInt32() == 1);
+    }
+
     private static RunningNode NewNode() => new()
     {
         Settings = ["node.cluster-id=the-shop", "authorizer.type=standard", "super.users=User:ANONYMOUS"],
