@@ -16,7 +16,7 @@ internal sealed class ImageEnvironment
 
     private ImageEnvironment(SettingSources sources, SettingsDocument document)
     {
-        (this.document, root) = (document, sources.ImageRoot);
+        this.document = document;
         foreach (DictionaryEntry variable in sources.Environment)
         {
             if (variable is { Key: string name, Value: string { Length: > 0 } value } && !IsServiceLink(name, value))
@@ -24,6 +24,9 @@ internal sealed class ImageEnvironment
                 variables[name] = value;
             }
         }
+
+        // Tests that run the program as the image does set the variable, to keep this machine's files out of it.
+        root = Take("ACTORBROKER_IMAGE_ROOT") ?? sources.ImageRoot;
     }
 
     /// <summary>Returns null outside the image.</summary>

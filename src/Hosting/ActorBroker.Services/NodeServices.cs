@@ -226,7 +226,7 @@ internal sealed class NodeServices : IAsyncDisposable
         }
         else if (isRemote && port.Encryption is null)
         {
-            WebTrace.ConsoleInPlainText(logger, address);
+            WebTrace.ConsoleInPlainText(logger, port.Url, address);
         }
     }
 

@@ -22,8 +22,9 @@ internal static partial class WebTrace
     [LoggerMessage(908, LogLevel.Warning, "The services' host failed")]
     public static partial void ConsoleFailed(ILogger logger, Exception reason);
 
-    [LoggerMessage(907, LogLevel.Warning, "The HTTP port on {Address} receives passwords unencrypted. Set console.tls = true")]
-    public static partial void ConsoleInPlainText(ILogger logger, HostPort address);
+    [LoggerMessage(907, LogLevel.Warning,
+        "The HTTP port at {Url} listens on {Address} and receives passwords unencrypted. Set console.tls = true")]
+    public static partial void ConsoleInPlainText(ILogger logger, string url, HostPort address);
 
     [LoggerMessage(929, LogLevel.Error, "Failed to reload azure.keys-file; keeping the previous keys: {Reason}")]
     public static partial void KeysNotReloaded(ILogger logger, string reason);

@@ -14,6 +14,8 @@ public sealed class ImageTests : IDisposable
     private readonly int port = FreePorts.One();
     private readonly int consolePort = FreePorts.One();
 
+    private string Volume => directory.CreateSubdirectory("var/lib/actorbroker").FullName;
+
     public void Dispose()
     {
         foreach (var process in processes)
@@ -60,12 +62,28 @@ public sealed class ImageTests : IDisposable
     [Trait("Category", "Slow")]
     public async Task Security_variables_keep_out_a_client_without_a_password()
     {
-        await StartAsync([$"KAFKA_LISTENERS=SASL_PLAINTEXT://127.0.0.1:{port}", "KAFKA_SASL_ENABLED_MECHANISMS=SCRAM-SHA-512"]);
+        var banner = await StartAsync(
+            [$"KAFKA_LISTENERS=SASL_PLAINTEXT://127.0.0.1:{port}", "KAFKA_SASL_ENABLED_MECHANISMS=SCRAM-SHA-512"]);
 
         var (exitCode, output) = await RunAsync([], "topics", "create", "open", "-b", $"127.0.0.1:{port}");
 
         Assert.Equal(1, exitCode);
         Assert.Contains("SASL", output);
+        Assert.Contains($"at http://127.0.0.1:{consolePort} listens on 0.0.0.0:{consolePort} and receives passwords unencrypted", banner);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_mounted_file_of_RabbitMQ_keeps_Kafkas_port_on_loopback()
+    {
+        var settings = Path.Combine(directory.CreateSubdirectory("etc/rabbitmq").FullName, "rabbitmq.conf");
+        await File.WriteAllTextAsync(settings, $"listeners.tcp.default = {FreePorts.One()}\n");
+
+        var banner = await StartAsync(
+            [$"ACTORBROKER__AMQP__MANAGEMENT_LISTENER=127.0.0.1:{FreePorts.One()}", "ACTORBROKER__METRICS__LISTENER=127.0.0.1:0"]);
+
+        Assert.Contains($"listeners  PLAINTEXT://127.0.0.1:{port}", banner);
+        Assert.Contains(Path.Combine(Volume, "rabbitmq"), banner);
     }
 
     [Fact]
@@ -100,11 +118,11 @@ public sealed class ImageTests : IDisposable
     public async Task A_volume_with_kafkas_data_is_left_unchanged(bool usesZooKeeper, string expected)
     {
         var archive = Path.Combine(Checkout.Root, "tests/Unit/ActorBroker.Migration.Tests/KafkaDirectories/kraft-4.4.zip");
-        await ZipFile.ExtractToDirectoryAsync(archive, directory.FullName);
+        await ZipFile.ExtractToDirectoryAsync(archive, Volume);
         if (usesZooKeeper)
         {
-            Directory.Delete(Path.Combine(directory.FullName, "__cluster_metadata-0"), recursive: true);
-            await File.WriteAllTextAsync(Path.Combine(directory.FullName, "meta.properties"), "version=0\nbroker.id=1\n");
+            Directory.Delete(Path.Combine(Volume, "__cluster_metadata-0"), recursive: true);
+            await File.WriteAllTextAsync(Path.Combine(Volume, "meta.properties"), "version=0\nbroker.id=1\n");
         }
 
         var before = Files();
@@ -210,9 +228,12 @@ public sealed class ImageTests : IDisposable
         var dockerfile = File.ReadAllText(Path.Combine(Checkout.Root, "deploy", "Dockerfile"));
         Assert.Contains("CMD [\"start\"]", dockerfile);
         var defaults = Regex.Matches(dockerfile, @"ACTORBROKER_IMAGE\w*=\S+").Select(match => match.Value
-            .Replace("/var/lib/actorbroker", directory.FullName).Replace(":9092", $":{port}").Replace(":8080", $":{consolePort}"));
+            .Replace(":9092", $":{port}").Replace(":8080", $":{consolePort}"));
         var start = new ProcessStartInfo(ScriptRun.Program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["DOTNET_ROOT"] = ScriptRun.DotnetRoot;
+
+        // This machine may have /etc/rabbitmq or /etc/kafka, which the image would take for mounted files.
+        start.Environment["ACTORBROKER_IMAGE_ROOT"] = directory.FullName;
         foreach (var parts in defaults.Concat(variables).Select(static one => one.Split('=', 2)))
         {
             start.Environment[parts[0]] = parts[1];
