@@ -62,6 +62,19 @@ public sealed class AvailabilityTests : IAsyncLifetime
         await Eventually.Holds(async () => (await DiagnoseAsync(kafka.Nodes[0])).Contains(warning));
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task The_advice_for_a_lost_broker_covers_a_lost_disk()
+    {
+        await kafka.Nodes[2].KillAsync();
+        await using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = AddressOf(kafka.Nodes[0]) });
+
+        await Eventually.Holds(async () =>
+            new ClusterHealth(admin, await admin.DescribeClusterAsync(), await admin.DescribeTopicsAsync([Replicated]), []).Replicas()
+                .Any(static finding => finding.What.StartsWith("broker 3 is down", StringComparison.Ordinal)
+                    && finding.Advice.Contains("an empty data directory if its disk is lost", StringComparison.Ordinal)));
+    }
+
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 3)]
