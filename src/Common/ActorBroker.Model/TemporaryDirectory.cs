@@ -26,12 +26,23 @@ internal sealed class TemporaryDirectory : IDisposable
         lockFile.Dispose();
         try
         {
-            Directory.Delete(FullName, recursive: true);
+            Remove(new DirectoryInfo(FullName));
         }
         catch (DirectoryNotFoundException)
         {
             // Another process found it unlocked.
         }
+    }
+
+    /// <summary>Removes the subdirectories first, so that a failure leaves the lock file, which the next process looks for.</summary>
+    private static void Remove(DirectoryInfo directory)
+    {
+        foreach (var child in directory.GetDirectories())
+        {
+            child.Delete(recursive: true);
+        }
+
+        directory.Delete(recursive: true);
     }
 
     private FileStream Lock(string directory, FileMode mode) =>
@@ -46,7 +57,7 @@ internal sealed class TemporaryDirectory : IDisposable
                 if (directory.LinkTarget is null)
                 {
                     Lock(directory.FullName, FileMode.Open).Dispose();
-                    directory.Delete(recursive: true);
+                    Remove(directory);
                 }
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)

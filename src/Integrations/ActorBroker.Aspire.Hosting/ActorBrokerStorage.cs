@@ -9,6 +9,7 @@ internal sealed class ActorBrokerStorage : IDisposable
     private const int MaxHosts = 100;
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly Lazy<TemporaryDirectory> temporary = new(static () => new("aspire"));
@@ -48,42 +49,49 @@ internal sealed class ActorBrokerStorage : IDisposable
     }
 
     /// <summary>Waits for the nodes of the previous run, which outlive their host. After a timeout, a node reports the lock.</summary>
-    public async Task WaitUntilFreeAsync(CancellationToken cancellation)
-    {
-        var nodes = claim is null ? [] : Directory.GetDirectories(FullName, "node-*");
-        var start = Stopwatch.GetTimestamp();
-        while (Array.Exists(nodes, IsLocked) && Stopwatch.GetElapsedTime(start) < StopTimeout)
-        {
-            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
-        }
-
-        static bool IsLocked(string node)
-        {
-            try
-            {
-                File.OpenHandle(Path.Combine(node, ".lock"), share: FileShare.None).Dispose();
-                return false;
-            }
-            catch (IOException error)
-            {
-                return error is not FileNotFoundException;
-            }
-        }
-    }
+    public Task WaitUntilFreeAsync(CancellationToken cancellation) =>
+        claim is null ? Task.CompletedTask : WaitForNodesAsync(StopTimeout, cancellation);
 
     public void Dispose()
     {
         claim?.Dispose();
+        if (!temporary.IsValueCreated)
+        {
+            return;
+        }
+
+        // Aspire does not wait for its processes to exit, and a node writes files until it does.
+        WaitForNodesAsync(RemovalTimeout, CancellationToken.None).GetAwaiter().GetResult();
         try
         {
-            if (temporary.IsValueCreated)
-            {
-                temporary.Value.Dispose();
-            }
+            temporary.Value.Dispose();
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // A node is still stopping. That must not fail the host's shutdown.
+            // That must not fail the host's shutdown. The next host removes the directory.
+        }
+    }
+
+    private static bool IsLocked(string node)
+    {
+        try
+        {
+            File.OpenHandle(Path.Combine(node, ".lock"), share: FileShare.None).Dispose();
+            return false;
+        }
+        catch (IOException error)
+        {
+            return error is not (FileNotFoundException or DirectoryNotFoundException);
+        }
+    }
+
+    private async Task WaitForNodesAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        var nodes = Directory.Exists(FullName) ? Directory.GetDirectories(FullName, "node-*") : [];
+        var start = Stopwatch.GetTimestamp();
+        while (Array.Exists(nodes, IsLocked) && Stopwatch.GetElapsedTime(start) < timeout)
+        {
+            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
     }
 }

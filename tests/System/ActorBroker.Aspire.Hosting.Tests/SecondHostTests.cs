@@ -49,6 +49,21 @@ public sealed class SecondHostTests
         await waiting;
     }
 
+    [Fact]
+    public async Task A_host_removes_its_directory_only_after_its_nodes_have_stopped()
+    {
+        var storage = new ActorBrokerStorage();
+        var node = File.Create(Path.Combine(Directory.CreateDirectory(Path.Combine(storage.FullName, "node-1")).FullName, ".lock"));
+
+        var removal = Task.Factory.StartNew(storage.Dispose, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        await Assert.ThrowsAsync<TimeoutException>(() => removal.WaitAsync(TimeSpan.FromMilliseconds(500)));
+        Directory.CreateDirectory(Path.Combine(storage.FullName, "node-1", "orders-0"));
+        await node.DisposeAsync();
+        await removal;
+        Assert.False(Directory.Exists(storage.FullName));
+    }
+
     private ActorBrokerResource AddCluster() =>
         DistributedApplication.CreateBuilder().AddActorBroker("bus").WithProgram(GetType().Assembly.Location).Resource;
 }
