@@ -208,6 +208,9 @@ public sealed class TestNode
         services.Follow(node);
         await node.Ready.WaitAsync(cancellation).ConfigureAwait(false);
         Port = node.Listeners[0].Address.Port;
+
+        // The node does this in the background. If that ran late, it would sync records that a power failure should lose.
+        Parts?.Start.Logs.SettleRecovery();
     }
 
     /// <summary>

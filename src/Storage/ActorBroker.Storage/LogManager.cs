@@ -34,6 +34,7 @@ public sealed class LogManager : IDisposable
 
     /// <summary>Keeps <see cref="SettleRecovery"/> from writing to directories that the node's next start may have opened.</summary>
     private readonly Lock settling = new();
+    private bool isSettled;
     private bool disposed;
 
     /// <summary>Why not all logs of the node may have been found at start; null when they were.</summary>
@@ -328,10 +329,17 @@ public sealed class LogManager : IDisposable
 
     /// <summary>After a start that had to recover: syncs what was verified and writes the recovery points, so that another crash soon after does not have
     /// to verify the same again. Takes as long as the disk does; any one thread.</summary>
+    /// <remarks>Only the first call syncs. Later calls wait for it, and return 0.</remarks>
     /// <returns>Logs that were synced.</returns>
     public int SettleRecovery()
     {
         using var scope = settling.EnterScope();
+        if (isSettled)
+        {
+            return 0;
+        }
+
+        isSettled = true;
         var count = 0;
         WithDirectories(directory =>
         {

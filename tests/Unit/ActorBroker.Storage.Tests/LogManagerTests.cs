@@ -87,6 +87,18 @@ public sealed class LogManagerTests : IDisposable
     }
 
     [Fact]
+    public void A_recovery_is_settled_only_once()
+    {
+        using var manager = Open();
+        manager.SettleRecovery();
+        var log = manager.GetOrCreate(Partition, Id, LogConfig.Default);
+        log.Append(Batches.Plain(3), new LeaderEpoch(1), 0);
+
+        Assert.Equal(0, manager.SettleRecovery());
+        Assert.Equal(Offset.Zero, log.RecoveryPoint);
+    }
+
+    [Fact]
     public void A_recovery_is_not_settled_after_the_directories_are_released()
     {
         using (var crashed = Open())
