@@ -18,8 +18,10 @@ beforeEach(() => {
     vi.stubGlobal("EventSource", undefined);
 });
 
-afterEach(() => {
+afterEach(async () => {
     cleanup();
+    // Views and charts load lazily, and Vitest fails the run if an import outlives the test environment.
+    await vi.dynamicImportSettled();
     session.value = null;
 });
 
