@@ -42,7 +42,7 @@ export function Balancing(): JSX.Element {
                 <>
                     <Tabs label="Operations" now={operation.id}
                         tabs={operations.map(({ id, name }) => ({ id, name, link: route("balancing", id) }))} />
-                    <BalancingForm key={`${operation.id} ${JSON.stringify(data)}`} operation={operation} onStarted={reload} />
+                    <BalancingForm key={operation.id} operation={operation} overview={data} onStarted={reload} />
                 </>
             )}
             {canceling && <Cancellation target={canceling} onClose={() => { setCanceling(null); reload(); }} />}

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useId } from "preact/hooks";
-import type { BalancingRequest } from "../api/balancing";
+import type { BalancingOverview, BalancingRequest } from "../api/balancing";
 import { useApi } from "../api/hooks";
 import type { Node, TopicRow } from "../api/types";
 import { useParam } from "../router";
@@ -18,10 +18,10 @@ export const operations = [
         about: "Adds or removes replicas of a topic." },
 ] as const;
 
-interface Props { operation: (typeof operations)[number]; onStarted: () => void }
+interface Props { operation: (typeof operations)[number]; overview: BalancingOverview | null; onStarted: () => void }
 
-/** Collects an operation's arguments, and previews it as soon as they are complete. */
-export function BalancingForm({ operation: { id, flag, flagLabel, about }, onStarted }: Props): JSX.Element {
+/** Collects an operation's arguments, and previews it as soon as they are complete. A changed overview renews the preview. */
+export function BalancingForm({ operation: { id, flag, flagLabel, about }, overview, onStarted }: Props): JSX.Element {
     const [forNodes, forTopic] = [id === "decommission" || id === "maintenance", id === "replication-factor"];
     const nodes = useApi<Node[]>(forNodes ? "/nodes" : null).data ?? [];
     const topics = useApi<TopicRow[]>(forTopic ? "/topics" : null).data ?? [];
@@ -70,7 +70,7 @@ export function BalancingForm({ operation: { id, flag, flagLabel, about }, onSta
                 </label>
             </div>
             {missing ? <p class="empty">{missing} to see the plan.</p>
-                : <BalancingPreview key={JSON.stringify(body)} body={body} onStarted={onStarted} />}
+                : <BalancingPreview key={JSON.stringify([body, overview])} body={body} onStarted={onStarted} />}
         </>
     );
 }
