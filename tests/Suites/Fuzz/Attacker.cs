@@ -7,7 +7,7 @@ namespace ActorBroker.Fuzz;
 /// One thread that sends attacks over one connection after another. After each frame it waits a moment for the answer or the end of
 /// the connection, so that the broker really reads what is thrown at it; when neither comes (a long poll, acks=0, half a frame) it goes on.
 /// </summary>
-internal sealed class Attacker(IPEndPoint address, Corpus corpus, int frames, int seed)
+internal sealed class Attacker(IPEndPoint address, int brokerId, Corpus corpus, int frames, int seed)
 {
     private const int FramesPerConnection = 300;
     private const int StallMs = 1_000;
@@ -27,6 +27,9 @@ internal sealed class Attacker(IPEndPoint address, Corpus corpus, int frames, in
 
     /// <summary>How often the broker closed the connection.</summary>
     public int Closed { get; private set; }
+
+    /// <summary>How many frames were replaced because they would have unregistered the broker.</summary>
+    public int Withheld { get; private set; }
 
     public int SentOf(Mutation kind) => sentOf[(int)kind];
 
@@ -60,11 +63,18 @@ internal sealed class Attacker(IPEndPoint address, Corpus corpus, int frames, in
 
     private void Attack(WireConnection connection)
     {
+        var filter = new UnregistrationFilter(brokerId);
         for (var i = 0; i < FramesPerConnection && Sent < frames; i++)
         {
             // Every third frame is valid: it keeps the broker's state moving.
             var kind = random.Next(3) == 0 ? Mutation.None : Kinds[random.Next(Kinds.Length)];
             var frame = Mutator.Apply(kind, corpus.Pick(random), random);
+            if (!filter.Admit(frame))
+            {
+                Withheld++;
+                continue;
+            }
+
             Sent++;
             sentOf[(int)kind]++;
             try

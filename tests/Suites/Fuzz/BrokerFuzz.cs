@@ -1,4 +1,5 @@
 using ActorBroker.Harness;
+using ActorBroker.Protocol.Messages;
 
 namespace ActorBroker.Fuzz;
 
@@ -8,6 +9,8 @@ namespace ActorBroker.Fuzz;
 /// </summary>
 internal static class BrokerFuzz
 {
+    private const short MetadataVersion = 9;
+
     /// <returns>The exit code.</returns>
     public static int Run(Options options)
     {
@@ -27,11 +30,14 @@ internal static class BrokerFuzz
         Console.WriteLine($"fuzz     {corpus.Count.Served} valid requests of served APIs to start from, {corpus.Count.Others} of others; {broker.ResidentMiB:0} MiB resident");
 
         var connections = options.Number("connections", 8);
+        var brokerId = IdOf(broker);
+        int FramesOf(int attacker) => (frames / connections) + (attacker < frames % connections ? 1 : 0);
         var attackers = Enumerable.Range(0, connections)
-            .Select(i => new Attacker(broker.Address, corpus, (frames / connections) + (i < frames % connections ? 1 : 0), unchecked((seed * 31) + i))).ToList();
+            .Select(i => new Attacker(broker.Address, brokerId, corpus, FramesOf(i), unchecked((seed * 31) + i))).ToList();
         attackers.ForEach(attacker => attacker.Start());
         attackers.ForEach(attacker => attacker.Join());
         watch.Stop();
+        Console.WriteLine($"fuzz     withheld {attackers.Sum(attacker => attacker.Withheld)} requests to unregister broker {brokerId}");
 
         var sent = attackers.Sum(attacker => attacker.Sent);
         var byKind = string.Join(", ", Enum.GetValues<Mutation>().Select(kind => $"{kind} {attackers.Sum(attacker => attacker.SentOf(kind))}"));
@@ -51,5 +57,11 @@ internal static class BrokerFuzz
 
         report.Close();
         return report.ExitCode;
+    }
+
+    private static int IdOf(Launcher broker)
+    {
+        using var connection = new WireConnection(broker.Address, 10_000);
+        return connection.Call<MetadataResponse>(new MetadataRequest { Topics = [] }, MetadataVersion).Brokers.Single().NodeId;
     }
 }
