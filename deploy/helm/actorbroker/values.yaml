@@ -216,6 +216,10 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
+# HOCON text for all nodes, such as from --set-file tuning=FILE (docs/operations/tuning.md). A change restarts the pods
+# one at a time. The chart's own settings, config and extraEnv override it. It is stored in a ConfigMap, so omit secrets.
+tuning: ""
+
 # The nodes' account, such as for a cloud role that can reach an object store.
 serviceAccount:
   create: false

@@ -38,6 +38,7 @@ VALUES = {
         "controllers": {"separate": True, "storage": {"className": "fast"}}, "workers": {"replicas": 2}, "brokers": {"replicas": 12},
         "racks": {"enabled": True, "kubectlImage": "kubectl:local"},
         "external": {"enabled": True, "type": "NodePort", "allowAnonymous": True},
+        "tuning": "akka.cluster.gossip-interval = 200ms\n",
         "image": {"pullSecrets": ["registry"]}, "config": {"log.retention.bytes": 10_000_000_000, "auto.create.topics.enable": False},
         "extraVolumes": [{"name": "plugins", "emptyDir": {}}], "extraVolumeMounts": [{"name": "plugins", "mountPath": "/plugins"}]},
 }
@@ -47,6 +48,7 @@ REJECTED = [
     ({"podLabels": {"app.kubernetes.io/name": "other"}}, "selects its pods"),
     ({"serviceAccount": {"annotations": {"role": "archive"}}}, "requires serviceAccount.create"),
     ({"broker": {"replicas": 5}}, "'broker' not allowed"),
+    ({"tuning": {"akka": {"loglevel": "DEBUG"}}}, "/tuning"),
     ({"controllers": {"replicas": 2}}, "/controllers/replicas"),
     ({"brokers": {"replicas": 2}}, "at least controllers.replicas"),
     ({"replication": {"factor": 2}}, "below replication.factor"),
@@ -87,6 +89,10 @@ def render(values, **options):
 
 def node_of(objects, name="kafka-actorbroker"):
     return objects["StatefulSet", name]["spec"]["template"]["spec"]["containers"][0]
+
+
+def pods_of(objects):
+    return [one["spec"]["template"] for (kind, _), one in objects.items() if kind == "StatefulSet"]
 
 
 def settings_of(objects, name="kafka-actorbroker"):
@@ -146,7 +152,7 @@ def the_usual_values_apply() -> None:
 
 def the_values_of_an_earlier_chart_render_the_same() -> None:
     assert render(dict.fromkeys(["enabled", "serviceAccount", "commonLabels", "podLabels", "ingress", "networkPolicy"])) == render({})
-    assert render({"stomp": None}) == render({})
+    assert render({"stomp": None, "tuning": None}) == render({})
 
 
 def unsafe_values_are_rejected():
@@ -173,6 +179,33 @@ def replication_fits_the_brokers():
 def adding_a_broker_restarts_no_pod():
     before, after = (render(VALUES["secured"] | {"brokers": {"replicas": count}})["StatefulSet", "kafka-actorbroker"] for count in (3, 5))
     assert before["spec"]["template"] == after["spec"]["template"]
+
+
+def every_node_mounts_the_tuning_file() -> None:
+    assert ("ConfigMap", "kafka-actorbroker-tuning") not in render({})
+    pods = pods_of(render(VALUES["separate"]))
+    assert len(pods) == 3
+    for pod in pods:
+        mount, = (one for one in pod["spec"]["containers"][0]["volumeMounts"] if one["name"] == "tuning")
+        assert (mount["mountPath"], mount["subPath"]) == ("/etc/actorbroker/conf.d/tuning.conf", "tuning.conf")
+        assert {"name": "tuning", "configMap": {"name": "kafka-actorbroker-tuning"}} in pod["spec"]["volumes"]
+
+
+def a_tuning_file_arrives_unchanged() -> None:
+    text = '  # Zürich <a> & {{ b }}\r\n---\n\tactorbroker.node.rack = ${?RACK}\nakka.loglevel = "IN\\u0046O"\n\n'
+    namespace = create_namespace("tuning")
+    with tempfile.NamedTemporaryFile(suffix=".conf") as file:
+        Path(file.name).write_bytes(text.encode())
+        helm(namespace, {}, "--set-file", f"tuning={file.name}")
+    stored = json.loads(run("kubectl", "-n", namespace, "get", "configmap", "actorbroker-tuning", "-o", "json"))
+    assert stored["data"] == {"tuning.conf": text}, stored["data"]
+
+
+def a_changed_tuning_file_restarts_every_pod() -> None:
+    first, same, changed = (pods_of(render(VALUES["separate"] | {"tuning": f"akka.loglevel = {level}"}))
+                            for level in ("INFO", "INFO", "DEBUG"))
+    assert first == same
+    assert all(before != after for before, after in zip(first, changed, strict=True))
 
 
 def an_upgrade_waits_between_pods_on_every_version():
@@ -364,6 +397,7 @@ def main():
         monitoring_covers_every_node_and_alert, each_installation_gets_its_own_secret_and_keeps_it, only_a_drained_cluster_scales_down,
         upgrades_that_would_break_the_cluster_are_rejected, an_upgrade_waits_between_pods_on_every_version,
         the_usual_values_apply, the_values_of_an_earlier_chart_render_the_same, stomp_is_off_by_default_and_uses_the_tls_secret,
+        every_node_mounts_the_tuning_file, a_tuning_file_arrives_unchanged, a_changed_tuning_file_restarts_every_pod,
         amqp_is_off_by_default_and_uses_the_tls_secret, azure_keys_come_from_secrets, mqtt_is_off_by_default_and_uses_the_tls_secret]
     failed = 0
     with api_server():

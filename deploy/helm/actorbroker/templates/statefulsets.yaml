@@ -49,6 +49,9 @@ spec:
       {{- $addresses := pick .Values.external "type" "host" "port" "firstNodePort" }}
       {{- $_ := set $annotations "actorbroker/external-checksum" (toJson $addresses | sha256sum) }}
       {{- end }}
+      {{- with .Values.tuning }}
+      {{- $_ := set $annotations "actorbroker/tuning-checksum" (sha256sum .) }}
+      {{- end }}
       {{- with $annotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
@@ -220,6 +223,9 @@ spec:
             {{- if $hasFiles }}
             - { name: chart, mountPath: /etc/actorbroker-chart }
             {{- end }}
+            {{- if .Values.tuning }}
+            - { name: tuning, mountPath: /etc/actorbroker/conf.d/tuning.conf, subPath: tuning.conf, readOnly: true }
+            {{- end }}
             {{- if .Values.tls.secretName }}
             - { name: tls, mountPath: /etc/actorbroker-tls }
             {{- end }}
@@ -233,6 +239,9 @@ spec:
         {{- end }}
         {{- if $hasFiles }}
         - { name: chart, configMap: { name: {{ $name }} } }
+        {{- end }}
+        {{- if .Values.tuning }}
+        - { name: tuning, configMap: { name: {{ $name }}-tuning } }
         {{- end }}
         {{- with .Values.tls.secretName }}
         - { name: tls, secret: { secretName: {{ . | quote }} } }
