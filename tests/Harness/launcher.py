@@ -50,9 +50,10 @@ class Launcher:
         """Spawns the nodes, without waiting until they serve clients."""
         self._spawn("start", "--nodes", str(self.nodes), "--port", str(self.port), *self._sets())
 
-    def add(self, node: int, config: str) -> None:
-        """Spawns one node on this launcher's port, with only its settings and the configuration file."""
-        self._spawn("add", "--node", str(node), "--port", str(self.port), "--config", config, *self._sets())
+    def add(self, node: int, *configs: str) -> None:
+        """Spawns one node on this launcher's port, with only its settings and the configuration files."""
+        files = [word for config in configs for word in ("--config", config)]
+        self._spawn("add", "--node", str(node), "--port", str(self.port), *files, *self._sets())
 
     def restart(self, node: int = 1) -> None:
         self._spawn("restart", "--node", str(node))

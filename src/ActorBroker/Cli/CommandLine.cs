@@ -249,9 +249,10 @@ internal static class CommandLine
     {
         var command = new Command(StartArguments.Verb, "Start a node and run until SIGTERM or Ctrl+C. This is the default command.")
         {
-            new Option<string>("--config")
+            new Option<string[]>("--config")
             {
-                Description = "A HOCON configuration file. See reference.conf for all settings.", HelpName = "file",
+                Description = "A HOCON file; see reference.conf for all settings. Can be repeated, and later files take precedence.",
+                HelpName = "file",
             },
             new Option<string>("--data-dir") { Description = "Directory for the logs (storage.data-dirs).", HelpName = "directory" },
             new Option<string[]>("--listener")

@@ -46,7 +46,7 @@ internal static class StartArguments
             switch (name)
             {
                 case "--config":
-                    sources = sources with { ConfigFile = value };
+                    sources = sources with { ConfigFiles = [.. sources.ConfigFiles, value] };
                     break;
                 case "--data-dir":
                     sources = sources with { DataDir = value };
@@ -79,7 +79,7 @@ internal static class StartArguments
         }
 
         return extension == ".conf"
-            ? sources.ConfigFile is null ? sources with { ConfigFile = argument } : null
+            ? sources with { ConfigFiles = [.. sources.ConfigFiles, argument] }
             : sources.PropertiesFile is null ? sources with { PropertiesFile = argument } : null;
     }
 

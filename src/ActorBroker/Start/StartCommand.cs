@@ -62,20 +62,38 @@ internal static class StartCommand
             StartTrace.Off(settings, finding.What, finding.Advice);
         }
 
+        BrokerNode? node = null;
         try
         {
-            await RunAsync(loaded, sources, log, opened, cancellation).ConfigureAwait(false);
+            await RunAsync(loaded, sources, log, OnOpened, cancellation).ConfigureAwait(false);
             return ExitCode.Ok;
+        }
+        catch (Exception error) when (node is { Ready.IsCompletedSuccessfully: false } && error is not ListenerException
+            && loaded.FindAkkaTuning() is [_, ..] tuning)
+        {
+            // Akka.NET's exceptions rarely name a key, and no check can foresee every combination of values.
+            var reason = (error is IOException ? error : error.GetBaseException()).Message.TrimEnd('.');
+            var keys = string.Join(", ", tuning.Select(static setting => $"{setting.Name} ({setting.Place})"));
+            var logger = log.CreateLogger("ActorBroker");
+            StartTrace.FailureDetails(logger, error);
+            StartTrace.CannotRun(logger, $"{reason}. The cause may be one of these settings of Akka.NET: {keys}");
+            return ExitCode.Failed;
         }
         catch (Exception e) when (e is LogDirectoryException or ListenerException or IOException or UnauthorizedAccessException)
         {
             StartTrace.CannotRun(log.CreateLogger("ActorBroker"), e.Message + ImageBanner.AdviceFor(e));
             return ExitCode.Failed;
         }
+
+        void OnOpened(BrokerNode started)
+        {
+            node = started;
+            opened?.Invoke();
+        }
     }
 
     private static async Task RunAsync(
-        LoadedOptions loaded, SettingSources sources, ConsoleLog log, Action? opened, CancellationToken cancellation)
+        LoadedOptions loaded, SettingSources sources, ConsoleLog log, Action<BrokerNode> opened, CancellationToken cancellation)
     {
         var options = loaded.Options;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -87,10 +105,11 @@ internal static class StartCommand
             Loggers = log,
             LogLevels = log.Levels,
             Settings = () => WithLevels(SettingsComparison.Compare(loaded, sources), options.LogLevel, log.Levels),
+            DescribeSettings = akka => SettingsDescription.Of(loaded, akka),
         };
         await using var node = await BrokerNode.StartAsync(options, services.Attach(environment)).ConfigureAwait(false);
         services.Follow(node);
-        opened?.Invoke();
+        opened(node);
         _ = SystemdNotifier.FromEnvironment(log)?.ReportAsync(node.Ready, stop.Token);
         using var memory = new BurstMemory();
         signals.OnUser(() => StartTrace.Actors(log.CreateLogger("ActorBroker"), node.DescribeActors()));

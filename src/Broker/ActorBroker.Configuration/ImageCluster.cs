@@ -37,12 +37,13 @@ internal sealed class ImageCluster(ImageEnvironment image, ImageProperties prope
             document.AddFile(profile);
         }
 
-        if (own is not null)
+        if (own is not null || (isCombined && voters.Count == 2))
         {
-            // The only controller is usually also the only broker, which could not create the profile's replicated topics.
-            document.AddHocon("the image's default", "groups.offsets-topic.replication-factor", "1");
-            document.AddHocon("the image's default", "transactions.state-topic", "{ replication-factor = 1, min-insync-replicas = 1 }");
-            document.AddHocon("the image's default", "share-groups.state-topic", "{ replication-factor = 1, min-insync-replicas = 1 }");
+            // These controllers are usually also the only brokers, which could not create the profile's topics with three replicas.
+            var stateTopic = $"{{ replication-factor = {voters.Count}, min-insync-replicas = 1 }}";
+            document.AddHocon("the image's default", "groups.offsets-topic.replication-factor", $"{voters.Count}");
+            document.AddHocon("the image's default", "transactions.state-topic", stateTopic);
+            document.AddHocon("the image's default", "share-groups.state-topic", stateTopic);
         }
     }
 

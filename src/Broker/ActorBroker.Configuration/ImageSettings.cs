@@ -22,6 +22,8 @@ internal sealed class ImageSettings
         "/etc/kafka/kafka.properties",
     ];
 
+    private const string TuningDirectory = "/etc/actorbroker/conf.d";
+
     private readonly ImageEnvironment image;
     private readonly ImageProperties properties;
 
@@ -30,6 +32,27 @@ internal sealed class ImageSettings
 
     /// <summary>Returns the properties file that is mounted at one of the other images' paths.</summary>
     public static string? FindPropertiesFile(ImageEnvironment image) => image.FindFile(MountedProperties);
+
+    /// <summary>Returns the HOCON files that are mounted for tuning, in the order in which they apply after <c>--config</c>.</summary>
+    public static IEnumerable<string> FindTuningFiles(ImageEnvironment image)
+    {
+        var directory = image.PathOf(TuningDirectory);
+        try
+        {
+            var entries = Directory.Exists(directory) ? Directory.GetFileSystemEntries(directory, "*.conf") : [];
+            foreach (var mistake in entries.Where(Directory.Exists))
+            {
+                image.Fail(mistake, "this is a directory. Docker creates one if the mounted file does not exist, so check the file's path.");
+            }
+
+            return entries.Where(static entry => !Directory.Exists(entry)).Order(StringComparer.Ordinal);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            image.Fail(directory, error.Message);
+            return [];
+        }
+    }
 
     /// <summary>Adds the variables to the properties, and the image's defaults to the document. Call it before adding any source.</summary>
     public static void Apply(ImageEnvironment image, List<Property> read, SettingsDocument document, SettingSources sources)

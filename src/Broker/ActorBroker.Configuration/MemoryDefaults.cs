@@ -11,6 +11,7 @@ internal sealed class MemoryDefaults
     private readonly HashSet<string> given;
     private readonly MemoryPlan plan;
     private readonly List<string> raised = [];
+    private readonly Dictionary<string, long> fitted = [];
     private long excessBytes;
     private int exemptUses;
 
@@ -25,7 +26,7 @@ internal sealed class MemoryDefaults
     {
         var defaults = new MemoryDefaults(loaded);
         var options = defaults.FitBroker(defaults.FitServices(loaded.Options));
-        return loaded with { Options = options, Warnings = [.. loaded.Warnings, .. defaults.FindWarnings()] };
+        return loaded with { Options = options, Fitted = defaults.fitted, Warnings = [.. loaded.Warnings, .. defaults.FindWarnings()] };
     }
 
     private BrokerOptions FitBroker(BrokerOptions options)
@@ -62,6 +63,7 @@ internal sealed class MemoryDefaults
         // The budget limits these uses as they grow, so their defaults can stay.
         Fit("http.max-buffered-size", options.Http.MaxBufferedBytes, shared / 8, MemoryUse.Http);
         Fit("mqtt.max-retained-size", options.Mqtt.MaxRetainedBytes, shared / 4, MemoryUse.Retained);
+        fitted.Clear();
 
         var queryBytes = Fit("sql.max-query-memory", sql.MaxQueryMemoryBytes, shared / 2, MemoryUse.Queries);
         return options with
@@ -91,6 +93,11 @@ internal sealed class MemoryDefaults
     {
         if (!given.Contains(SettingKeys.ByName[key].Name))
         {
+            if (fitting < value)
+            {
+                fitted[key] = fitting;
+            }
+
             return Math.Min(value, fitting);
         }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ActorBroker.Hocon;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Options;
@@ -9,8 +8,7 @@ namespace ActorBroker.Configuration;
 /// <summary>Creates <see cref="BrokerOptions"/>. Generated code reads the plain settings; binders check them and parse the rest.</summary>
 internal static class OptionsBinder
 {
-    /// <param name="settings">What <paramref name="read"/> reads, for the section of the actor runtime.</param>
-    public static BrokerOptions Bind(SettingsReader read, HoconObject settings, List<string> problems)
+    public static BrokerOptions Bind(SettingsReader read, List<string> problems)
     {
         var options = DeclaredOptions.Read(read);
         var node = Node(read, options.Node);
@@ -49,7 +47,6 @@ internal static class OptionsBinder
             Storage = Storage(read, options.Storage),
             ReplicationChoices = read.Given.Aggregate(ReplicationChoices.None, static (all, given) => all | ChoiceOf(given.Name)),
             FirstUsers = SaslBinder.Users(read, "first-users"),
-            AkkaHocon = AkkaSection.Print(settings, problems),
         };
         if (problems.Count == 0)
         {

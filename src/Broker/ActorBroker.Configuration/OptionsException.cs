@@ -9,4 +9,7 @@ public sealed class OptionsException(IReadOnlyList<string> problems) : Exception
     }
 
     public IReadOnlyList<string> Problems { get; } = problems;
+
+    /// <summary>Gets the warnings that the same settings would cause.</summary>
+    internal IReadOnlyList<string> Warnings { get; init; } = [];
 }

@@ -1,4 +1,5 @@
 using System.Collections;
+using ActorBroker.Configuration.AkkaSettings;
 using ActorBroker.Hocon;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Text;
@@ -8,8 +9,22 @@ namespace ActorBroker.Configuration;
 /// <summary>What the command line says about settings.</summary>
 public sealed record SettingSources
 {
-    /// <summary><c>--config</c>; null for none.</summary>
+    /// <summary>The last <c>--config</c>; null for none.</summary>
     public string? ConfigFile { get; init; }
+
+    /// <summary>Gets or sets all <c>--config</c> files, in the order in which they apply. The last is <see cref="ConfigFile"/>.</summary>
+    internal IReadOnlyList<string> ConfigFiles
+    {
+        get => ConfigFile is null ? [] : [.. field ?? [], ConfigFile];
+        init
+        {
+            field = [.. value.SkipLast(1)];
+            ConfigFile = value is [.., var last] ? last : null;
+        }
+    }
+
+    /// <summary>Gets whether the files may be only a part of a node's settings, so that no key counts as unused by its role.</summary>
+    internal bool ChecksAllRoles { get; init; }
 
     /// <summary><c>--properties</c>; null for none.</summary>
     public string? PropertiesFile { get; init; }
@@ -39,6 +54,12 @@ public sealed record LoadedOptions(BrokerOptions Options, IReadOnlyList<string> 
     /// <summary>What the sources say beside reference.conf.</summary>
     internal IReadOnlyList<GivenSetting> Given { get; init; } = [];
 
+    /// <summary>Gets the <c>akka</c> keys that the sources set, under their full names.</summary>
+    internal IReadOnlyList<GivenSetting> AkkaGiven { get; init; } = [];
+
+    /// <summary>Gets the defaults that were lowered to fit the node's memory, in bytes.</summary>
+    internal IReadOnlyDictionary<string, long> Fitted { get; init; } = new Dictionary<string, long>();
+
     /// <summary>Gets the guard of a standalone node whose properties name ZooKeeper; null for any other node.</summary>
     internal ZooKeeperGuard? ZooKeeper { get; init; }
 
@@ -47,6 +68,10 @@ public sealed record LoadedOptions(BrokerOptions Options, IReadOnlyList<string> 
 
     /// <summary>Gets whether the container runs in place of RabbitMQ's.</summary>
     internal bool ReplacesRabbitMq { get; init; }
+
+    /// <summary>Returns the <c>akka</c> keys that are in effect and differ from a cluster's defaults.</summary>
+    internal List<GivenSetting> FindAkkaTuning() =>
+        [.. AkkaGiven.Where(static one => !one.IsIgnored && !ClusterProfile.Has(one.Name[(AkkaSection.Name.Length + 1)..], one.Text))];
 }
 
 /// <summary>Puts all sources of settings together. The later wins: reference.conf, file, properties, environment, --set, --data-dir and --listener.</summary>
@@ -71,7 +96,9 @@ public static class OptionsLoader
             document.Problems.Add(problem);
         }
 
-        return document.Problems.Count == 0 ? loaded! : throw new OptionsException(Abridge(document.Problems));
+        return document.Problems.Count == 0
+            ? loaded!
+            : throw new OptionsException(Abridge(document.Problems)) { Warnings = Abridge(document.Warnings) };
     }
 
     /// <summary>Returns the options without some of the image's variables, even if they have errors. Null means invalid syntax.</summary>
@@ -96,7 +123,7 @@ public static class OptionsLoader
             ImageSettings.ApplyOnHost(properties, document, sources);
         }
 
-        if (sources.ConfigFile is { } file)
+        foreach (var file in sources.ConfigFiles.Concat(image is null ? [] : ImageSettings.FindTuningFiles(image)))
         {
             document.AddFile(file);
         }
@@ -114,11 +141,11 @@ public static class OptionsLoader
         }
 
         AddListeners(document, sources.Listeners);
-        var loaded = document.Parse() is { } parsed ? Bind(document, parsed) : null;
+        var loaded = document.Parse() is { } parsed ? Bind(document, parsed, sources) : null;
         return image is null || loaded is null ? loaded : loaded with { Options = ImageSettings.AdvertiseRoutes(loaded.Options) };
     }
 
-    private static LoadedOptions? Bind(SettingsDocument document, ParsedHocon parsed)
+    private static LoadedOptions? Bind(SettingsDocument document, ParsedHocon parsed, SettingSources sources)
     {
         var (problems, warnings) = (document.Problems, document.Warnings);
         new UnprefixedKeys(parsed, problems, warnings).Check();
@@ -129,20 +156,29 @@ public static class OptionsLoader
         }
 
         document.ReportUnused();
-        AkkaSection.WarnAboutUnusedKeys(settings, warnings);
+        warnings.AddRange(parsed.MissingIncludes.Select(static include =>
+            $"{include.Origin}: the include \"{include.Name}\" does not exist, and is skipped. Correct its path, or remove it."));
         var read = new SettingsReader(settings, problems, warnings) { PropertyOf = document.PropertyOf };
         if (problems.Count == 0)
         {
             read.RejectPlaceholders();
         }
 
-        var options = OptionsBinder.Bind(read, settings, problems);
+        var options = OptionsBinder.Bind(read, problems);
+        var akka = new AkkaSection(options, problems, warnings) { ChecksAllRoles = sources.ChecksAllRoles };
+        akka.Check(settings);
         cluster.CheckSecurity(options);
         ReportLiteralQuotes(document, parsed, options);
-        options = options with { Node = options.Node with { UsesBootstrapServers = cluster.UsesBootstrapServers } };
+        options = options with
+        {
+            Node = options.Node with { UsesBootstrapServers = cluster.UsesBootstrapServers },
+            AkkaHocon = akka.Hocon,
+            ClusterAkkaHocon = options.Cluster.IsClustered ? ClusterProfile.AkkaHocon : null,
+        };
         return new LoadedOptions(options, Abridge(warnings))
         {
             Given = [.. read.Given],
+            AkkaGiven = [.. akka.Given],
             ZooKeeper = ZooKeeperGuard.Find(document, options),
             FirstTopics = document.FirstTopics,
             ReplacesRabbitMq = document.ReplacesRabbitMq,

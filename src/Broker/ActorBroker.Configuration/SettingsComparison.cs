@@ -1,3 +1,4 @@
+using ActorBroker.Configuration.AkkaSettings;
 using ActorBroker.Model.Options;
 
 namespace ActorBroker.Configuration;
@@ -11,20 +12,38 @@ public static class SettingsComparison
     /// <param name="sources">What it was told on its command line: the files are read again.</param>
     public static SettingsReport Compare(LoadedOptions started, SettingSources sources)
     {
-        IReadOnlyList<GivenSetting> next = [];
+        var next = started;
         IReadOnlyList<string> problems = [];
         try
         {
-            next = OptionsLoader.Load(sources).Given;
+            next = OptionsLoader.Load(sources);
         }
         catch (OptionsException error)
         {
-            (next, problems) = (started.Given, error.Problems);
+            problems = error.Problems;
         }
 
         var defaults = OptionsLoader.ReadDefaults().ToDictionary(static setting => setting.Name);
-        var (before, after) = (started.Given.ToDictionary(static setting => setting.Name), next.ToDictionary(static setting => setting.Name));
-        return new SettingsReport([.. before.Keys.Union(after.Keys).Order(StringComparer.Ordinal).Select(name => Of(name, defaults, before, after)).OfType<SettingReport>()], problems);
+        var (before, after) = (started.Given.ToDictionary(static setting => setting.Name), next.Given.ToDictionary(static setting => setting.Name));
+        var ours = before.Keys.Union(after.Keys).Order(StringComparer.Ordinal).Select(name => Of(name, defaults, before, after));
+        return new SettingsReport([.. ours.OfType<SettingReport>(), .. OfAkka(started, next)], problems);
+    }
+
+    /// <summary>Only a running node knows the defaults of these keys.</summary>
+    private static IEnumerable<SettingReport> OfAkka(LoadedOptions started, LoadedOptions next)
+    {
+        const string Default = "(default)";
+        var (before, after) = (Used(started), Used(next));
+        return
+            from name in before.Keys.Union(after.Keys).Order(StringComparer.Ordinal)
+            let now = before.GetValueOrDefault(name)
+            let then = after.GetValueOrDefault(name)
+            select new SettingReport(name, Default, Shown(now), Shown(then), then?.Place) { IsChanged = now?.Meaning != then?.Meaning };
+
+        static Dictionary<string, GivenSetting> Used(LoadedOptions loaded) =>
+            loaded.AkkaGiven.Where(static setting => !setting.IsIgnored).ToDictionary(static setting => setting.Name);
+
+        static string Shown(GivenSetting? setting) => setting is null ? Default : AkkaSection.IsSecret(setting.Name) ? Hidden : setting.Text;
     }
 
     /// <returns>Null when it is at its default and stays there.</returns>

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Text;
+using ActorBroker.Configuration.AkkaSettings;
 using ActorBroker.Hocon;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Text;
@@ -127,7 +128,14 @@ internal sealed class SettingsDocument
             }
 
             var key = name[EnvironmentPrefix.Length..].Replace("__", ".").Replace('_', '-').ToLowerInvariant();
-            AddSetting($"environment variable {name}", key, value);
+            if (IsAkkas(key))
+            {
+                AddAkka($"environment variable {name}", key, value);
+            }
+            else
+            {
+                AddSetting($"environment variable {name}", key, value);
+            }
         }
     }
 
@@ -145,9 +153,9 @@ internal sealed class SettingsDocument
         {
             AddKafka(SourceOf(kafkas, name, assignment), property);
         }
-        else if (name.StartsWith("akka.", StringComparison.Ordinal))
+        else if (IsAkkas(name))
         {
-            Add($"--set {assignment}", $"{name} = {HoconText.Value(value, null)}");
+            AddAkka(AkkaSection.IsSecret(name) ? $"--set {name}=…" : SourceOf(null, name, assignment), name, value);
         }
         else if (KafkaProperties.IsUnderstood(name))
         {
@@ -287,6 +295,10 @@ internal sealed class SettingsDocument
         }
     }
 
+    private static bool IsAkkas(string name) => name.StartsWith($"{AkkaSection.Name}.", StringComparison.Ordinal);
+
+    private void AddAkka(string source, string name, string value) => Add(source, $"{name} = {HoconText.Value(value, null)}");
+
     private void AddSetting(string source, string name, string value)
     {
         var key = WithoutRoot(name);
@@ -316,14 +328,16 @@ internal sealed class SettingsDocument
         }
 
         directory ??= Environment.CurrentDirectory;
-        sources.Add(unique, HoconSource.In(directory, text, unique, static file => TextInput.ReadText(file)));
+        sources.Add(unique, HoconSource.In(directory, text, unique, static file => TextInput.ReadText(file), ClusterProfile.FindInclude));
         includes.Append("include ").Append(HoconPrinter.Quote(unique)).Append('\n');
         return unique;
     }
 
-    internal static string ReadReference()
+    internal static string ReadReference() => ReadResource(ReferenceName);
+
+    internal static string ReadResource(string name)
     {
-        using var stream = typeof(SettingsDocument).Assembly.GetManifestResourceStream(ReferenceName)!;
+        using var stream = typeof(SettingsDocument).Assembly.GetManifestResourceStream(name)!;
         using var reader = new StreamReader(stream);
         return reader.ReadToEnd();
     }

@@ -38,7 +38,8 @@ internal sealed class SettingsReader
     public IEnumerable<GivenSetting> Given => All.Where(static setting => setting.Place is not null);
 
     /// <summary>All settings that there are.</summary>
-    public IEnumerable<GivenSetting> All => values.Select(static value => GivenSetting.Of(value.Key, value.Value));
+    public IEnumerable<GivenSetting> All =>
+        values.Select(value => GivenSetting.Of(value.Key, value.Value) with { Property = PropertyOf?.Invoke(value.Value) });
 
     /// <summary>The same settings as they are for one listener: where it has a value of its own, that is read.</summary>
     public SettingsReader ForListener(string listener) => new(this, listener);

@@ -1,3 +1,4 @@
+using ActorBroker.Configuration.AkkaSettings;
 using ActorBroker.Hocon;
 
 namespace ActorBroker.Configuration;
@@ -48,6 +49,10 @@ internal sealed class UnprefixedKeys(ParsedHocon document, List<string> problems
         if (key != path)
         {
             problems.Add($"{start}a key in quotes is not a path. Remove the quotes.");
+        }
+        else if (path.StartsWith($"{AkkaSection.Name}.", StringComparison.Ordinal))
+        {
+            warnings.Add($"{start}ignored, because a key in quotes is not a path. Remove the quotes.");
         }
         else if (ListenerKeys.Find(key) is null && KafkaProperties.Find(key) is { } ours)
         {

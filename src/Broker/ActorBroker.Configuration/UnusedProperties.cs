@@ -82,6 +82,8 @@ internal static class UnusedProperties
         : Replacement(name) is { } replacement ? $"Kafka has removed this property, and it is ignored. Use {replacement}."
         : TieringCounterpart(name) is { } counterpart ? $"{NoEffect} Use {counterpart}."
         : IsKnown(name) ? NoEffect
+        : name.StartsWith("akka.", StringComparison.Ordinal)
+            ? "ignored among Kafka's properties. Set it in a --config file, with --set, or in a variable that starts with ACTORBROKER__AKKA__."
         : KafkaProperties.Nearest(Normalize(name)) is { } nearest ? $"unknown property, ignored; did you mean {nearest}?"
         : "unknown property, ignored.";
 

@@ -3,7 +3,8 @@ namespace ActorBroker.Hocon;
 /// <summary>What one text says, with its substitutions still in it.</summary>
 /// <param name="LiteralQuotes">The values that start with a single or a curly quote, which is an ordinary character in HOCON.</param>
 internal sealed record ParsedHocon(
-    HoconObject Fields, IReadOnlyList<HoconSubstitution> Substitutions, IReadOnlyList<(HoconOrigin Origin, char Quote)> LiteralQuotes);
+    HoconObject Fields, IReadOnlyList<HoconSubstitution> Substitutions, IReadOnlyList<(HoconOrigin Origin, char Quote)> LiteralQuotes,
+    IReadOnlyList<HoconIncludeName> MissingIncludes);
 
 /// <summary>
 /// The parser: one pass over the text, from fields to values. Substitutions stay in the tree; the caller resolves them.
@@ -19,6 +20,7 @@ internal sealed class HoconReader
     private readonly HoconBudget budget;
     private readonly List<HoconSubstitution> substitutions = [];
     private readonly List<(HoconOrigin Origin, char Quote)> literalQuotes = [];
+    private readonly List<HoconIncludeName> missingIncludes = [];
     private readonly List<string> path = [];
     private int depth;
 
@@ -55,7 +57,7 @@ internal sealed class HoconReader
             ReadFields(fields, null);
         }
 
-        return new ParsedHocon(fields, substitutions, literalQuotes);
+        return new ParsedHocon(fields, substitutions, literalQuotes, missingIncludes);
     }
 
     private void ReadFields(HoconObject fields, HoconOrigin? opened)
@@ -119,11 +121,21 @@ internal sealed class HoconReader
     {
         var origin = scanner.Origin;
         var key = scanner.ReadPath();
-        scanner.SkipSpace();
+        scanner.SkipSpaceAndComment();
         var appends = false;
         switch (scanner.Peek)
         {
             case '{':
+                break;
+            case '\n':
+                // Akka.NET's samples put an object's brace on the next line.
+                var missingValue = MissingSeparator();
+                scanner.SkipBlank();
+                if (scanner.Peek != '{')
+                {
+                    throw missingValue;
+                }
+
                 break;
             case '=' or ':':
                 scanner.Advance();
@@ -133,7 +145,7 @@ internal sealed class HoconReader
                 appends = true;
                 break;
             default:
-                throw scanner.Unexpected($"'=', ':', '+=' or '{{' after the key '{HoconPath.Join(key)}'");
+                throw MissingSeparator();
         }
 
         scanner.SkipBlank();
@@ -152,6 +164,8 @@ internal sealed class HoconReader
         }
 
         HoconMerge.Assign(fields, key[^1], appends ? Appending(value, origin) : value, budget);
+
+        HoconException MissingSeparator() => scanner.Unexpected($"'=', ':', '+=' or '{{' after the key '{HoconPath.Join(key)}'");
     }
 
     private HoconValue Appending(HoconValue value, HoconOrigin origin)
@@ -305,9 +319,11 @@ internal sealed class HoconReader
     {
         if (include.Load(name) is not { } included)
         {
+            missingIncludes.Add(name);
             return;
         }
 
+        missingIncludes.AddRange(included.MissingIncludes);
         literalQuotes.AddRange(included.LiteralQuotes);
         foreach (var substitution in included.Substitutions)
         {

@@ -14,18 +14,21 @@ public sealed record HoconSource(string Text, string? Name = null, Func<string, 
     public static HoconSource In(string directory, string text, string name) => In(directory, text, name, File.ReadAllText);
 
     /// <param name="readFile">Reads and decodes an included file.</param>
-    internal static HoconSource In(string directory, string text, string name, Func<string, string> readFile) =>
-        new(text, name, included => FindFile(directory, included, readFile));
+    /// <param name="findBuiltIn">Returns the text for an include that matches no file, or null.</param>
+    internal static HoconSource In(
+        string directory, string text, string name, Func<string, string> readFile, Func<string, HoconSource?>? findBuiltIn = null) =>
+        new(text, name, included => FindFile(directory, included, readFile, findBuiltIn));
 
     /// <summary>What the text includes under a name; null when there is no such thing.</summary>
     /// <exception cref="IOException">There is a file, but it cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">There is a file, but it must not be read.</exception>
     internal HoconSource? Find(string name) => Include is null ? FindFile(Environment.CurrentDirectory, name, File.ReadAllText) : Include(name);
 
-    private static HoconSource? FindFile(string directory, string name, Func<string, string> readFile)
+    private static HoconSource? FindFile(
+        string directory, string name, Func<string, string> readFile, Func<string, HoconSource?>? findBuiltIn = null)
     {
         var path = Path.GetFullPath(name, directory);
         var file = Extensions.Select(extension => path + extension).FirstOrDefault(File.Exists);
-        return file is null ? null : In(Path.GetDirectoryName(file)!, readFile(file), file, readFile);
+        return file is null ? findBuiltIn?.Invoke(name) : In(Path.GetDirectoryName(file)!, readFile(file), file, readFile, findBuiltIn);
     }
 }

@@ -36,7 +36,7 @@ public sealed class BrokerNode : IAsyncDisposable
     private BrokerNode(BrokerOptions options, NodeEnvironment environment)
     {
         environment = environment with { Memory = environment.Memory ?? MemoryBudget.Of(options, environment.Clocks.Waits) };
-        this.environment = environment with { Clocks = ClocksOf(options, environment.Clocks), Usage = new() };
+        this.environment = environment with { Clocks = ClocksOf(options, environment.Clocks), Usage = new(), ProfileHint = new() };
         logger = environment.Loggers.CreateLogger("ActorBroker");
         if (options.Cluster.IsClustered && options.Node.Roles.HasFlag(NodeRoles.All)
             && options.Cluster.Voters.All(voter => voter.Id != options.Node.Id))
@@ -201,7 +201,7 @@ public sealed class BrokerNode : IAsyncDisposable
         {
             while (!await RunIncarnation().ConfigureAwait(false))
             {
-                if (!current!.HasFoundCluster)
+                if (current is { HasFoundCluster: false, NeedsOtherTimings: false })
                 {
                     NodeTrace.Expelled(logger);
                 }

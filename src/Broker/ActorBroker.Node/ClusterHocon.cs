@@ -33,13 +33,39 @@ internal static class ClusterHocon
     /// <summary>The name of all nodes' actor systems.</summary>
     public const string SystemName = "actorbroker";
 
-    /// <summary>After this timeout Akka.NET drops a message to an actor that is starting, and its sender would wait forever.</summary>
+    /// <summary>
+    /// After the first timeout Akka.NET drops a message to an actor that is starting, and its sender would wait forever. The other keys
+    /// are those of reference.conf, which must also apply where the user's value was ignored.
+    /// </summary>
     private const string Defaults = """
         akka.actor.unstarted-push-timeout = infinite
+        akka.log-dead-letters = off
+        akka.coordinated-shutdown.run-by-clr-shutdown-hook = off
         """;
 
-    /// <summary>All settings of the node's actor system: what must be, then the user's.</summary>
-    public static Config ConfigOf(BrokerOptions options, IEnumerable<string> workKinds)
+    /// <summary>Returns all settings of the node's actor system: the required ones, then the user's, then the defaults.</summary>
+    /// <param name="hasProfile">Whether the cluster has the built-in defaults.</param>
+    public static Config ConfigOf(BrokerOptions options, IEnumerable<string> workKinds, bool hasProfile)
+    {
+        var config = RequiredOf(options, workKinds).WithFallback(ConfigurationFactory.ParseString(options.AkkaHocon));
+        if (hasProfile && options.ClusterAkkaHocon is { } profile)
+        {
+            config = config.WithFallback(ConfigurationFactory.ParseString(profile));
+        }
+
+        config = config.WithFallback(ConfigurationFactory.ParseString(Defaults));
+        if (!options.Cluster.IsClustered)
+        {
+            return config;
+        }
+
+        config = TransportChoice.AddTo(config).WithFallback(ConfigurationFactory.ParseString(ChainExecutor.Hocon))
+            .WithFallback(ConfigurationFactory.ParseString(RemotingHocon.Defaults));
+        return OfExtensions().Aggregate(config, static (all, defaults) => all.WithFallback(defaults));
+    }
+
+    /// <summary>Returns the settings that users cannot change.</summary>
+    public static Config RequiredOf(BrokerOptions options, IEnumerable<string> workKinds)
     {
         var config = ConfigurationFactory.ParseString(string.Join('\n', AkkaLogActor.Hocon, HeapScheduler.Hocon, RingMailbox.Hocon, ControllerPersistence.Hocon, ReplicaDispatcher.Configuration));
         if (options.Cluster.IsClustered)
@@ -57,14 +83,7 @@ internal static class ClusterHocon
             config = config.WithFallback(ConfigurationFactory.ParseString(RemotingHocon.Alone));
         }
 
-        config = config.WithFallback(ConfigurationFactory.ParseString(options.AkkaHocon));
-        config = config.WithFallback(ConfigurationFactory.ParseString(Defaults));
-        if (options.Cluster.IsClustered)
-        {
-            config = TransportChoice.AddTo(config).WithFallback(ConfigurationFactory.ParseString(ChainExecutor.Hocon));
-        }
-
-        return options.Cluster.IsClustered ? OfExtensions().Aggregate(config.WithFallback(ConfigurationFactory.ParseString(RemotingHocon.Defaults)), static (all, defaults) => all.WithFallback(defaults)) : config;
+        return config;
     }
 
     /// <summary>

@@ -46,7 +46,8 @@ internal sealed class ClusterIdDiscovery(BrokerOptions options, LogManager logs)
         }
     }
 
-    private static bool IsEmpty(LogManager logs) => logs.IsComplete
+    /// <summary>Returns whether the directories have neither records nor metadata.</summary>
+    public static bool IsEmpty(LogManager logs) => logs.IsComplete
         && logs.Logs.All(static log => log.Partition.Topic == TopicName.ClusterMetadata && log.View.LogEndOffset == Offset.Zero)
         && !logs.Directories.Any(HasImage);
 

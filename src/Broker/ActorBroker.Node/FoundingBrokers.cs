@@ -20,8 +20,10 @@ internal static class FoundingBrokers
         var members = Cluster.Get(start.System).State.Members;
         var absent = start.Options.Cluster.Voters.Count - members.Count(static member => member.HasRole(ClusterMembers.ControllerRole));
         var expected = members.Count(static member => member.HasRole(ClusterMembers.BrokerRole)) + Math.Max(absent, 0);
-        return expected < ReplicationDefaults.Replicas
-            ? Task.CompletedTask
-            : cluster.WhenAsync(static image => !ReplicationDefaults.IsPending(image), MaxWait, start.Time);
+        return expected >= ReplicationDefaults.Replicas
+            ? cluster.WhenAsync(static image => !ReplicationDefaults.IsPending(image), MaxWait, start.Time)
+            : ClusterDefaults.HasProfile(cluster.Image) && start.Options.Cluster.Voters.Count > 1
+                ? cluster.WhenAsync(image => image.Brokers.Count >= expected, MaxWait, start.Time)
+                : Task.CompletedTask;
     }
 }

@@ -4,6 +4,7 @@ using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using ActorBroker.Network;
+using ActorBroker.Node.Settings;
 using ActorBroker.Server.Configs;
 using ActorBroker.Server.Network;
 using ActorBroker.Server.Telemetry;
@@ -24,6 +25,9 @@ public sealed record NodeEnvironment
 
     /// <summary>Says with what the node would be started again; null where that is nobody's business but the program's.</summary>
     public Func<SettingsReport>? Settings { get; init; }
+
+    /// <summary>Gets the function that adds the loaded settings and their sources to Akka.NET's; null if a program built the options.</summary>
+    internal Func<IReadOnlyList<EffectiveSetting>, IReadOnlyList<EffectiveSetting>>? DescribeSettings { get; init; }
 
     /// <summary>Gets the source of <see cref="Status.NodeReport.ServiceProblems"/>; null if the process hosts no services.</summary>
     internal Func<IReadOnlyList<string>>? ServiceProblems { get; init; }
@@ -78,6 +82,9 @@ public sealed record NodeEnvironment
 
     /// <summary>Whether the process has a console, for which the node keeps figures and their history.</summary>
     public bool HasConsole { get; init; }
+
+    /// <summary>Gets what the incarnations of one node know about their cluster's defaults.</summary>
+    internal ClusterProfileHint ProfileHint { get; init; } = new();
 
     /// <summary>Gets what the incarnations of one node count for its users.</summary>
     internal Server.Quotas.UserUsage Usage { get; init; } = new();

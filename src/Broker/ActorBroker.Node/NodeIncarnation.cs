@@ -8,12 +8,14 @@ using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Metadata.Decisions;
 using ActorBroker.Model;
+using ActorBroker.Model.Configs;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Node.Figures;
 using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Metrics;
+using ActorBroker.Node.Settings;
 using ActorBroker.Node.Status;
 using ActorBroker.Node.Workers;
 using ActorBroker.Replicas.Streams;
@@ -50,6 +52,10 @@ internal sealed class NodeIncarnation : IDisposable
     private readonly Func<NodeEnding> ending;
     private readonly JournalRepair? journalRepair;
     private readonly ClusterIdDiscovery discovery;
+
+    /// <summary>Whether the actor system runs with the built-in timings of a cluster.</summary>
+    private readonly bool hasProfile;
+
     private MetadataJournal? journal;
     private volatile ActorSystem? actors;
 
@@ -86,6 +92,7 @@ internal sealed class NodeIncarnation : IDisposable
             journalRepair?.CheckFiles();
             logs = NodeStorage.Open(options, environment, metrics);
             discovery = new ClusterIdDiscovery(options, logs);
+            hasProfile = options.ClusterAkkaHocon is not null && environment.ProfileHint.Predict(logs);
         }
         catch
         {
@@ -102,6 +109,9 @@ internal sealed class NodeIncarnation : IDisposable
 
     /// <summary>Gets whether the node has to start again with the cluster id of its voters.</summary>
     public bool HasFoundCluster => discovery.Found.IsCompletedSuccessfully;
+
+    /// <summary>Gets whether the node has to start again, because its cluster has other default timings than it predicted.</summary>
+    public bool NeedsOtherTimings { get; private set; }
 
     /// <summary>The addresses that are open; empty until the node serves.</summary>
     public IReadOnlyList<BoundListener> Listeners { get; private set; } = [];
@@ -156,8 +166,12 @@ internal sealed class NodeIncarnation : IDisposable
         using var tls = resolved.Cluster is { IsClustered: true, Tls: { } encryption } ? NodeTls.Open(resolved.Cluster.Encryption, encryption, logger, environment.Clocks.Waits) : null;
         var links = NodeLinks.Start(resolved, logs.ClusterId, environment.Clocks.Waits, tls, environment.Wires, logger);
         await using var network = links?.Network;
-        var system = StartActors(links?.Advertise(resolved) ?? resolved, tls);
+        var advertised = links?.Advertise(resolved) ?? resolved;
+        var system = StartActors(advertised, tls);
         actors = system;
+        var settings = new SettingsReporter(
+            options, environment, () => AkkaSettingsReader.Read(system.Settings.Config, advertised, environment.WorkTopics.Keys, hasProfile));
+        status.Explain(settings);
         OwnStart.Begin(system);
         AkkaLog.Start(system, environment.Loggers.CreateLogger("ActorBroker.Actors"), environment.LogLevels);
         var node = system.ActorOf(ActorProps.Of(() => new NodeActor()), "node");
@@ -186,7 +200,7 @@ internal sealed class NodeIncarnation : IDisposable
         ExceptionDispatchInfo? missingKey = null;
         try
         {
-            await Serve(start, ready, ended.Token).ConfigureAwait(false);
+            await Serve(start, settings, ready, ended.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -231,7 +245,8 @@ internal sealed class NodeIncarnation : IDisposable
 
         // A controller that could not replay its damaged journal starts again, and then copies it from the other voters.
         var canRepair = journal?.Damage is not null && options.Cluster.Voters.Count > 1;
-        if (!isStopped && !canRepair && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterDowningReason)
+        if (!isStopped && !canRepair && !NeedsOtherTimings
+            && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterDowningReason)
         {
             throw new IOException("the node's actors stopped after a failure; see the log for the cause");
         }
@@ -275,13 +290,26 @@ internal sealed class NodeIncarnation : IDisposable
         meters.Dispose();
     }
 
-    private async Task Serve(NodeStart start, Action ready, CancellationToken stop)
+    private async Task Serve(NodeStart start, SettingsReporter settings, Action ready, CancellationToken stop)
     {
         start.Progress.Enter("the local copy of the metadata");
         journal = journalRepair?.Open(logs, start.Time);
         var metadata = await MetadataParts.StartAsync(
             start, journal, () => new ControllerCore(NodeParts.RulesOf(options, logs)), stop).ConfigureAwait(false);
         discovery.OnJoined();
+        NeedsOtherTimings = !ConfirmProfile(metadata.Cluster.Image);
+        if (NeedsOtherTimings)
+        {
+            return;
+        }
+
+        settings.Cluster = metadata.Cluster;
+        var settingsService = new SettingsService(start.System, options, metadata.Cluster, settings);
+        if (options.Cluster.IsClustered)
+        {
+            await start.StartPart(settingsService.Peers.Service, SettingsService.ActorName).ConfigureAwait(false);
+        }
+
         if (options.Node.Roles.HasFlag(NodeRoles.Broker) || options.Node.IsWorker)
         {
             NodeEncryption.DemandKeys(options.Encryption.Keys, metadata.Cluster.Image);
@@ -302,7 +330,7 @@ internal sealed class NodeIncarnation : IDisposable
         if (options.Node.Roles.HasFlag(NodeRoles.Broker))
         {
             await FirstMinInSyncReplicas.StoreAsync(options, metadata, logger, stop).ConfigureAwait(false);
-            await ServeClients(start, metadata, ready, stop).ConfigureAwait(false);
+            await ServeClients(start, metadata, settingsService, ready, stop).ConfigureAwait(false);
             return;
         }
 
@@ -319,6 +347,25 @@ internal sealed class NodeIncarnation : IDisposable
         await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
+    /// <summary>Returns whether the actor system has the timings that the cluster's other nodes expect.</summary>
+    private bool ConfirmProfile(ClusterImage image)
+    {
+        if (options.ClusterAkkaHocon is null)
+        {
+            return true;
+        }
+
+        var applies = ClusterDefaults.HasProfile(image);
+        environment.ProfileHint.Confirm(logs, applies);
+        if (applies == hasProfile || !AkkaSettingsReader.DependsOnProfile(options))
+        {
+            return true;
+        }
+
+        NodeTrace.OtherTimings(logger, applies ? "the built-in timings" : "the timings from before they were built in");
+        return false;
+    }
+
     private void ServeWork(NodeLinks links, ClusterState cluster)
     {
         var authorizer = options.Authorizer.Enabled ? new StandardAuthorizer(options.Authorizer, () => cluster.Image.Acls) : null;
@@ -329,7 +376,7 @@ internal sealed class NodeIncarnation : IDisposable
     }
 
     /// <summary>From the registration of the broker until it is asked to stop.</summary>
-    private async Task ServeClients(NodeStart start, MetadataParts metadata, Action ready, CancellationToken stop)
+    private async Task ServeClients(NodeStart start, MetadataParts metadata, SettingsService settings, Action ready, CancellationToken stop)
     {
         var node = await NodeParts.StartAsync(start, metadata).ConfigureAwait(false);
         Parts = node;
@@ -386,12 +433,18 @@ internal sealed class NodeIncarnation : IDisposable
         };
         host.Bind();
         node.Broker.Stores = host;
+        node.Broker.DescribeNodeSettings = settings.DescribeAsync;
         node.Broker.ServiceProblems = environment.ServiceProblems;
         var encryption = new NodeEncryption(node.Broker, environment, logger) { IsFounder = metadata.Cluster.Image.Brokers.IsEmpty };
         var epoch = await node.JoinAsync(
             host.Listeners.Select(listener => new BrokerEndpoint(listener.Name, listener.AdvertisedHost, listener.AdvertisedPort, listener.Protocol)), stop).ConfigureAwait(false);
         registration = epoch;
         status.Registered(epoch);
+        if (ClusterDefaults.IsUnsynced(options, metadata.Cluster.Image))
+        {
+            NodeTrace.Unsynced(logger, UnsyncedEntry.Cause, UnsyncedEntry.Advice);
+        }
+
         await encryption.StartAsync(stop).ConfigureAwait(false);
         start.Progress.Enter("the partitions that this broker leads");
         await node.Broker.WhenLeading(epoch).WaitAsync(stop).ConfigureAwait(false);
@@ -466,7 +519,7 @@ internal sealed class NodeIncarnation : IDisposable
         {
             Memory = environment.Memory,
         };
-        await node.Start.StartPart(figures.Peers.Service, NodePeers.ServiceName).ConfigureAwait(false);
+        await node.Start.StartPart(figures.Peers.Service, figures.Peers.ActorName).ConfigureAwait(false);
         return figures;
     }
 
@@ -506,7 +559,7 @@ internal sealed class NodeIncarnation : IDisposable
     {
         try
         {
-            var config = ClusterHocon.ConfigOf(resolved, environment.WorkTopics.Keys);
+            var config = ClusterHocon.ConfigOf(resolved, environment.WorkTopics.Keys, hasProfile);
             // With a setup Akka.NET also looks for an app.config, and loads the XML library for it.
             return resolved.Cluster.IsClustered
                 ? ActorSystem.Create(ClusterHocon.SystemName, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), PeerSetupOf(resolved, tls)))

@@ -178,6 +178,7 @@ internal sealed class NodeParts
         ClusterId = logs.ClusterId,
         Services = Inventory.Of(options),
         Replication = ReplicationDefaults.Of(options),
+        HasClusterProfile = options.ClusterAkkaHocon is not null,
         DiskIgnoresCase = logs.IgnoresCase,
         Health = options.Cluster.Health,
         AutoLeaderRebalance = options.Cluster.AutoLeaderRebalance,

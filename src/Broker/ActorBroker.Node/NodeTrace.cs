@@ -56,6 +56,12 @@ internal static partial class NodeTrace
     [LoggerMessage(21, LogLevel.Information, "node {Node} is not listed in cluster.voters, so it runs as a broker and not as a controller")]
     public static partial void NotAVoter(ILogger logger, NodeId node);
 
+    [LoggerMessage(22, LogLevel.Warning, "{Cause}. {Advice}")]
+    public static partial void Unsynced(ILogger logger, string cause, string advice);
+
+    [LoggerMessage(23, LogLevel.Information, "restarting the node's actors, because its cluster uses {Timings}")]
+    public static partial void OtherTimings(ILogger logger, string timings);
+
     [LoggerMessage(30, LogLevel.Information, "still starting after {Seconds:F0} s; waiting for {Step}")]
     public static partial void StillStarting(ILogger logger, double seconds, string step);
 

@@ -24,6 +24,9 @@ public sealed partial class Broker
 
     internal Func<SecretsReport>? DescribeSecrets { get; set; }
 
+    /// <summary>Gets or sets the source of the entries that start with <see cref="Model.Options.NodeSettingsReport.EntryName"/>.</summary>
+    internal Func<string, Task<string>>? DescribeNodeSettings { get; set; }
+
     /// <summary>Logs a warning if a setting that a client has just stored has no effect.</summary>
     internal void WarnIfInert(ConfigResource resource, string name, string? value)
     {

@@ -1,4 +1,5 @@
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.Metadata;
 
@@ -9,9 +10,25 @@ namespace ActorBroker.Metadata;
 internal static class ClusterDefaults
 {
     public const string TimestampAfterKey = "default:" + TopicConfigNames.MessageTimestampAfterMaxMs;
+
+    /// <summary>The entry of a cluster whose defaults are those of hocon/cluster.conf.</summary>
+    public const string ProfileKey = "default:cluster.profile";
+
     private const string NoLimit = "9223372036854775807";
 
     public static ConfigResource Resource => BalancingLedger.Resource;
+
+    /// <summary>Returns whether the cluster has the built-in defaults, or is new and gets them with its first broker.</summary>
+    public static bool HasProfile(ClusterImage image) =>
+        image.ConfigOf(Resource).ContainsKey(ProfileKey) || (image.Brokers.IsEmpty && image.Topics.IsEmpty);
+
+    /// <summary>Returns the cluster's default of <c>flush.mode</c> on a node; null for that of a standalone node.</summary>
+    public static string? FlushMode(BrokerOptions options, ClusterImage image) =>
+        options.ClusterAkkaHocon is not null && HasProfile(image) ? "group-commit" : null;
+
+    /// <summary>Returns whether a node's topics do not sync only because the cluster predates the built-in defaults.</summary>
+    public static bool IsUnsynced(BrokerOptions options, ClusterImage image) => options.ClusterAkkaHocon is not null && !HasProfile(image)
+        && !TopicConfig.From(new Dictionary<string, string>(), options.Topics.Defaults).IsFlushChosen;
 
     /// <summary>Returns the default of <c>message.timestamp.after.max.ms</c> for a topic.</summary>
     /// <param name="overrides">The topic's own settings.</param>

@@ -73,4 +73,7 @@ public sealed record ControllerOptions(
 
     /// <summary>Gets what this node's settings leave to the cluster; null to always use <see cref="DefaultReplicationFactor"/>.</summary>
     internal ReplicationDefaults? Replication { get; init; }
+
+    /// <summary>Gets whether a cluster that this controller creates gets the built-in defaults of a cluster.</summary>
+    internal bool HasClusterProfile { get; init; }
 }

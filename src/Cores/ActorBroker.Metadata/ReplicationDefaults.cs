@@ -30,12 +30,14 @@ internal sealed record ReplicationDefaults(short? ChosenFactor, bool AcceptsMinI
     /// <summary>Returns a node's options with the cluster's defaults in place of the replication settings that are not set.</summary>
     public static BrokerOptions Apply(BrokerOptions options, ClusterImage image)
     {
-        if (StoredFactor(image) is null)
+        var isSmall = StoredFactor(image) is null;
+        if (isSmall && (options.ClusterAkkaHocon is null || !ClusterDefaults.HasProfile(image)))
         {
             return options;
         }
 
-        var replicas = Limit(Replicas, image);
+        // Until the third broker, the internal topics get a replica on each broker, but no more than there are voters.
+        var replicas = Limit(isSmall ? (short)Math.Min(Replicas, options.Cluster.Voters.Count) : Replicas, image);
         var (transactions, shares) = (options.Transactions, options.ShareGroups);
         if (IsUnset(ReplicationChoices.Transactions, transactions.StateTopicReplicationFactor))
         {

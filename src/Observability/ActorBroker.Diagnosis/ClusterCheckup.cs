@@ -45,6 +45,7 @@ internal sealed class ClusterCheckup(
             checks.AddRange(
                 new("the listeners", () => health.AuthenticationAsync(cancellation)),
                 new("the replication defaults", () => ReplicationChecks.RunAsync(admin, cluster, cancellation), FindingLevel.Warning),
+                new("the flush mode", () => DurabilityChecks.RunAsync(admin, cluster, cancellation), FindingLevel.Warning),
                 new("the services", async () => await ServiceChecks.OfBrokersAsync(admin, cluster.Brokers, cancellation)),
                 new("the limits of users", () => LimitChecks.RunAsync(admin, cluster.Brokers, cancellation), FindingLevel.Warning),
                 new("tiered storage", async () => await TieringHealth.RunAsync(admin, cluster.Brokers, cancellation)),

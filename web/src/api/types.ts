@@ -17,6 +17,7 @@ export type History = Schemas["History"];
 export type Message = Schemas["Message"];
 export type Messages = Schemas["MessagePage"];
 export type Node = Schemas["Node"];
+export type NodeSetting = Schemas["NodeSettingRow"];
 export type Overview = Schemas["Overview"];
 export type Partition = Schemas["PartitionRow"];
 export type Plan = Schemas["Plan"];

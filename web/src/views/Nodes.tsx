@@ -9,6 +9,7 @@ import { Facts, Meter, Page, Section, Show, Tabs, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
 import { Configs } from "./Configs";
 import { NodeMemory } from "./NodeMemory";
+import { NodeSettings } from "./NodeSettings";
 
 /** All nodes, or one. */
 export const Nodes = (): JSX.Element => (parts.value[1] === undefined ? <List /> : <One key={parts.value[1]} id={parts.value[1]} />);
@@ -74,13 +75,20 @@ const columns: Column<Node>[] = [
 
 function One({ id }: { id: string }): JSX.Element {
     const loaded = useApi<Node>(route("nodes", id), 5000);
-    const configs = parts.value[2] === "configs";
+    const tabs = [
+        { id: "now", name: "Status", link: route("nodes", id) },
+        { id: "configs", name: "Configs", link: route("nodes", id, "configs") },
+        { id: "settings", name: "Effective settings", link: route("nodes", id, "settings") },
+    ];
+    const tab = tabs.find((one) => one.id === parts.value[2])?.id ?? "now";
     const actions = loaded.data?.roles.includes("broker")
         && <>{balancing("Maintenance", "maintenance", id)}{balancing("Decommission", "decommission", id)}</>;
     return (
         <Page title={`Node ${id}`} under={<a href="/nodes">Nodes</a>} actions={actions}>
-            {has("GET", "/configs") && <Tabs label="Node sections" now={configs ? "configs" : "now"} tabs={[{ id: "now", name: "Status", link: route("nodes", id) }, { id: "configs", name: "Configs", link: route("nodes", id, "configs") }]} />}
-            {configs ? <Configs type="broker" name={id} /> : <Show of={loaded}>{(node) => <Details node={node} />}</Show>}
+            {has("GET", "/configs") && <Tabs label="Node sections" now={tab} tabs={tabs} />}
+            {tab === "now" && <Show of={loaded}>{(node) => <Details node={node} />}</Show>}
+            {tab === "configs" && <Configs type="broker" name={id} />}
+            {tab === "settings" && <NodeSettings id={id} />}
         </Page>
     );
 }

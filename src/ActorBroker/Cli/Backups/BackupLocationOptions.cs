@@ -18,7 +18,7 @@ internal sealed class BackupLocationOptions
         "--s3", "name=value", "A setting under backup.s3, such as endpoint=URL or region=NAME.");
     private readonly Option<string[]> azure = CommonOptions.Texts(
         "--azure", "name=value", "A setting under backup.azure, such as account-name=NAME.");
-    private readonly Option<string?> nodeConfig = CommonOptions.Text(
+    private readonly Option<string[]> nodeConfig = CommonOptions.Texts(
         "--node-config", "file", "A node's HOCON file, which supplies the stores and credentials under backup and tiering.");
 
     private readonly Option<string?> keysFile = CommonOptions.Text(
@@ -54,7 +54,7 @@ internal sealed class BackupLocationOptions
     /// <summary>Returns the backup directory; null if the options name an object store.</summary>
     public string? FindDirectory(ParseResult arguments)
     {
-        if (arguments.GetValue(Directory) is null && (arguments.GetValue(store) ?? arguments.GetValue(nodeConfig)) is not null)
+        if (arguments.GetValue(Directory) is null && (arguments.GetValue(store) is not null || arguments.GetRequiredValue(nodeConfig) is not []))
         {
             return null;
         }
@@ -76,7 +76,7 @@ internal sealed class BackupLocationOptions
             return keys ??= arguments.GetValue(keysFile) is { } path ? EncryptionBinder.ReadFile(path)
                 : process.FindVariable(Variable) is { } text ? EncryptionBinder.Parse(text, Variable)
                 : process.FindVariable($"{Variable}_FILE") is { } file ? EncryptionBinder.ReadFile(file)
-                : arguments.GetValue(nodeConfig) is null ? KeyRing.Empty
+                : arguments.GetRequiredValue(nodeConfig) is [] ? KeyRing.Empty
                 : Load(arguments, null).Encryption.Keys;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
@@ -89,7 +89,7 @@ internal sealed class BackupLocationOptions
     {
         var options = Load(arguments, arguments.GetValue(store)).Backup;
         return options.Store is null
-            ? throw CommandException.Usage($"{arguments.GetValue(nodeConfig)} does not set backup.store. Add --store.")
+            ? throw CommandException.Usage($"{string.Join(", ", arguments.GetRequiredValue(nodeConfig))} does not set backup.store. Add --store.")
             : BackupStore.Open(options.Store, options.S3, options.Azure, TimeProvider.System, ReadKeys(arguments));
     }
 
@@ -146,7 +146,7 @@ internal sealed class BackupLocationOptions
         {
             var sources = new SettingSources
             {
-                ConfigFile = arguments.GetValue(nodeConfig), Sets = sets, Environment = Environment.GetEnvironmentVariables(),
+                ConfigFiles = arguments.GetRequiredValue(nodeConfig), Sets = sets, Environment = Environment.GetEnvironmentVariables(),
             };
             return OptionsLoader.Load(sources).Options;
         }

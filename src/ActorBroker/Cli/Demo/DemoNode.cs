@@ -48,7 +48,13 @@ internal sealed class DemoNode : IAsyncDisposable
         logPath = Path.Combine(directory.FullName, "node.log");
         logFile = new StreamWriter(logPath);
         log = new ConsoleLog(logFile, loaded.Options.LogLevel, LogFormat.Plain);
-        environment = new() { Loggers = log, LogLevels = log.Levels, Settings = () => SettingsComparison.Compare(loaded, sources) };
+        environment = new()
+        {
+            Loggers = log,
+            LogLevels = log.Levels,
+            Settings = () => SettingsComparison.Compare(loaded, sources),
+            DescribeSettings = akka => SettingsDescription.Of(loaded, akka),
+        };
         services = new NodeServices(loaded.Options, ServiceCatalog.Of(loaded.Options), TimeProvider.System, log);
     }
 

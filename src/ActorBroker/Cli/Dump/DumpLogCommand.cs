@@ -8,7 +8,8 @@ internal sealed class DumpLogCommand(CommandContext context)
 {
     /// <summary>Of a log directory, beside those that end in -checkpoint.</summary>
     private static readonly string[] TextFiles = [".actorbroker_directories", ".actorbroker_origin",
-        "meta.properties", "partition.metadata", "quorum-state", "broker-epoch", ".kafka_cleanshutdown", ".actorbroker_boot"];
+        "meta.properties", "partition.metadata", "quorum-state", "broker-epoch", ".kafka_cleanshutdown", ".actorbroker_boot",
+        ".actorbroker_cluster_defaults"];
 
     private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<string?> files = CommonOptions.Text(

@@ -8,7 +8,7 @@ namespace ActorBroker.Cli.Options;
 internal sealed class NodeDirectories
 {
     private readonly Option<string?> dataDir = CommonOptions.Text("--data-dir", "directory", "A data directory of the node (storage.data-dirs).");
-    private readonly Option<string?> config = CommonOptions.Text("--config", "file", "The HOCON file that the node was started with.");
+    private readonly Option<string[]> config = CommonOptions.Texts("--config", "file", "A HOCON file that the node is started with.");
     private readonly Option<string?> properties = CommonOptions.Text("--properties", "file", "The server.properties file that the node was started with.");
 
     public void AddTo(Command command)
@@ -19,27 +19,29 @@ internal sealed class NodeDirectories
     }
 
     /// <summary>Whether a node was named.</summary>
-    public bool IsGiven(ParseResult arguments) => (arguments.GetValue(dataDir) ?? arguments.GetValue(config) ?? arguments.GetValue(properties)) is not null;
+    public bool IsGiven(ParseResult arguments) => arguments.GetValue(dataDir) is not null || Files(arguments).Any();
 
     /// <summary>The files with the node's settings.</summary>
-    public IEnumerable<string> Files(ParseResult arguments) => new[] { arguments.GetValue(config), arguments.GetValue(properties) }.OfType<string>();
+    public IEnumerable<string> Files(ParseResult arguments) =>
+        arguments.GetRequiredValue(config).Append(arguments.GetValue(properties)).OfType<string>();
 
     /// <summary>The data directories of the node.</summary>
     public IReadOnlyList<string> Find(ParseResult arguments) => Load(arguments).Storage.DataDirs;
 
+    public SettingSources Sources(ParseResult arguments) => new()
+    {
+        DataDir = arguments.GetValue(dataDir),
+        ConfigFiles = arguments.GetRequiredValue(config),
+        PropertiesFile = arguments.GetValue(properties),
+        Environment = Environment.GetEnvironmentVariables(),
+    };
+
     /// <summary>The settings that the node was started with, as far as the files tell them.</summary>
     public BrokerOptions Load(ParseResult arguments)
     {
-        var sources = new SettingSources
-        {
-            DataDir = arguments.GetValue(dataDir),
-            ConfigFile = arguments.GetValue(config),
-            PropertiesFile = arguments.GetValue(properties),
-            Environment = Environment.GetEnvironmentVariables(),
-        };
         try
         {
-            return OptionsLoader.Load(sources).Options;
+            return OptionsLoader.Load(Sources(arguments)).Options;
         }
         catch (OptionsException error)
         {

@@ -4,6 +4,7 @@ using System.Text;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Configuration;
+using ActorBroker.Diagnosis;
 
 namespace ActorBroker.Cli.Settings;
 
@@ -14,7 +15,7 @@ internal sealed class ConfigsCommand(CommandContext context)
     private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<bool> describe = CommonOptions.Flag("--describe", "Show settings.");
     private readonly Option<bool> alter = CommonOptions.Flag("--alter", "Change settings.");
-    private readonly Option<bool> all = CommonOptions.Flag("--all", "With --describe: include default values.");
+    private readonly Option<bool> all = CommonOptions.Flag("--all", "With --describe and --show: include default values.");
     private readonly Option<bool> lines = CommonOptions.Flag(
         "--lines", "With --describe: print one line per setting with all its sources, in the format of kafka-configs.");
     private readonly ConfigEntityOptions entities = new();
@@ -25,7 +26,13 @@ internal sealed class ConfigsCommand(CommandContext context)
     private readonly Option<string?> deleteConfig = CommonOptions.Text(
         "--delete-config", "k,k", "With --alter: the settings to reset to their defaults.");
 
-    private readonly SettingsDiff diff = new(context);
+    private readonly NodeDirectories node = new();
+
+    private SettingsDiff Diff => field ??= new(context, node);
+
+    private SettingsShow Show => field ??= new(context, node, access);
+
+    private SettingsCheck Check => field ??= new(context, node);
 
     public static Command Build(CommandContext context)
     {
@@ -34,7 +41,10 @@ internal sealed class ConfigsCommand(CommandContext context)
         {
             self.describe, self.alter, self.all, self.lines, self.addConfig, self.addConfigFile, self.deleteConfig, self.access, self.json,
         };
-        self.diff.AddTo(command);
+        self.Diff.AddTo(command);
+        self.Show.AddTo(command);
+        self.Check.AddTo(command);
+        self.node.AddTo(command);
         self.entities.AddTo(command);
         command.SetAction(self.RunAsync);
         return command;
@@ -42,10 +52,17 @@ internal sealed class ConfigsCommand(CommandContext context)
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        if (diff.IsWanted(arguments))
+        if (arguments.GetValue(Check.Flag) || arguments.GetValue(Show.Flag))
+        {
+            return CommonOptions.Single(arguments, describe, alter, Show.Flag, Check.Flag) == Check.Flag
+                ? Check.Run(arguments, arguments.GetValue(json))
+                : await Show.RunAsync(arguments, arguments.GetValue(all), arguments.GetValue(json), cancellation);
+        }
+
+        if (Diff.IsWanted(arguments))
         {
             await using var reader = access.Admin(arguments);
-            return await diff.RunAsync(reader, arguments, arguments.GetValue(json), cancellation);
+            return await Diff.RunAsync(reader, arguments, arguments.GetValue(json), cancellation);
         }
 
         var action = CommonOptions.Single(arguments, describe, alter);
@@ -129,6 +146,14 @@ internal sealed class ConfigsCommand(CommandContext context)
                 context.Table(
                     ["  NAME", "VALUE", "SOURCE"],
                     description.Entries.Select(entry => (string[])["  " + entry.Name, entry.IsSensitive ? "(hidden)" : entry.Value ?? "null", Source(entry.Source)]));
+            }
+
+            if (arguments.GetValue(all) && !arguments.GetValue(lines) && type == ConfigResourceType.Broker
+                && int.TryParse(description.Resource.Name, CultureInfo.InvariantCulture, out var id)
+                && await NodeSettingsReader.TryReadAsync(admin, id, cancellation) is [{ Settings: { } settings }])
+            {
+                context.Line($"Settings of node {id} that Kafka does not have:");
+                SettingsShow.Print(context, [.. settings.Where(static setting => setting.KafkaName is null)]);
             }
         }
     }

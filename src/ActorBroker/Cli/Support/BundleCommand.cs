@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Diagnosis;
 using ActorBroker.Model.Text;
 using ActorBroker.Node.Status;
 
@@ -64,9 +65,11 @@ internal sealed class BundleCommand(CommandContext context)
         context.Progress("collecting node information");
         var directories = node.Find(arguments);
         await bundle.AddAsync("machine.txt", () => Task.FromResult(Machine.Describe(directories)), cancellation);
-        foreach (var file in node.Files(arguments))
+        HashSet<string> names = [];
+        foreach (var (index, file) in node.Files(arguments).Index())
         {
-            await bundle.AddAsync($"settings/{Path.GetFileName(file)}",
+            var name = names.Add(Path.GetFileName(file)) ? Path.GetFileName(file) : $"{index + 1}-{Path.GetFileName(file)}";
+            await bundle.AddAsync($"settings/{name}",
                 () => Task.Run(() => Redaction.Apply(TextInput.ReadText(file))), cancellation);
         }
 
@@ -78,6 +81,11 @@ internal sealed class BundleCommand(CommandContext context)
             cancellation);
         if (report is not null)
         {
+            if (directories.Select(StatusSocket.AskForEffectiveSettings).FirstOrDefault(static found => found is not null) is [var own])
+            {
+                await bundle.AddAsync("node-settings.json", () => Task.FromResult(CommandContext.ToJson(own)), cancellation);
+            }
+
             await bundle.AddAsync("threads.txt", () => Task.FromResult(Machine.Threads(report.Process)), cancellation);
             await bundle.AddAsync("actors.txt", () => Task.FromResult(directories.Select(StatusSocket.AskForActors).FirstOrDefault(static tree => tree is not null) ?? ""), cancellation);
         }
@@ -101,6 +109,7 @@ internal sealed class BundleCommand(CommandContext context)
         await Add("groups", async () => await admin.DescribeGroupsAsync((await admin.ListGroupsAsync(cancellation: cancellation)).Select(static group => group.GroupId), cancellation));
         await Add("transactions", async () => await admin.Transactions.ListAsync(cancellation: cancellation));
         await Add("configs", async () => await ConfigsAsync(admin, cancellation));
+        await Add("settings", async () => await NodeSettingsReader.TryReadAsync(admin, null, cancellation) ?? []);
         await Add("links", async () =>
             await admin.Links.IsSupportedAsync(cancellation) ? await admin.Links.DescribeAsync(null, cancellation) : []);
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorBroker.Configuration;
 
 namespace ActorBroker.Cli.Support;
 
@@ -11,25 +12,32 @@ internal static partial class Redaction
     {
         var lines = new List<string>();
         var depth = 0;
+        var awaitsValue = false;
         foreach (var line in Blocks().Replace(text, $"\"{Hidden}\"").Split('\n'))
         {
-            if (depth > 0)
+            if (depth > 0 || awaitsValue)
             {
                 depth = Math.Max(0, depth + Balance(line));
+                awaitsValue = (awaitsValue && IsBlank(line)) || line.TrimEnd().EndsWith('\\');
             }
             else if (Secret().Match(line) is { Success: true } secret)
             {
-                lines.Add($"{secret.Groups[1].Value} {Hidden}");
-                depth = Math.Max(0, Balance(line));
+                // A value can start on a later line, and a property can continue on the next.
+                var end = secret.Index + secret.Length;
+                lines.Add($"{SettingsDescription.WithoutCredentials(line[..end])} {Hidden}");
+                depth = Math.Max(0, Balance(line[secret.Index..]));
+                awaitsValue = (depth == 0 && IsBlank(line[end..])) || line.TrimEnd().EndsWith('\\');
             }
             else
             {
-                lines.Add(line);
+                lines.Add(SettingsDescription.WithoutCredentials(line));
             }
         }
 
         return string.Join('\n', lines);
     }
+
+    private static bool IsBlank(string text) => text.Trim() is "" or ['#', ..] or ['/', '/', ..];
 
     private static int Balance(string line) => line.Count(static c => c is '{' or '[') - line.Count(static c => c is '}' or ']');
 
@@ -37,6 +45,9 @@ internal static partial class Redaction
     [GeneratedRegex("\"\"\".*?\"\"\"|-----BEGIN.*?-----END[^-\n]*-----", RegexOptions.Singleline)]
     private static partial Regex Blocks();
 
-    [GeneratedRegex(@"^(\s*[\w.""-]*(?:password|passwd|secret|cookie|jaas|token|credential|users|\bkeys?\b|\bazure\b)[\w.""-]*\s*[=:{])", RegexOptions.IgnoreCase)]
+    /// <summary>Matches a key with a name like a secret's and its separator, at the start of a line or within braces.</summary>
+    [GeneratedRegex(
+        @"(?<=^|[{,])\s*[\w.""-]*(?:password|passwd|secret|cookie|jaas|token|credential|users|headers|connection.?string|\bkeys?\b|\bazure\b)"
+        + @"[\w.""-]*\s*(?:[=:{]|$|(?=#|//))", RegexOptions.IgnoreCase)]
     private static partial Regex Secret();
 }

@@ -75,6 +75,8 @@ internal static class VerbCatalog
             new("describe -t orders --all", Options: $"all lines {Entities}"),
             new("alter -t orders --add-config retention.ms=86400000", Options: $"add-config add-config-file delete-config {Entities}"),
             new("diff", Options: Node),
+            new("show 2 --key failure-detector", "node", $"all key {Node}"),
+            new("check tuning.conf --strict", "config...", $"strict set {Node}"),
         ],
         "client-metrics" =>
         [

@@ -62,7 +62,10 @@ internal sealed class NodeFigures : IAsyncDisposable
         (this.source, this.clients, this.logger, time, historyClock) = (source, clients, logger, clocks.Waits, clocks.Policy);
         var (cluster, partitions) = (source.Broker.Cluster, source.Broker.Partitions);
         options = source.Broker.Live.Started;
-        Peers = new NodePeers(source.System, options.Node.Id, new ImagePeers(cluster), AnswerAsync);
+        Peers = new NodePeers(
+            source.System, options.Node.Id,
+            () => cluster.Image.Brokers.Values.Where(static broker => !broker.Fenced).Select(static broker => broker.Id),
+            new ImagePeers(cluster).AddressOf, AnswerAsync);
         traffic = new TrafficMeter(partitions, time);
         live = new LiveTraffic(partitions, time);
         source.Broker.TopicClients = options.Console.MaxTopicClients is > 0 and var max ? new TopicClientTable(max, time) : null;

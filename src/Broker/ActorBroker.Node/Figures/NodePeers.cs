@@ -2,19 +2,20 @@ using System.Text.Json;
 using ActorBroker.Engine;
 using ActorBroker.Model;
 using ActorBroker.Model.Figures;
-using ActorBroker.Replicas.Streams;
 using Akka.Actor;
 
 namespace ActorBroker.Node.Figures;
 
 /// <summary>Asks nodes what they know, this one without a message. Any thread.</summary>
 /// <param name="answer">Answers for this node.</param>
-internal sealed class NodePeers(ActorSystem system, NodeId self, ImagePeers addresses, Func<NodeQuestion, Task<NodeAnswer>> answer)
+internal sealed class NodePeers(
+    ActorSystem system, NodeId self, Func<IEnumerable<NodeId>> others, Func<NodeId, Address?> addressOf,
+    Func<NodeQuestion, Task<NodeAnswer>> answer)
 {
-    /// <summary>The name of the actor that answers.</summary>
-    public const string ServiceName = "figures";
+    /// <summary>Gets the name of the actor that responds, which is the same on all nodes.</summary>
+    public string ActorName { get; init; } = "figures";
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Answers other nodes.</summary>
     public Props Service => ActorProps.Of(() => new ServiceActor(answer));
@@ -22,7 +23,7 @@ internal sealed class NodePeers(ActorSystem system, NodeId self, ImagePeers addr
     /// <summary>Asks all nodes that are alive; those that do not answer in time are left out.</summary>
     public async Task<IReadOnlyList<NodeAnswer>> AskAllAsync(NodeQuestion question)
     {
-        var nodes = addresses.Image.Brokers.Values.Where(static broker => !broker.Fenced).Select(static broker => broker.Id).Append(self).Distinct();
+        var nodes = others().Append(self).Distinct();
         var answers = await Task.WhenAll(nodes.Select(node => AskAsync(node, question))).ConfigureAwait(false);
         return [.. answers.OfType<NodeAnswer>()];
     }
@@ -35,7 +36,7 @@ internal sealed class NodePeers(ActorSystem system, NodeId self, ImagePeers addr
             return await answer(question).ConfigureAwait(false);
         }
 
-        if (addresses.AddressOf(node) is not { } address)
+        if (addressOf(node) is not { } address)
         {
             return null;
         }
@@ -44,7 +45,7 @@ internal sealed class NodePeers(ActorSystem system, NodeId self, ImagePeers addr
         var collector = system.ActorOf(ActorProps.Of(() => new CollectorActor(collected)));
         try
         {
-            system.ActorSelection(new RootActorPath(address) / "user" / "node" / ServiceName).Tell(new AskNode(question), collector);
+            system.ActorSelection(new RootActorPath(address) / "user" / "node" / ActorName).Tell(new AskNode(question), collector);
             return await collected.Task.WaitAsync(Timeout).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TimeoutException or JsonException or InvalidDataException)

@@ -3,6 +3,7 @@ using ActorBroker.Coordination;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Node.Settings;
 using ActorBroker.Model.Security;
 using ActorBroker.Node.Status;
 using ActorBroker.Storage;
@@ -36,6 +37,7 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     private volatile GroupReporter? groups;
     private volatile Func<RightQuestion, RightReport>? rights;
     private volatile Func<string>? actors;
+    private volatile SettingsReporter? effective;
 
     public NodeReport Report
     {
@@ -84,6 +86,9 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
 
     /// <summary>The node has actors, and can be asked for their tree.</summary>
     public void Explain(Func<string> tree) => actors = tree;
+
+    /// <summary>Makes the effective settings available, also while the node waits for its cluster.</summary>
+    public void Explain(SettingsReporter reporter) => effective = reporter;
 
     /// <summary>The node is registered as a broker.</summary>
     public void Registered(BrokerEpoch epoch)
@@ -161,12 +166,17 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
         ? JsonSerializer.SerializeToUtf8Bytes(Report, NodeReportJson.Default.NodeReport)
         : question == StatusSocket.ActorsQuestion ? JsonSerializer.SerializeToUtf8Bytes(actors?.Invoke() ?? "", NodeReportJson.Default.String)
         : question == StatusSocket.CredentialsQuery ? ExportCredentials()
+        : question == StatusSocket.EffectiveSettingsQuery ? EffectiveSettings()
         : question[0] == StatusSocket.SettingsMark ? SettingsAnswer()
         : question[0] == RightQuestion.Mark ? JsonSerializer.SerializeToUtf8Bytes(ReportOfRight(question[1..]), NodeReportJson.Default.RightReport)
         : JsonSerializer.SerializeToUtf8Bytes(ReportOf(question), NodeReportJson.Default.GroupReport);
 
     /// <summary>Nothing where whoever runs the node has no files that it could be started with again.</summary>
     private byte[] SettingsAnswer() => settings is null ? [] : JsonSerializer.SerializeToUtf8Bytes(settings(), NodeReportJson.Default.SettingsReport);
+
+    private byte[] EffectiveSettings() => effective is { } reporter
+        ? JsonSerializer.SerializeToUtf8Bytes([reporter.Report()], NodeSettingsJson.Default.IReadOnlyListNodeSettingsReport)
+        : [];
 
     /// <summary>Returns nothing until the node is serving, because its metadata may be incomplete before that.</summary>
     private byte[] ExportCredentials()

@@ -23,6 +23,8 @@ public sealed class StatusSocket : IDisposable
     /// <summary>Requests the SCRAM credentials for a backup. Connecting needs write permission on the socket.</summary>
     internal const string CredentialsQuery = "\u0003credentials";
 
+    internal const string EffectiveSettingsQuery = "\u0003settings";
+
     private const int AnswerTimeoutMs = 2_000;
     private const int StackBytes = 256 * 1024;
 
@@ -76,6 +78,10 @@ public sealed class StatusSocket : IDisposable
     /// <summary>Returns the credentials known to the node in a data directory, or null if no node is serving there.</summary>
     internal static CredentialExport? ExportCredentials(string directory) =>
         Ask(directory, CredentialsQuery, CredentialExportJson.Default.CredentialExport);
+
+    /// <summary>Returns the effective settings of the node in a data directory as a list of one; null if no node reports them.</summary>
+    internal static IReadOnlyList<NodeSettingsReport>? AskForEffectiveSettings(string directory) =>
+        Ask(directory, EffectiveSettingsQuery, NodeSettingsJson.Default.IReadOnlyListNodeSettingsReport);
 
     public void Dispose()
     {

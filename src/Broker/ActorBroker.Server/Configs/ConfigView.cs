@@ -26,7 +26,13 @@ public sealed class ConfigView(LiveOptions live)
         .OfTopic(
             overrides, live.Started.Topics.Defaults, BrokerConfigs.TopicDefaults(OwnSettings(image)),
             BrokerConfigs.TopicDefaults(image.ConfigOf(ConfigResource.AllBrokers)))
-        .Select(config => config.Name == TimestampAfter ? WithClusterDefault(config, image, overrides) : config);
+        .Select(config => config.Name switch
+        {
+            TimestampAfter => WithClusterDefault(config, image, overrides),
+            TopicConfigNames.FlushMode when config.Source == ConfigSource.Default =>
+                config with { Value = ClusterDefaults.FlushMode(live.Started, image) ?? config.Value },
+            _ => config,
+        });
 
     /// <summary>Returns all settings of an existing topic.</summary>
     internal IEnumerable<DescribedConfig> OfTopic(ClusterImage image, string topic)
@@ -60,6 +66,11 @@ public sealed class ConfigView(LiveOptions live)
         var overrides = image.ConfigOf(ConfigResource.Topic(topic));
         var defaults = new Dictionary<string, string>(live.In(image).Topics.Defaults);
         defaults.TryAdd(TimestampAfter, ClusterDefaults.TimestampAfterMaxMs(image, overrides, defaults));
+        if (ClusterDefaults.FlushMode(live.Started, image) is { } flushMode)
+        {
+            defaults.TryAdd(TopicConfigNames.FlushMode, flushMode);
+        }
+
         foreach (var (name, value) in QueueTopicDefaults.Of(image, topic, defaults))
         {
             defaults[name] = value;

@@ -81,6 +81,9 @@ public sealed record NodeAnswer(int Node)
     /// <summary>Gets the recent writers and readers; also null if the node does not track them.</summary>
     [JsonInclude]
     internal TopicClientsReport? TopicClients { get; init; }
+
+    [JsonInclude]
+    internal Options.NodeSettingsReport? Settings { get; init; }
 }
 
 /// <param name="Records">How many of the partition's records members of a share group have.</param>

@@ -162,6 +162,12 @@ public sealed record BrokerOptions
 
     /// <summary>Settings for the actor system, as HOCON text with the root key <c>akka</c>; empty for none.</summary>
     public string AkkaHocon { get; init; } = "";
+
+    /// <summary>
+    /// Gets the <c>akka</c> section of a cluster's built-in defaults. It is null where none of those defaults apply: on a standalone
+    /// node, and in options that a program has built itself, as the test broker does.
+    /// </summary>
+    internal string? ClusterAkkaHocon { get; init; }
 }
 
 /// <summary>How important a logged event is; the numbers are those of Microsoft.Extensions.Logging.</summary>

@@ -38,6 +38,11 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
                 TopicConfigs.Find(TopicConfigNames.MessageTimestampAfterMaxMs)!.Default);
         }
 
+        if (isNewCluster && options.HasClusterProfile)
+        {
+            draft.SetConfig(ClusterDefaults.Resource, ClusterDefaults.ProfileKey, "1");
+        }
+
         ReplicationDefaultRules.OnRegistered(draft, options.Replication, command.Replication, isNewCluster);
         if (!isRepeated)
         {

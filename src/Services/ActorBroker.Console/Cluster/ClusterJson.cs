@@ -12,4 +12,5 @@ namespace ActorBroker.WebConsole.Cluster;
 [JsonSerializable(typeof(IReadOnlyList<History>))]
 [JsonSerializable(typeof(IReadOnlyList<Node>))]
 [JsonSerializable(typeof(IReadOnlyList<ClientFigures>))]
+[JsonSerializable(typeof(IReadOnlyList<NodeSettingRow>))]
 internal sealed partial class ClusterJson : JsonSerializerContext;

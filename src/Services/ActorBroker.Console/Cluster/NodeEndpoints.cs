@@ -50,6 +50,7 @@ internal static class NodeEndpoints
         routes.Get("/nodes", "Lists nodes with their disks and resource usage.", static () => ClusterJson.Default.IReadOnlyListNode,
             static request => ReadAsync(request, null));
         routes.Get("/nodes/{id}", "Describes a node, including its actors and mailbox sizes.", static () => ClusterJson.Default.Node, ReadOneAsync);
+        NodeSettingsEndpoint.Map(routes);
     }
 
     private static async Task<Node> ReadOneAsync(ConsoleRequest request)

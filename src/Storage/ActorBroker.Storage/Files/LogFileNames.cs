@@ -41,6 +41,9 @@ public static class LogFileNames
     /// <summary>Ours: the broker's last registration, as long as no power failure may have taken records of it.</summary>
     public const string BrokerEpoch = "broker-epoch";
 
+    /// <summary>Ours: an empty file that exists if the cluster has the built-in defaults of a cluster.</summary>
+    internal const string ClusterDefaults = ".actorbroker_cluster_defaults";
+
     /// <summary>Ours, with 0 or 1 behind it: copies of the newest bytes of logs, until these are synced where they belong.</summary>
     public const string CommitLog = ".actorbroker_commit_";
 

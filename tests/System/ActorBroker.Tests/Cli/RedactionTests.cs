@@ -31,6 +31,18 @@ public sealed class RedactionTests
     }
 
     [Theory]
+    [InlineData("actorbroker { cluster { cookie = hush } }")]
+    [InlineData("first-users\n{\n  alice = hush\n}")]
+    [InlineData("cluster.cookie =\n\n  hush")]
+    [InlineData("sasl.jaas.config=org.x required \\\n  user_alice=\"hush\";")]
+    [InlineData("otlp.headers = [\"Authorization=hush\"]")]
+    [InlineData("console.schema-registry = \"http://alice:hush@registry\"")]
+    [InlineData("tiering.azure.endpoint = \"https://account?sig=hush\"")]
+    [InlineData("akka.persistence.journal.sql.connection-string = \"Pwd=hush\"")]
+    public void Secrets_do_not_leave_settings_in_any_layout(string text) =>
+        Assert.DoesNotContain("hush", Redaction.Apply(text), StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("azure.keys.app = hush")]
     [InlineData("azure {\n  keys {\n    app = hush\n  }\n}")]
     [InlineData("azure { keys.app = hush }")]

@@ -3,6 +3,7 @@ using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Inventories;
+using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
@@ -28,8 +29,31 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
     ];
 
     // An empty list of names means all settings, as null does: so does Kafka.
-    protected override ValueTask<IApiResponse?> HandleAsync(RequestContext context, DescribeConfigsRequest request) =>
-        new(new DescribeConfigsResponse { Results = [.. request.Resources.Select(resource => Answer(context, resource, request))] });
+    protected override async ValueTask<IApiResponse?> HandleAsync(RequestContext context, DescribeConfigsRequest request)
+    {
+        var response = new DescribeConfigsResponse { Results = [.. request.Resources.Select(one => Answer(context, one, request))] };
+
+        // The entry queries other nodes and is large, so a request gets only one, and only for its first resource.
+        if (request.Resources is [{ ResourceType: (sbyte)ConfigResourceType.Broker, ConfigurationKeys: [var key] }, ..]
+            && key.StartsWith(NodeSettingsReport.EntryName, StringComparison.Ordinal)
+            && response.Results[0].ErrorCode == ErrorCode.None && broker.DescribeNodeSettings is { } describe)
+        {
+            var version = context.ApiVersion;
+            var reports = await describe(key).ConfigureAwait(false);
+            response.Results[0].Configs.Add(ReadOnlyEntry(key, ConfigType.String, Writable(reports, version)));
+        }
+
+        return response;
+    }
+
+    private static DescribeConfigsResponse.DescribeConfigsResourceResult ReadOnlyEntry(string name, ConfigType type, string? value) => new()
+    {
+        Name = name,
+        Value = value,
+        ReadOnly = true,
+        ConfigSource = (sbyte)ConfigSource.Default,
+        ConfigType = (sbyte)type,
+    };
 
     private DescribeConfigsResponse.DescribeConfigsResult Answer(RequestContext context, DescribeConfigsRequest.DescribeConfigsResource resource, DescribeConfigsRequest request)
     {
@@ -52,6 +76,8 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             AddIfRequested(NodeHealthEntry.Name, ConfigType.List, () => NodeHealthEntry.Format(broker.Cluster.Health));
             AddIfRequested(
                 ServiceProblemsEntry.Name, ConfigType.String, () => ServiceProblemsEntry.Format(broker.ServiceProblems?.Invoke() ?? []));
+            AddIfRequested(UnsyncedEntry.Name, ConfigType.Boolean, () =>
+                ClusterDefaults.IsUnsynced(broker.Live.Current, broker.Cluster.Image) ? "true" : "false");
             AddIfRequested(OpenDoorsEntry.Name, ConfigType.List, () => string.Join(',', OpenDoorsEntry.Find(broker.Options)));
             AddIfRequested(ConfiguredUsersEntry.Name, ConfigType.String, () => ConfiguredUsersEntry.Format(broker.Options));
             AddIfRequested(LimitEntries.Usage, ConfigType.String, () => LimitEntries.FormatUsage(broker.QuotaUsage?.Invoke() ?? []));
@@ -89,14 +115,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         {
             if (resource.ConfigurationKeys is { Count: > 0 } keys ? keys.Contains(name) : isListed)
             {
-                result.Configs.Add(new()
-                {
-                    Name = name,
-                    Value = value(),
-                    ReadOnly = true,
-                    ConfigSource = (sbyte)ConfigSource.Default,
-                    ConfigType = (sbyte)type,
-                });
+                result.Configs.Add(ReadOnlyEntry(name, type, value()));
             }
         }
     }
