@@ -4,6 +4,7 @@
 # broker-2:9092 and broker-3:9092. Data is stored in volumes. deploy/compose has other layouts.
 # The console is at http://127.0.0.1:18080, and on ports 28080 and 38080.
 # The first node generates the cluster's cookie. Set CLUSTER_COOKIE to use your own.
+# Set TUNING_FILE to a HOCON file for all nodes, such as ./hocon/latency.conf (docs/operations/tuning.md).
 x-broker: &broker
   image: actorbroker:local
   build:
@@ -13,6 +14,12 @@ x-broker: &broker
   command: ["start", "--config", "/etc/actorbroker/cluster.conf", "--data-dir", "/var/lib/actorbroker"]
   stop_grace_period: 60s
   restart: unless-stopped
+
+x-tuning: &tuning
+  type: bind
+  source: ${TUNING_FILE:-/dev/null}
+  target: /etc/actorbroker/conf.d/tuning.conf
+  read_only: true
 
 x-settings: &settings
   ACTORBROKER__NODE__CLUSTER_ID: 4L6g3nShT-eMCtK--X86sw
@@ -37,7 +44,7 @@ services:
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-1:9092,OUTSIDE://127.0.0.1:19092
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:18080
     ports: ["127.0.0.1:19092:19092", "127.0.0.1:18080:18080"]
-    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-2:
     <<: *broker
@@ -49,7 +56,7 @@ services:
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-2:9092,OUTSIDE://127.0.0.1:29092
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:28080
     ports: ["127.0.0.1:29092:29092", "127.0.0.1:28080:28080"]
-    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-3:
     <<: *broker
@@ -61,7 +68,7 @@ services:
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-3:9092,OUTSIDE://127.0.0.1:39092
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:38080
     ports: ["127.0.0.1:39092:39092", "127.0.0.1:38080:38080"]
-    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
 volumes:
   data-1:

@@ -6,6 +6,7 @@
 #   actorbroker topics --bootstrap-server 127.0.0.1:19092 --command-config certificates/admin.properties --list
 # The console is at https://127.0.0.1:18080, and on ports 28080 and 38080. Its certificates are issued by ca.pem.
 # The first node generates the cluster's cookie. Set CLUSTER_COOKIE to use your own.
+# Set TUNING_FILE to the absolute path of a HOCON file for all nodes (docs/operations/tuning.md).
 x-node: &node
   image: actorbroker:local
   build:
@@ -24,6 +25,12 @@ x-node: &node
     retries: 3
   stop_grace_period: 60s
   restart: unless-stopped
+
+x-tuning: &tuning
+  type: bind
+  source: ${TUNING_FILE:-/dev/null}
+  target: /etc/actorbroker/conf.d/tuning.conf
+  read_only: true
 
 x-settings: &settings
   ACTORBROKER__NODE__CLUSTER_ID: s3cureThreeNodesAAAAAQ
@@ -79,7 +86,7 @@ services:
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-1:9092,OUTSIDE://127.0.0.1:19092
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:18080
     ports: ["127.0.0.1:19092:19092", "127.0.0.1:18080:18080"]
-    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", "certificates:/certificates:ro"]
+    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", "certificates:/certificates:ro", *tuning]
 
   broker-2:
     <<: *node
@@ -93,7 +100,7 @@ services:
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-2:9092,OUTSIDE://127.0.0.1:29092
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:28080
     ports: ["127.0.0.1:29092:29092", "127.0.0.1:28080:28080"]
-    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", "certificates:/certificates:ro"]
+    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", "certificates:/certificates:ro", *tuning]
 
   broker-3:
     <<: *node
@@ -107,7 +114,7 @@ services:
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-3:9092,OUTSIDE://127.0.0.1:39092
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:38080
     ports: ["127.0.0.1:39092:39092", "127.0.0.1:38080:38080"]
-    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", "certificates:/certificates:ro"]
+    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", "certificates:/certificates:ro", *tuning]
 
 volumes:
   certificates:

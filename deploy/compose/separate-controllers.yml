@@ -2,6 +2,7 @@
 #   docker compose -f deploy/compose/separate-controllers.yml up --build
 # The console is at http://127.0.0.1:18080, and on ports 28080 and 38080.
 # The first node generates the cluster's cookie. Set CLUSTER_COOKIE to use your own.
+# Set TUNING_FILE to the absolute path of a HOCON file for all nodes (docs/operations/tuning.md).
 x-node: &node
   image: actorbroker:local
   build:
@@ -11,6 +12,12 @@ x-node: &node
   command: ["start", "--config", "/etc/actorbroker/cluster.conf", "--data-dir", "/var/lib/actorbroker"]
   stop_grace_period: 60s
   restart: unless-stopped
+
+x-tuning: &tuning
+  type: bind
+  source: ${TUNING_FILE:-/dev/null}
+  target: /etc/actorbroker/conf.d/tuning.conf
+  read_only: true
 
 x-settings: &settings
   ACTORBROKER__NODE__CLUSTER_ID: vC0ntr0llersSeparateQQ
@@ -33,7 +40,7 @@ services:
       ACTORBROKER__CLUSTER__LISTENER: controller-1:9093
     healthcheck:
       disable: true # controllers have no client listener
-    volumes: ["data-101:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-101:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   controller-2:
     <<: *node
@@ -45,7 +52,7 @@ services:
       ACTORBROKER__CLUSTER__LISTENER: controller-2:9093
     healthcheck:
       disable: true # controllers have no client listener
-    volumes: ["data-102:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-102:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   controller-3:
     <<: *node
@@ -57,7 +64,7 @@ services:
       ACTORBROKER__CLUSTER__LISTENER: controller-3:9093
     healthcheck:
       disable: true # controllers have no client listener
-    volumes: ["data-103:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-103:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-1:
     <<: *node
@@ -73,7 +80,7 @@ services:
       ACTORBROKER__CONSOLE__CLIENT_LISTENER: INSIDE
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:18080
     ports: ["127.0.0.1:19092:19092", "127.0.0.1:18080:18080"]
-    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-2:
     <<: *node
@@ -89,7 +96,7 @@ services:
       ACTORBROKER__CONSOLE__CLIENT_LISTENER: INSIDE
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:28080
     ports: ["127.0.0.1:29092:29092", "127.0.0.1:28080:28080"]
-    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-3:
     <<: *node
@@ -105,7 +112,7 @@ services:
       ACTORBROKER__CONSOLE__CLIENT_LISTENER: INSIDE
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:38080
     ports: ["127.0.0.1:39092:39092", "127.0.0.1:38080:38080"]
-    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-4:
     <<: *node
@@ -119,7 +126,7 @@ services:
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:49092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-4:9092,OUTSIDE://127.0.0.1:49092
     ports: ["127.0.0.1:49092:49092"]
-    volumes: ["data-4:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-4:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-5:
     <<: *node
@@ -133,7 +140,7 @@ services:
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:59092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-5:9092,OUTSIDE://127.0.0.1:59092
     ports: ["127.0.0.1:59092:59092"]
-    volumes: ["data-5:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-5:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
 volumes:
   data-101:

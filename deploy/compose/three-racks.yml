@@ -3,6 +3,7 @@
 #   docker compose -f deploy/compose/three-racks.yml up --build
 # The console is at http://127.0.0.1:18080, and on ports 28080 and 38080.
 # The first node generates the cluster's cookie. Set CLUSTER_COOKIE to use your own.
+# Set TUNING_FILE to the absolute path of a HOCON file for all nodes (docs/operations/tuning.md).
 x-node: &node
   image: actorbroker:local
   build:
@@ -12,6 +13,12 @@ x-node: &node
   command: ["start", "--config", "/etc/actorbroker/cluster.conf", "--data-dir", "/var/lib/actorbroker"]
   stop_grace_period: 60s
   restart: unless-stopped
+
+x-tuning: &tuning
+  type: bind
+  source: ${TUNING_FILE:-/dev/null}
+  target: /etc/actorbroker/conf.d/tuning.conf
+  read_only: true
 
 x-settings: &settings
   ACTORBROKER__NODE__CLUSTER_ID: vThr33RacksSixNodesQQQ
@@ -38,7 +45,7 @@ services:
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-1:9092,OUTSIDE://127.0.0.1:19092
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:18080
     ports: ["127.0.0.1:19092:19092", "127.0.0.1:18080:18080"]
-    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-1:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-2:
     <<: *node
@@ -51,7 +58,7 @@ services:
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-2:9092,OUTSIDE://127.0.0.1:29092
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:28080
     ports: ["127.0.0.1:29092:29092", "127.0.0.1:28080:28080"]
-    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-2:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-3:
     <<: *node
@@ -64,7 +71,7 @@ services:
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-3:9092,OUTSIDE://127.0.0.1:39092
       ACTORBROKER__CONSOLE__LISTENER: 0.0.0.0:38080
     ports: ["127.0.0.1:39092:39092", "127.0.0.1:38080:38080"]
-    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-3:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-4:
     <<: *node
@@ -78,7 +85,7 @@ services:
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:49092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-4:9092,OUTSIDE://127.0.0.1:49092
     ports: ["127.0.0.1:49092:49092"]
-    volumes: ["data-4:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-4:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-5:
     <<: *node
@@ -92,7 +99,7 @@ services:
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:59092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-5:9092,OUTSIDE://127.0.0.1:59092
     ports: ["127.0.0.1:59092:59092"]
-    volumes: ["data-5:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-5:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
   broker-6:
     <<: *node
@@ -106,7 +113,7 @@ services:
       ACTORBROKER__LISTENERS: INSIDE://0.0.0.0:9092,OUTSIDE://0.0.0.0:60092
       ACTORBROKER__ADVERTISED_LISTENERS: INSIDE://broker-6:9092,OUTSIDE://127.0.0.1:60092
     ports: ["127.0.0.1:60092:60092"]
-    volumes: ["data-6:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets"]
+    volumes: ["data-6:/var/lib/actorbroker", "secrets:/var/lib/actorbroker-secrets", *tuning]
 
 volumes:
   data-1:

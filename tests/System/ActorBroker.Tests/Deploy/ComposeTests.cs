@@ -41,6 +41,23 @@ public sealed partial class ComposeTests : IDisposable
         });
     }
 
+    [Theory]
+    [InlineData("docker-compose.yml")]
+    [InlineData("deploy/compose/secure.yml")]
+    [InlineData("deploy/compose/separate-controllers.yml")]
+    [InlineData("deploy/compose/three-racks.yml")]
+    public void Every_node_of_a_cluster_mounts_a_tuning_file_that_is_empty_by_default(string file)
+    {
+        Assert.Contains("source: ${TUNING_FILE:-", File.ReadAllText(Path.Combine(Checkout.Root, file)), StringComparison.Ordinal);
+        Assert.All(NodesOf(file), static node =>
+        {
+            var mount = Assert.Single(node.Volumes.OfType<Dictionary<object, object>>());
+            Assert.Equal("/dev/null", mount["source"]);
+            Assert.Equal("/etc/actorbroker/conf.d/tuning.conf", mount["target"]);
+            Assert.Equal("true", mount["read_only"]);
+        });
+    }
+
     [Fact]
     public void A_console_without_a_login_stays_on_loopback_by_default()
     {
@@ -114,6 +131,10 @@ public sealed partial class ComposeTests : IDisposable
 
     private sealed class ComposeProject
     {
+        /// <summary>Gets the mount that the nodes refer to. The deserializer ignores the anchor of an unmatched property.</summary>
+        [YamlMember(Alias = "x-tuning", ApplyNamingConventions = false)]
+        public object? Tuning { get; init; }
+
         public Dictionary<string, ComposeService> Services { get; init; } = [];
     }
 
@@ -125,7 +146,8 @@ public sealed partial class ComposeTests : IDisposable
 
         public List<string> Ports { get; init; } = [];
 
-        public List<string> Volumes { get; init; } = [];
+        /// <summary>Gets the mounts: a string for the short syntax, and a dictionary for the long syntax.</summary>
+        public List<object> Volumes { get; init; } = [];
 
         public Dictionary<string, string> Environment { get; init; } = [];
     }
