@@ -17,7 +17,7 @@ internal static partial class StartTrace
     [LoggerMessage(902, LogLevel.Information, "the actors of this node:\n{Tree}")]
     public static partial void Actors(ILogger logger, string tree);
 
-    [LoggerMessage(904, LogLevel.Debug, "the start failed")]
+    [LoggerMessage(931, LogLevel.Debug, "the start failed")]
     public static partial void FailureDetails(ILogger logger, Exception error);
 
     [LoggerMessage(920, LogLevel.Warning, "Failed to notify systemd at {Address}: {Reason}. Check NOTIFY_SOCKET, or use Type=simple.")]

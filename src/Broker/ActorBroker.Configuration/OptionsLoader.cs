@@ -1,5 +1,4 @@
 using System.Collections;
-using ActorBroker.Configuration.AkkaSettings;
 using ActorBroker.Hocon;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Text;

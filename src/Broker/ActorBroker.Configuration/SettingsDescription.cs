@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using ActorBroker.Configuration.AkkaSettings;
 using ActorBroker.Hocon;
 using ActorBroker.Model.Options;
 

@@ -1,6 +1,5 @@
 using System.Collections;
 using System.Text;
-using ActorBroker.Configuration.AkkaSettings;
 using ActorBroker.Hocon;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Text;

@@ -1,4 +1,3 @@
-using ActorBroker.Configuration.AkkaSettings;
 using ActorBroker.Hocon;
 
 namespace ActorBroker.Configuration;

@@ -4,7 +4,6 @@ using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using ActorBroker.Network;
-using ActorBroker.Node.Settings;
 using ActorBroker.Server.Configs;
 using ActorBroker.Server.Network;
 using ActorBroker.Server.Telemetry;

@@ -15,7 +15,6 @@ using ActorBroker.Model.Security;
 using ActorBroker.Node.Figures;
 using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Metrics;
-using ActorBroker.Node.Settings;
 using ActorBroker.Node.Status;
 using ActorBroker.Node.Workers;
 using ActorBroker.Replicas.Streams;
@@ -171,7 +170,7 @@ internal sealed class NodeIncarnation : IDisposable
         actors = system;
         var settings = new SettingsReporter(
             options, environment, () => AkkaSettingsReader.Read(system.Settings.Config, advertised, environment.WorkTopics.Keys, hasProfile));
-        status.Explain(settings);
+        status.Explain(settings.Report);
         OwnStart.Begin(system);
         AkkaLog.Start(system, environment.Loggers.CreateLogger("ActorBroker.Actors"), environment.LogLevels);
         var node = system.ActorOf(ActorProps.Of(() => new NodeActor()), "node");

@@ -16,6 +16,7 @@ export const views = [
     { name: "share-group", path: "/share-groups/packers", route: "/share-groups/{group}", shows: "role=table[name='Partitions'] >> text=orders" },
     { name: "transactions", path: "/transactions?id=invoices-1", route: "/transactions", shows: "role=table[name='Partitions of the transaction']" },
     { name: "nodes", path: "/nodes", route: "/nodes", shows: "role=table[name='Nodes'] >> text=online" },
+    { name: "node-settings", path: "/nodes/2/settings", route: "/nodes/{id}/settings", shows: "role=table[name='Effective settings']" },
     { name: "node", path: "/nodes/1", route: "/nodes/{id}", shows: "role=table[name='Log directories']" },
     { name: "reassign", path: "/reassign", route: "/reassignments", shows: "text=No reassignments in progress" },
     { name: "acls", path: "/security", route: "/acls", shows: "role=table[name='ACLs'] >> text=User:alice" },

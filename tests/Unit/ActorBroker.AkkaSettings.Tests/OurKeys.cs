@@ -6,7 +6,7 @@ namespace ActorBroker.AkkaSettings.Tests;
 /// <summary>The keys below <c>akka</c> that we set, and their values.</summary>
 internal static partial class OurKeys
 {
-    /// <summary>Those of the files in <c>hocon</c>; a key that several of them set has the value of the last.</summary>
+    /// <summary>Those of the built-in files in <c>hocon</c>.</summary>
     public static IReadOnlyDictionary<string, string> OfFiles { get; } = ReadFiles();
 
     /// <summary>Those of the texts in the code; a value that the code puts in is <see cref="Computed"/>.</summary>
@@ -19,7 +19,7 @@ internal static partial class OurKeys
     {
         var keys = new Dictionary<string, string>();
         var folder = Path.Combine(Checkout.Root, "hocon");
-        foreach (var file in Directory.EnumerateFiles(folder, "*.conf").Order(StringComparer.Ordinal))
+        foreach (var file in ((string[])["cluster.conf", "reference.conf"]).Select(name => Path.Combine(folder, name)))
         {
             Collect(keys, HoconDocument.Parse(HoconSource.In(folder, File.ReadAllText(file), file)));
         }

@@ -10,15 +10,20 @@ internal static class ReferenceKeys
     private const string Sharding = "akka.cluster.sharding.distributed-data.";
 
     private static readonly string[] Assemblies =
-        ["Akka", "Akka.Remote", "Akka.Cluster", "Akka.Cluster.Tools", "Akka.Cluster.Sharding", "Akka.DistributedData", "Akka.Coordination"];
+        ["Akka", "Akka.Remote", "Akka.Cluster", "Akka.Cluster.Tools", "Akka.Cluster.Sharding", "Akka.DistributedData", "Akka.Coordination",
+            "Akka.Persistence"];
 
     /// <summary>Sections whose keys are names that a user chooses.</summary>
     private static readonly string[] OpenSections =
         ["akka.actor.serializers", "akka.actor.serialization-bindings", "akka.actor.serialization-identifiers", "akka.actor.deployment", "akka.remote.adapters"];
 
-    private static readonly Lazy<HashSet<string>> Known = new(Read);
+    private static readonly Dictionary<string, string?> Known = Read();
 
-    public static IReadOnlySet<string> All => Known.Value;
+    public static IReadOnlySet<string> All { get; } = Known.Keys.ToHashSet();
+
+    /// <summary>Gets the keys whose default is a single value, except those that are class names.</summary>
+    public static IReadOnlyDictionary<string, string> Defaults { get; } =
+        Known.Where(static key => key.Value is not null && !key.Key.Any(char.IsUpper)).ToDictionary(static key => key.Key, static key => key.Value!);
 
     /// <summary>The key as a reference names it: of an open section the section, of sharding's own replicator the one whose settings it takes over.</summary>
     public static string Of(string key)
@@ -31,9 +36,9 @@ internal static class ReferenceKeys
         return key.StartsWith(Sharding, StringComparison.Ordinal) && !All.Contains(key) ? "akka.cluster.distributed-data." + key[Sharding.Length..] : key;
     }
 
-    private static HashSet<string> Read()
+    private static Dictionary<string, string?> Read()
     {
-        var keys = new HashSet<string>();
+        var keys = new Dictionary<string, string?>();
         foreach (var assembly in Assemblies.Select(Assembly.Load))
         {
             foreach (var resource in assembly.GetManifestResourceNames().Where(name => name.EndsWith(".conf", StringComparison.Ordinal)))
@@ -45,11 +50,11 @@ internal static class ReferenceKeys
         return keys;
     }
 
-    private static void Collect(HashSet<string> keys, string path, AkkaValue value)
+    private static void Collect(Dictionary<string, string?> keys, string path, AkkaValue value)
     {
         if (path.Length > 0)
         {
-            keys.Add(path);
+            keys[path] = value.IsString() ? value.GetString() : null;
         }
 
         foreach (var (name, child) in value.GetObject()?.Items ?? [])

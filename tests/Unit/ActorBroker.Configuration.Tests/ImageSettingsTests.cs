@@ -31,6 +31,26 @@ public sealed partial class ImageSettingsTests : IDisposable
     }
 
     [Fact]
+    public void Mounted_tuning_files_apply_by_name()
+    {
+        Write("/etc/actorbroker/conf.d/b.conf", "actorbroker.topics.num-partitions = 6");
+        Write("/etc/actorbroker/conf.d/a.conf", "actorbroker { topics.num-partitions = 4, node.rack = a }");
+        Write("/etc/actorbroker/conf.d/notes.txt", "not HOCON");
+
+        var options = Load("KAFKA_NODE_ID=1").Options;
+
+        Assert.Equal((6, "a"), (options.Topics.NumPartitions, options.Node.Rack));
+    }
+
+    [Fact]
+    public void A_directory_in_place_of_a_tuning_file_stops_the_start()
+    {
+        Directory.CreateDirectory($"{files.Root}/etc/actorbroker/conf.d/tuning.conf");
+
+        Assert.Contains("tuning.conf: this is a directory", Assert.Throws<OptionsException>(() => Load("KAFKA_NODE_ID=1")).Message);
+    }
+
+    [Fact]
     public void Variables_that_contradict_existing_data_are_ignored_with_a_warning()
     {
         Write("/var/lib/actorbroker/meta.properties", Identity);
@@ -255,6 +275,7 @@ public sealed partial class ImageSettingsTests : IDisposable
 
     [Theory]
     [InlineData("7@kafka:9093", "PLAINTEXT", "", true, 1)]
+    [InlineData("7@kafka:9093,8@b:9093", "PLAINTEXT", "", true, 2)]
     [InlineData("7@kafka:9093,8@b:9093,9@c:9093", "PLAINTEXT", "", true, 3)]
     [InlineData("7@kafka:9093", "SASL_PLAINTEXT", "", false, 1)]
     [InlineData("7@kafka:9093", "SASL_PLAINTEXT", "ACTORBROKER__CLUSTER__COOKIE=secret", true, 1)]

@@ -173,21 +173,20 @@ public sealed class OptionsLoaderTests : IDisposable
 
     [Theory]
     [InlineData("akka.loglevel=DEBUG", "DEBUG")]
-    [InlineData("akka.loglevel = 100 ms ", "100 ms")]
+    [InlineData("akka.loglevel = warning ", "WARNING")]
     public void Akka_settings_go_through(string assignment, string expected) => Assert.Equal(expected, Akka(Set(assignment)).Items["loglevel"].Text);
 
     [Fact]
     public void Akka_settings_come_from_all_sources()
     {
-        var file = Write("node.conf", "akka { cluster { roles = [], seed-node-timeout = 1 s }, x = ${akka.loglevel} }");
+        var file = Write("node.conf", "akka { cluster.gossip-interval = 1 s, remote.log-remote-lifecycle-events = ${akka.loglevel} }");
 
-        var akka = Akka(OptionsLoader.Load(new SettingSources { ConfigFile = file, Sets = ["akka.cluster.min-nr-of-members=2"] }).Options);
+        var akka = Akka(OptionsLoader.Load(new SettingSources { ConfigFile = file, Sets = ["akka.cluster.log-info=off"] }).Options);
 
         var cluster = akka.Items["cluster"].Object!.Items;
-        Assert.Empty(cluster["roles"].List!);
-        Assert.Equal("1 s", cluster["seed-node-timeout"].Text);
-        Assert.Equal("2", cluster["min-nr-of-members"].Text);
-        Assert.Equal("INFO", akka.Items["x"].Text);
+        Assert.Equal("1000ms", cluster["gossip-interval"].Text);
+        Assert.Equal("off", cluster["log-info"].Text);
+        Assert.Equal("INFO", akka.Items["remote"].Object!.Items["log-remote-lifecycle-events"].Text);
         Assert.Equal("off", akka.Items["log-dead-letters"].Text);
     }
 

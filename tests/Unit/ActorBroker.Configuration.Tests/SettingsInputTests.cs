@@ -67,6 +67,8 @@ public sealed class SettingsInputTests : IDisposable
     [Fact]
     public void Unused_split_brain_resolver_keys_get_a_warning()
     {
+        files.Sources = new() { Sets = ["cluster.voters=1@127.0.0.1:9093"] };
+
         var loaded = files.Hocon("akka.cluster.split-brain-resolver { stable-after = 2s, active-strategy = keep-oldest }");
 
         Assert.Contains("split-brain-resolver.active-strategy: has no effect", Assert.Single(loaded.Warnings));

@@ -643,6 +643,16 @@ export interface components {
             /** Format: int32 */
             openedLogs: number;
         };
+        NodeSettingRow: {
+            name: string;
+            value: null | string;
+            source: string;
+            place: null | string;
+            default: null | string;
+            kafkaName: null | string;
+            secret: boolean;
+            note: null | string;
+        };
         OffsetRow: {
             topic: string;
             /** Format: int32 */

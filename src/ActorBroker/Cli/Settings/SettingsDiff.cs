@@ -67,13 +67,13 @@ internal sealed class SettingsDiff(CommandContext context, NodeDirectories node)
     /// <param name="report">The local report of a node that does not report its effective settings.</param>
     private void Show(Difference difference, SettingsReport? report)
     {
-        var rows = difference.Settings.Select(static setting => (string[])["  " + setting.Name, setting.Value, setting.Default, setting.Source, setting.Place ?? "-"])
-            .Concat(report?.Settings.Where(static setting => setting.Kafka is null && setting.Now != setting.Default).Select(static setting => (string[])["  " + setting.Name, setting.Now, setting.Default, "node", "-"]) ?? [])
+        var rows = difference.Settings.Select(static setting => (string[])["  " + setting.Name, setting.Value, setting.Default, setting.Source])
+            .Concat(report?.Settings.Where(static setting => setting.Kafka is null && setting.Now != setting.Default).Select(static setting => (string[])["  " + setting.Name, setting.Now, setting.Default, "node"]) ?? [])
             .ToList();
         context.Line(rows.Count == 0 ? $"Node {difference.Node} has all settings at their defaults." : $"Node {difference.Node} differs from the defaults in:");
         if (rows.Count > 0)
         {
-            context.Table(["  NAME", "VALUE", "DEFAULT", "SET-FOR", "WRITTEN-IN"], rows);
+            context.Table(["  NAME", "VALUE", "DEFAULT", "SET-FOR"], rows);
         }
 
         context.Line();
@@ -121,7 +121,7 @@ internal sealed class SettingsDiff(CommandContext context, NodeDirectories node)
         /// <summary>Adds the places of Kafka's settings, and the settings that DescribeConfigs does not return.</summary>
         public Difference With(NodeSettingsReport? report)
         {
-            var written = (report?.Settings ?? []).Where(static one => one.IsSetByUser && one.Source != SettingSource.Dynamic).ToList();
+            var written = (report?.Settings ?? []).Where(static one => one.IsSetByUser() && one.Source != SettingSource.Dynamic).ToList();
             var placed = Settings.Select(known => known with { Place = written.Find(one => one.KafkaName == known.Name)?.Place });
             var others =
                 from setting in written

@@ -67,7 +67,7 @@ internal sealed class SettingsShow(CommandContext context, NodeDirectories local
         return reports.TrueForAll(static report => report.Settings is not null) ? ExitCode.Ok : ExitCode.Failed;
 
         bool IsWanted(EffectiveSetting setting) => text is null
-            ? includesDefaults || setting.IsSetByUser || setting.Note is not null
+            ? includesDefaults || setting.IsSetByUser() || setting.Note is not null
             : $"{setting.Name} {setting.KafkaName}".Contains(text, StringComparison.OrdinalIgnoreCase);
     }
 

@@ -3,7 +3,6 @@ using ActorBroker.Coordination;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
-using ActorBroker.Node.Settings;
 using ActorBroker.Model.Security;
 using ActorBroker.Node.Status;
 using ActorBroker.Storage;
@@ -37,7 +36,7 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     private volatile GroupReporter? groups;
     private volatile Func<RightQuestion, RightReport>? rights;
     private volatile Func<string>? actors;
-    private volatile SettingsReporter? effective;
+    private volatile Func<NodeSettingsReport>? effective;
 
     public NodeReport Report
     {
@@ -88,7 +87,7 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     public void Explain(Func<string> tree) => actors = tree;
 
     /// <summary>Makes the effective settings available, also while the node waits for its cluster.</summary>
-    public void Explain(SettingsReporter reporter) => effective = reporter;
+    public void Explain(Func<NodeSettingsReport> report) => effective = report;
 
     /// <summary>The node is registered as a broker.</summary>
     public void Registered(BrokerEpoch epoch)
@@ -174,8 +173,8 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     /// <summary>Nothing where whoever runs the node has no files that it could be started with again.</summary>
     private byte[] SettingsAnswer() => settings is null ? [] : JsonSerializer.SerializeToUtf8Bytes(settings(), NodeReportJson.Default.SettingsReport);
 
-    private byte[] EffectiveSettings() => effective is { } reporter
-        ? JsonSerializer.SerializeToUtf8Bytes([reporter.Report()], NodeSettingsJson.Default.IReadOnlyListNodeSettingsReport)
+    private byte[] EffectiveSettings() => effective is { } report
+        ? JsonSerializer.SerializeToUtf8Bytes([report()], NodeSettingsJson.Default.IReadOnlyListNodeSettingsReport)
         : [];
 
     /// <summary>Returns nothing until the node is serving, because its metadata may be incomplete before that.</summary>

@@ -53,7 +53,7 @@ public static class TopicConfigs
         new(N.FlushMode, ConfigType.String, "os",
             "When appended data is flushed to disk: os leaves it to the operating system (as Kafka does; flush.ms and flush.messages "
             + "still apply if set), interval fsyncs after flush.ms (1000 unless set) or flush.messages, and group-commit fsyncs appends "
-            + "in groups before acknowledging them (cluster.conf selects it). A process crash loses nothing in any mode. A power failure "
+            + "in groups before acknowledging them (a cluster's default). A process crash loses nothing in any mode. A power failure "
             + "loses this replica's records since the last fsync; with group-commit, none of them was acknowledged. "
             + "Kafka has no such setting.")
             { Allowed = ["os", "interval", "group-commit"] },

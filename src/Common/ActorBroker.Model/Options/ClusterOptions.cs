@@ -1,6 +1,6 @@
 namespace ActorBroker.Model.Options;
 
-/// <summary>Cluster settings. Start from cluster.conf, which also tunes Akka.NET for a cluster.</summary>
+/// <summary>Cluster settings. A node with voters also has the defaults of cluster.conf.</summary>
 public sealed record ClusterOptions
 {
     /// <summary>

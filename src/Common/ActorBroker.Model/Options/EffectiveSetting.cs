@@ -35,8 +35,7 @@ internal sealed record EffectiveSetting(string Name, string? Value, string Sourc
     /// <summary>Gets why the value has no effect, or differs from the one that was written; null otherwise.</summary>
     public string? Note { get; init; }
 
-    [JsonIgnore]
-    public bool IsSetByUser => Source is not (SettingSource.Default or SettingSource.Fixed);
+    public bool IsSetByUser() => Source is not (SettingSource.Default or SettingSource.Fixed);
 }
 
 /// <summary>The effective settings of one node.</summary>

@@ -27,7 +27,7 @@ public sealed class RedactionTests
         var clean = Redaction.Apply(Text);
 
         Assert.Equal(
-            "cluster.cookie = (hidden)\nnode.id=1\nlistener.name.SSL.ssl.keystore.password= (hidden)\nsasl.jaas.config= (hidden)\nfirst-users { (hidden)\ntls { key = \"(hidden)\" }\nlog-level = info", clean);
+            "cluster.cookie = (hidden)\nnode.id=1\nlistener.name.SSL.ssl.keystore.password= (hidden)\nsasl.jaas.config= (hidden)\nfirst-users { (hidden)\ntls { key = (hidden)\nlog-level = info", clean);
     }
 
     [Theory]
