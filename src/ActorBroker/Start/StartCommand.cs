@@ -72,12 +72,14 @@ internal static class StartCommand
             && loaded.FindAkkaTuning() is [_, ..] tuning)
         {
             // Akka.NET's exceptions rarely name a key, and no check can foresee every combination of values.
-            var reason = (error is IOException ? error : error.GetBaseException()).Message.TrimEnd('.');
+            var reason = (error is IOException ? error : RootOf(error)).Message.TrimEnd('.');
             var keys = string.Join(", ", tuning.Select(static setting => $"{setting.Name} ({setting.Place})"));
             var logger = log.CreateLogger("ActorBroker");
             StartTrace.FailureDetails(logger, error);
             StartTrace.CannotRun(logger, $"{reason}. The cause may be one of these settings of Akka.NET: {keys}");
             return ExitCode.Failed;
+
+            static Exception RootOf(Exception outer) => outer.InnerException is { } inner ? RootOf(inner) : outer;
         }
         catch (Exception e) when (e is LogDirectoryException or ListenerException or IOException or UnauthorizedAccessException)
         {

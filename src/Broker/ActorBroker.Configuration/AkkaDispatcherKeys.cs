@@ -8,6 +8,7 @@ internal static class AkkaDispatcherKeys
     public const string Default = "actor.default-dispatcher";
     public const string Internal = "actor.internal-dispatcher";
     public const string Remote = "remote.default-remote-dispatcher";
+    public const string ForkJoin = "actor.default-fork-join-dispatcher";
     public const string Backoff = "remote.backoff-remote-dispatcher";
 
     /// <summary>Akka.NET's start blocks some of a dispatcher's threads while it waits for actors on the same dispatcher.</summary>
@@ -16,7 +17,7 @@ internal static class AkkaDispatcherKeys
     private const int MaxThreads = 256;
 
     /// <summary>The dispatchers that Akka.NET defines for <c>use-dispatcher</c> to select.</summary>
-    public static readonly string[] Spare = ["actor.task-dispatcher", "actor.default-fork-join-dispatcher", "actor.default-blocking-io-dispatcher"];
+    public static readonly string[] Spare = ["actor.task-dispatcher", ForkJoin, "actor.default-blocking-io-dispatcher", Backoff];
 
     private static readonly AkkaValueRule BuiltInExecutor =
         Choice("default-executor", "thread-pool-executor", "fork-join-executor", "task-executor");
@@ -25,7 +26,16 @@ internal static class AkkaDispatcherKeys
     {
         Read = static text => text is "channel-executor"
             ? new(null, "channel-executor can block the node's start, so the node uses its default executor. Remove the key.")
-            : BuiltInExecutor.Read(text) ?? Class.Read(text),
+            : BuiltInExecutor.Or(Class).OrEmpty().Read(text),
+    };
+
+    private static readonly AkkaValueRule Type = Choice("Dispatcher", "TaskDispatcher", "PinnedDispatcher", "ForkJoinDispatcher").Or(Class);
+
+    private static readonly AkkaValueRule SystemType = Type with
+    {
+        Read = static text => Type.Read(text) is { Text: "PinnedDispatcher" }
+            ? new(null, "Akka.NET cannot run its own tasks on a PinnedDispatcher, so the node uses the default type. Remove the key.")
+            : Type.Read(text),
     };
 
     public static IEnumerable<AkkaKey> Of(string dispatcher, AkkaScope scope)
@@ -33,8 +43,10 @@ internal static class AkkaDispatcherKeys
         const string Unread = "Akka.NET does not read it. Remove it.";
         TunableKey[] tunable =
         [
-            new("type", Choice("Dispatcher", "TaskDispatcher", "PinnedDispatcher", "ForkJoinDispatcher").Or(Class)),
-            new("executor", Executor),
+            new("type", dispatcher is Internal or Remote ? SystemType : Type),
+
+            // Most types select their own executor, and do not read this key.
+            new("executor", Executor) { IsLenient = true },
             new("throughput", Count(1)),
             new("throughput-deadline-time", Duration("0ms")),
             new("shutdown-timeout", Duration("1ms")),
@@ -58,7 +70,7 @@ internal static class AkkaDispatcherKeys
             new("mailbox-requirement", AkkaKeys.OwnMailboxes, ""),
             new("mailbox-type", AkkaKeys.OwnMailboxes),
         ];
-        return tunable.Select(AkkaKey (key) => key with { Scope = scope, IsLenient = key.IsLenient || dispatcher == Backoff })
+        return tunable.Select(AkkaKey (key) => key with { Scope = scope })
             .Concat(ignored).Select(key => key with { Path = $"{dispatcher}.{key.Path}" });
     }
 

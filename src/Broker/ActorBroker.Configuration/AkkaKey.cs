@@ -30,6 +30,9 @@ internal sealed record TunableKey(string Path, AkkaValueRule Rule) : AkkaKey(Pat
 
     /// <summary>Gets the path of the switch that must be on for Akka.NET to read this key; null for none.</summary>
     public string? Requires { get; init; }
+
+    /// <summary>Gets the warning for a key that the node overrides for some of its actors; null for none.</summary>
+    public string? Caveat { get; init; }
 }
 
 /// <summary>A key or a section that the node sets itself or never reads. It is not passed on.</summary>

@@ -8,6 +8,7 @@ namespace ActorBroker.Configuration;
 /// </summary>
 internal static class AkkaKeys
 {
+    public const string Tcp = "remote.dot-netty.tcp";
     public const string OwnMailboxes = "the node's actors need its own unbounded mailboxes. Remove it.";
 
     private const string Unread = "the node does not read it. Remove it.";
@@ -17,11 +18,13 @@ internal static class AkkaKeys
     private const string OwnVoters = "nodes form their cluster through its voters. Use actorbroker.cluster.voters.";
     private const string OwnDowning = "a majority of the voters decides which node is removed. "
         + "Use akka.cluster.failure-detector.acceptable-heartbeat-pause and akka.cluster.split-brain-resolver.stable-after.";
-    private const string OwnSecurity = "the node guards its cluster port itself. Use actorbroker.cluster.cookie and actorbroker.cluster.tls.";
+    private const string OwnSecurity =
+        "the node guards its cluster port itself. Use actorbroker.cluster.cookie and actorbroker.cluster.tls.";
     private const string OwnPlacement = "the node places its controller, replicas and tasks itself. Use actorbroker.node.roles.";
     private const string InMemory = "sharding keeps its state in memory, and the metadata journal has what must last. Remove it.";
     private const string NoLeases = "epochs fence the controller and the replicas, so the node uses no leases. Remove it.";
-    private const string Tcp = "remote.dot-netty.tcp";
+    private const string OnlyTasks = "applies only to the shards of tasks. Those of replicas have a fixed value.";
+    private const string OnlyReplicas = "applies only to the shards of replicas. Those of tasks have a fixed value.";
 
     /// <summary>A start or a join waits for several of these intervals.</summary>
     private static readonly AkkaValueRule StartInterval = Duration("1ms", "10s");
@@ -50,7 +53,7 @@ internal static class AkkaKeys
     private static AkkaKey[] Logging() =>
     [
         new TunableKey("loglevel", LogLevel),
-        new TunableKey("logger-formatter", Class),
+        new TunableKey("logger-formatter", Class.OrEmpty()),
         Debug("log-dead-letters", Count(0).Or(Switch)),
         Debug("log-dead-letters-during-shutdown", Switch),
         new TunableKey("log-dead-letters-suspend-duration", Duration("0ms").OrInfinite()),
@@ -68,6 +71,7 @@ internal static class AkkaKeys
         new TunableKey("actor.unstarted-push-timeout", Duration("1s").OrInfinite()),
         new TunableKey("actor.ask-timeout", Duration("10s").OrInfinite()),
         new TunableKey("actor.telemetry.enabled", Switch),
+        new TunableKey("scheduler.tick-duration", Duration("1ms", "100ms")),
         new IgnoredKey("actor.provider", "a node is a cluster member if it has voters. Use actorbroker.cluster.voters."),
         new IgnoredKey("extensions", "the node starts the modules that it needs, and no others. Remove it.", "[]"),
         new IgnoredKey("actor.serialize-messages", "messages within a node are not serializable. Remove it.", "off"),
@@ -173,7 +177,7 @@ internal static class AkkaKeys
             new TunableKey("transport-class", Class),
             new TunableKey("transport-protocol", Choice("tcp")),
             new TunableKey("byte-order", Choice("little-endian", "big-endian")),
-            new TunableKey("tcp-reuse-addr", Switch.Or(Choice("off-for-windows"))),
+            new TunableKey("tcp-reuse-addr", Switch.Or(Choice("off-for-windows"))) { IsLenient = true },
             new TunableKey("write-buffer-high-water-mark", bytes),
             new TunableKey("write-buffer-low-water-mark", bytes),
             new TunableKey("batching.max-pending-writes", Count(1)),
@@ -219,7 +223,8 @@ internal static class AkkaKeys
         new TunableKey("failure-detector.expected-response-after", Duration("1ms")),
         new TunableKey("failure-detector.monitored-by-nr-of-members", Count(1)),
         new TunableKey("split-brain-resolver.stable-after", Duration("1ms")),
-        .. Ignored("the node's failure detector has a deadline, and no statistics. Use akka.cluster.failure-detector.acceptable-heartbeat-pause.",
+        .. Ignored("the node's failure detector has a deadline, and no statistics. "
+            + "Use akka.cluster.failure-detector.acceptable-heartbeat-pause.",
             "failure-detector.implementation-class", "failure-detector.threshold", "failure-detector.max-sample-size",
             "failure-detector.min-std-deviation"),
         .. Ignored(OwnDowning, "downing-provider-class", "split-brain-resolver"),
@@ -249,14 +254,14 @@ internal static class AkkaKeys
     private static AkkaKey[] Sharding() =>
     [
         new TunableKey("coordinator-failure-backoff", StartInterval),
-        new TunableKey("shard-failure-backoff", Duration("1ms", "1 minute")),
-        new TunableKey("retry-interval", Duration("10ms", "10s")),
-        new TunableKey("waiting-for-state-timeout", Duration("10ms", "10s")),
-        new TunableKey("updating-state-timeout", Duration("10ms", "1 minute")),
-        new TunableKey("buffer-size", Count(100)),
-        new TunableKey("handoff-timeout", Duration("1s")),
+        new TunableKey("shard-failure-backoff", Duration("1ms", "1 minute")) { Caveat = OnlyTasks },
+        new TunableKey("retry-interval", Duration("10ms", "10s")) { Caveat = OnlyReplicas },
+        new TunableKey("waiting-for-state-timeout", Duration("10ms", "10s")) { Caveat = OnlyReplicas },
+        new TunableKey("updating-state-timeout", Duration("10ms", "1 minute")) { Caveat = OnlyReplicas },
+        new TunableKey("buffer-size", Count(100)) { Caveat = OnlyTasks },
+        new TunableKey("handoff-timeout", Duration("1s")) { Caveat = OnlyReplicas },
         new TunableKey("shard-start-timeout", Duration("100ms")),
-        new TunableKey("rebalance-interval", Duration("100ms")),
+        new TunableKey("rebalance-interval", Duration("100ms")) { Caveat = OnlyReplicas },
         new TunableKey("shard-region-query-timeout", Interval),
         new TunableKey("coordinator-state.write-majority-plus", Count(0).Or(Choice("all"))),
         new TunableKey("coordinator-state.read-majority-plus", Count(0).Or(Choice("all"))),
@@ -280,11 +285,12 @@ internal static class AkkaKeys
         [
             new("gossip-interval", Interval), new("notify-subscribers-interval", Interval), new("pruning-interval", Duration("1s")),
             new("max-pruning-dissemination", Duration("1s")), new("pruning-marker-time-to-live", Duration("1s")),
-            new("serializer-cache-time-to-live", Duration("1s")), new("delta-crdt.enabled", Switch),
+            new("delta-crdt.enabled", Switch),
             new("delta-crdt.max-delta-size", Count(1)), Debug("verbose-debug-logging", Switch), Dispatcher("use-dispatcher"),
         ]).Select(static key => key with { IsLenient = true }),
         .. Ignored(OwnPlacement, "name", "role", "recreate-on-failure"),
         new IgnoredKey("durable", InMemory),
+        new IgnoredKey("serializer-cache-time-to-live", Unread),
     ];
 
     private static AkkaKey[] ShardingReplicator() =>
@@ -297,7 +303,7 @@ internal static class AkkaKeys
 
     private static TunableKey Debug(string path, AkkaValueRule rule) => new(path, rule) { NeedsDebugLog = true };
 
-    private static TunableKey Dispatcher(string path) => new(path, Text) { NamesDispatcher = true };
+    private static TunableKey Dispatcher(string path) => new(path, Text) { NamesDispatcher = true, IsLenient = true };
 
     private static IEnumerable<AkkaKey> Ignored(string reason, params string[] paths) => paths.Select(path => new IgnoredKey(path, reason));
 

@@ -12,6 +12,7 @@ internal sealed class AkkaSection(BrokerOptions options, List<string> problems, 
 {
     public const string Name = "akka";
 
+    private const string Pool = "dedicated-thread-pool";
     private const string HeartbeatInterval = "cluster.failure-detector.heartbeat-interval";
     private const string HeartbeatPause = "cluster.failure-detector.acceptable-heartbeat-pause";
 
@@ -44,8 +45,8 @@ internal sealed class AkkaSection(BrokerOptions options, List<string> problems, 
         };
 
     /// <summary>Returns whether reports hide a key's value. Other applications' files can have any secret under an ignored key.</summary>
-    public static bool IsSecret(string name) =>
-        Array.Exists(["password", "secret", "connection-string", "token"], word => name.Contains(word, StringComparison.OrdinalIgnoreCase));
+    public static bool IsSecret(string name) => Array.Exists(
+        ["password", "secret", "connection-string", "token", "key"], word => name.Contains(word, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Creates a function that returns the entry of a path or of its innermost section, and null for an unknown key.</summary>
     public static Func<string, AkkaKey?> CreateLookup()
@@ -87,6 +88,7 @@ internal sealed class AkkaSection(BrokerOptions options, List<string> problems, 
         }
 
         LimitHeartbeatInterval();
+        DropPoolsWithoutSize();
         if (unreadWhenStandalone is [var first, .. var others])
         {
             var more = others.Count == 0 ? "" : $" and {others.Count} more of Akka.NET's cluster settings";
@@ -127,19 +129,31 @@ internal sealed class AkkaSection(BrokerOptions options, List<string> problems, 
         AddDispatcher(AkkaDispatcherKeys.Default, AkkaScope.EveryNode);
         AddDispatcher(AkkaDispatcherKeys.Internal, AkkaScope.EveryNode);
         AddDispatcher(AkkaDispatcherKeys.Remote, AkkaScope.Cluster);
-        AddDispatcher(AkkaDispatcherKeys.Backoff, AkkaScope.Cluster);
+        dispatchers.ToList().ForEach(path => AddDispatcherNamedBy(path, AkkaScope.EveryNode));
         foreach (var user in AkkaKeys.All.OfType<TunableKey>().Where(static key => key.NamesDispatcher))
         {
-            if (written.GetValueOrDefault(user.Path)?.Text?.Split('.', 2) is [Name, var path] && !dispatchers.Contains(path)
-                && (AkkaDispatcherKeys.Spare.Contains(path) || IsCustomSection(path)))
-            {
-                AddDispatcher(path, user.Scope);
-            }
+            AddDispatcherNamedBy(user.Path, user.Scope);
+        }
+    }
+
+    /// <summary>A dispatcher can be an alias, whose value is the path of another.</summary>
+    private void AddDispatcherNamedBy(string key, AkkaScope scope)
+    {
+        if (written.GetValueOrDefault(key)?.Text?.Split('.', 2) is [Name, var path] && !dispatchers.Contains(path)
+            && (AkkaDispatcherKeys.Spare.Contains(path) || IsCustomSection(path)))
+        {
+            AddDispatcher(path, scope);
+            AddDispatcherNamedBy(path, scope);
         }
     }
 
     private bool IsCustomSection(string path) => Covering(path) is null && !IsSection(path)
-        && written.Keys.Any(key => key.StartsWith($"{path}.", StringComparison.Ordinal));
+        && written.Keys.Any(key => key == path || key.StartsWith($"{path}.", StringComparison.Ordinal));
+
+    /// <summary>Returns whether a full path leads to a dispatcher's section, directly or through aliases without a cycle.</summary>
+    private bool IsDispatcher(string? name, int aliases = 0) =>
+        name?.Split('.', 2) is [Name, var path] && dispatchers.Contains(path) && aliases <= dispatchers.Count
+        && (!written.TryGetValue(path, out var alias) || IsDispatcher(alias.Text, aliases + 1));
 
     private bool IsSection(string path) => keys.Keys.Any(key => key.StartsWith($"{path}.", StringComparison.Ordinal));
 
@@ -162,7 +176,8 @@ internal sealed class AkkaSection(BrokerOptions options, List<string> problems, 
         if (value.Text is { } text && (text == "null" || text.Trim() != text))
         {
             problems.Add($"{SettingsReader.Place(value)}{Name}.{path}: Akka.NET does not accept "
-                + $"{(IsSecret(path) ? "this value" : HoconPrinter.Quote(text))}: a string must not start or end with whitespace, or be \"null\".");
+                + $"{(IsSecret(path) ? "this value" : HoconPrinter.Quote(text))}: "
+                + "a string must not start or end with whitespace, or be \"null\".");
             return false;
         }
 
@@ -178,6 +193,9 @@ internal sealed class AkkaSection(BrokerOptions options, List<string> problems, 
                 break;
             case IgnoredKey key when !IsHarmless(key, value) && !IsActualProvider(path, value):
                 Warn(path, $"has no effect, because {key.Reason}");
+                break;
+            case null when dispatchers.Contains(path) && IsDispatcher(value.Text):
+                accepted[path] = HoconPrinter.Quote(value.Text!);
                 break;
             case null when IsSection(path):
                 Warn(path, $"ignored, because it must be an object, and is {SettingsReader.Found(value)}.");
@@ -231,7 +249,7 @@ internal sealed class AkkaSection(BrokerOptions options, List<string> problems, 
     }
 
     private AkkaValue? Read(TunableKey key, string text) =>
-        key.NamesDispatcher && text is not "" && !dispatchers.Exists(path => text == $"{Name}.{path}") ? null : key.Rule.Read(text);
+        key.NamesDispatcher && text is not "" && !IsDispatcher(text) ? null : key.Rule.Read(text);
 
     private void Reject(string path, TunableKey key, HoconValue value)
     {
@@ -273,15 +291,38 @@ internal sealed class AkkaSection(BrokerOptions options, List<string> problems, 
             return $"{Name}.cluster.sharding.distributed-data.gossip-interval takes precedence, and has a built-in value. Set that key.";
         }
 
+        if (key.Caveat is { } caveat && !ClusterProfile.Has(key.Path, written[key.Path].Text!))
+        {
+            return caveat;
+        }
+
+        if ((key.Path, value) is ($"{AkkaKeys.Tcp}.enable-ssl", "on")
+            && !written.Keys.Any(static path => path.StartsWith($"{AkkaKeys.Tcp}.ssl.certificate.", StringComparison.Ordinal)))
+        {
+            return "the node cannot start without a certificate. Use actorbroker.cluster.tls.";
+        }
+
         var dispatcher = dispatchers.Find(path => key.Path.StartsWith($"{path}.", StringComparison.Ordinal));
         return dispatcher is not null && AkkaDispatcherKeys.IsOfForkJoin(key.Path) && !dispatchers.Exists(UsesForkJoin)
             ? $"has no effect, because {Name}.{dispatcher}.executor is not fork-join-executor."
             : null;
     }
 
-    private bool UsesForkJoin(string dispatcher) => dispatcher is "actor.default-fork-join-dispatcher"
+    private bool UsesForkJoin(string dispatcher) => dispatcher is AkkaDispatcherKeys.ForkJoin or AkkaDispatcherKeys.Backoff
         || written.GetValueOrDefault($"{dispatcher}.executor")?.Text is "fork-join-executor"
         || written.GetValueOrDefault($"{dispatcher}.type")?.Text is "ForkJoinDispatcher";
+
+    /// <summary>Any key of a dedicated pool selects it, and its size has no default.</summary>
+    private void DropPoolsWithoutSize()
+    {
+        foreach (var pool in dispatchers.Where(static path => path != AkkaDispatcherKeys.ForkJoin).Select(static path => $"{path}.{Pool}"))
+        {
+            if (!accepted.ContainsKey($"{pool}.thread-count") && accepted.Remove($"{pool}.threadtype"))
+            {
+                Warn($"{pool}.threadtype", $"has no effect without {Name}.{pool}.thread-count.");
+            }
+        }
+    }
 
     /// <summary>With rarer heartbeats than the detector waits for, the nodes would remove each other for ever.</summary>
     private void LimitHeartbeatInterval()
@@ -303,7 +344,8 @@ internal sealed class AkkaSection(BrokerOptions options, List<string> problems, 
     {
         var last = path[(path.LastIndexOf('.') + 1)..];
         var section = path[..^last.Length];
-        var siblings = keys.Keys.Where(key => key.StartsWith(section, StringComparison.Ordinal)).Select(key => key[section.Length..]).ToList();
+        var siblings = keys.Keys.Where(key => key.StartsWith(section, StringComparison.Ordinal))
+            .Select(key => key[section.Length..]).ToList();
         if (siblings.Count > 0 && NearestName.Find(last.ToLowerInvariant(), siblings) is { } sibling)
         {
             return section + sibling;

@@ -29,13 +29,14 @@ internal sealed record AkkaValueRule(string Expected, Func<string, AkkaValue?> R
     public static AkkaValueRule Text { get; } = new("a string", static text => new(text));
 
     public static AkkaValueRule Class { get; } =
-        new("the name of a class in this program, as \"Type, Assembly\"", static text => text is "" || IsClass(text) ? new(text) : null);
+        new("the name of a class in this program, as \"Type, Assembly\"", static text => IsClass(text) ? new(text) : null);
 
     public static AkkaValueRule Duration(string min, string max = MaxTimer) =>
         Range("a duration such as 500ms, 10s or 5 minutes", Milliseconds, min, max, "ms");
 
     public static AkkaValueRule Size(string min, string max) =>
-        Range("a size such as 512, 64 KiB or 10 MiB", static text => HoconUnits.TryBytes(text, out var bytes) ? bytes : null, min, max, "b");
+        Range("a size such as 512, 64 KiB or 10 MiB",
+            static text => HoconUnits.TryBytes(text, out var bytes) ? bytes : null, min, max, "b");
 
     public static AkkaValueRule Count(int min, int max = int.MaxValue) =>
         Range("a whole number", static text => long.TryParse(text, CultureInfo.InvariantCulture, out var n) ? n : null, $"{min}", $"{max}");
@@ -49,7 +50,7 @@ internal sealed record AkkaValueRule(string Expected, Func<string, AkkaValue?> R
     {
         try
         {
-            return (Type.GetType(name) ?? Type.GetType($"{name}, Akka")) is not null;
+            return name is not "" && (Type.GetType(name) ?? Type.GetType($"{name}, Akka")) is not null;
         }
         catch (Exception error) when (error is IOException or ArgumentException or BadImageFormatException or TypeLoadException)
         {
@@ -60,6 +61,8 @@ internal sealed record AkkaValueRule(string Expected, Func<string, AkkaValue?> R
     /// <summary>Returns a rule that accepts the values of both, and prefers this one.</summary>
     public AkkaValueRule Or(AkkaValueRule other) => new($"{Expected}, or {other.Expected}", text => Read(text) ?? other.Read(text));
 
+    public AkkaValueRule OrEmpty() => this with { Read = text => text is "" ? new("") : Read(text) };
+
     public AkkaValueRule OrOff() => new($"{Expected}, or off", text => Switch.Read(text) is { Text: "off" } off ? off : Read(text));
 
     public AkkaValueRule OrInfinite() => this with { Read = text => IsInfinite(text) ? new("infinite") : Read(text) };
@@ -69,6 +72,8 @@ internal sealed record AkkaValueRule(string Expected, Func<string, AkkaValue?> R
         return new(expected, text => parse(text) switch
         {
             null => null,
+            var number when text.Contains(',') && Math.Clamp(number.Value, parse(min)!.Value, parse(max)!.Value) is var used =>
+                new(Format(used), $"a comma groups digits, so the node uses {Format(used)}. Write a fraction with a point."),
             var number when number < parse(min) => new(Format(parse(min)), $"{text} is too low to run with, so the node uses {min}."),
             var number when number > parse(max) => new(Format(parse(max)), $"{text} is too high to run with, so the node uses {max}."),
             var number => new(Format(number)),

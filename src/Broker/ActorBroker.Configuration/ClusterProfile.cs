@@ -17,11 +17,12 @@ internal static class ClusterProfile
     /// <summary>Gets the <c>akka</c> section as text for Akka.NET's parser.</summary>
     public static string AkkaHocon => $"{AkkaSection.Name} {Akka}";
 
-    /// <summary>Returns the copy if an include that matches no file names cluster.conf, in any directory; otherwise null.</summary>
+    /// <summary>Returns the copy if an include that matches no file names cluster.conf; otherwise null.</summary>
     public static HoconSource? FindInclude(string name) =>
-        Path.GetFileName(name) is FileName || name is "cluster" ? new HoconSource(Text, $"built-in {FileName}") : null;
+        name is "cluster" or FileName or $"hocon/{FileName}" ? new HoconSource(Text, $"built-in {FileName}") { IsBuiltIn = true } : null;
 
     /// <summary>Returns whether a key below <c>akka</c> has this value in the profile.</summary>
     public static bool Has(string path, string value) =>
-        path.Split('.').Aggregate((HoconValue?)Akka, static (section, name) => section?.Object?.Items.GetValueOrDefault(name))?.Text == value;
+        path.Split('.').Aggregate((HoconValue?)Akka, static (section, name) => section?.Object?.Items.GetValueOrDefault(name))
+            ?.Text == value;
 }

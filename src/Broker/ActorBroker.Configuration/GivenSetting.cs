@@ -28,7 +28,8 @@ internal sealed record GivenSetting(string Name, string Text, string Meaning, st
         var meaning = value.List is { } list ? string.Join(',', list.Select(static item => item.Text ?? item.ToString()))
             : ListenerKeys.Find(name) is { Kind: SettingKind.Integer or SettingKind.Duration or SettingKind.Size } key && SettingsReader.Whole(value, key.Kind) is { } number ? number.ToString(CultureInfo.InvariantCulture)
             : text;
-        return new GivenSetting(name, text, meaning, value.Origin.Source == SettingsDocument.ReferenceName ? null : SettingsReader.Place(value).TrimEnd(' ', ':'))
+        return new GivenSetting(name, text, meaning,
+            value.Origin.Source == SettingsDocument.ReferenceName ? null : SettingsReader.Place(value).TrimEnd(' ', ':'))
         {
             Origin = value.Origin,
         };

@@ -42,7 +42,7 @@ internal sealed class ImageSettings
             var entries = Directory.Exists(directory) ? Directory.GetFileSystemEntries(directory, "*.conf") : [];
             foreach (var mistake in entries.Where(Directory.Exists))
             {
-                image.Fail(mistake, "this is a directory. Docker creates one if the mounted file does not exist, so check the file's path.");
+                image.Fail(mistake, "this is a directory. Docker creates one if the mounted file does not exist, so check its path.");
             }
 
             return entries.Where(static entry => !Directory.Exists(entry)).Order(StringComparer.Ordinal);

@@ -23,7 +23,7 @@ public static class SettingsComparison
         }
 
         var defaults = OptionsLoader.ReadDefaults().ToDictionary(static setting => setting.Name);
-        var (before, after) = (started.Given.ToDictionary(static setting => setting.Name), next.Given.ToDictionary(static setting => setting.Name));
+        var (before, after) = (started.Given.ToDictionary(static one => one.Name), next.Given.ToDictionary(static one => one.Name));
         var ours = before.Keys.Union(after.Keys).Order(StringComparer.Ordinal).Select(name => Of(name, defaults, before, after));
         return new SettingsReport([.. ours.OfType<SettingReport>(), .. OfAkka(started, next)], problems);
     }
@@ -42,7 +42,8 @@ public static class SettingsComparison
         static Dictionary<string, GivenSetting> Used(LoadedOptions loaded) =>
             loaded.AkkaGiven.Where(static setting => !setting.IsIgnored).ToDictionary(static setting => setting.Name);
 
-        static string Shown(GivenSetting? setting) => setting is null ? Default : AkkaSection.IsSecret(setting.Name) ? Hidden : setting.Text;
+        static string Shown(GivenSetting? setting) =>
+            setting is null ? Default : AkkaSection.IsSecret(setting.Name) ? Hidden : setting.Text;
     }
 
     /// <returns>Null when it is at its default and stays there.</returns>

@@ -16,21 +16,29 @@ internal static partial class SettingsDescription
         var find = AkkaSection.CreateLookup();
         var running = akka.ToDictionary(static setting => setting.Name, setting =>
             setting.Source == SettingSource.Default && find(setting.Name[(AkkaSection.Name.Length + 1)..]) is IgnoredKey
-                ? setting with { Source = SettingSource.Fixed, Place = null }
+                ? setting with { Source = SettingSource.Fixed, Place = "and not used" }
                 : setting);
         foreach (var setting in loaded.AkkaGiven)
         {
             running[setting.Name] = OfAkka(setting, running.GetValueOrDefault(setting.Name));
         }
 
-        return [.. defaults.Keys.Union(given.Keys).Select(name => OfNode(name, given.GetValueOrDefault(name), defaults, loaded)), .. running.Values];
+        var own = defaults.Keys.Union(given.Keys).Select(name => OfNode(name, given.GetValueOrDefault(name), defaults, loaded));
+        return [.. own, .. running.Values];
     }
 
-    /// <summary>Returns a value without the credentials and the query of its URLs.</summary>
-    public static string WithoutCredentials(string value) =>
-        value.Contains("://", StringComparison.Ordinal) ? UrlQuery().Replace(UrlUser().Replace(value, "://[hidden]@"), "$1?[hidden]") : value;
+    public static IEnumerable<string> SecretsOf(LoadedOptions loaded) =>
+        loaded.Given.Where(static one => ListenerKeys.Find(one.Name) is { IsSecret: true } && one.Text is not "null")
+            .Concat(loaded.AkkaGiven.Where(static one => AkkaSection.IsSecret(one.Name)))
+            .SelectMany(static one => one.Meaning.Split(',').Prepend(one.Text));
 
-    private static EffectiveSetting OfNode(string name, GivenSetting? given, Dictionary<string, GivenSetting> defaults, LoadedOptions loaded)
+    /// <summary>Returns a value without the credentials and the query of its URLs.</summary>
+    public static string WithoutCredentials(string value) => value.Contains("://", StringComparison.Ordinal)
+        ? UrlQuery().Replace(UrlUser().Replace(value, "://[hidden]@"), "$1?[hidden]")
+        : value;
+
+    private static EffectiveSetting OfNode(
+        string name, GivenSetting? given, Dictionary<string, GivenSetting> defaults, LoadedOptions loaded)
     {
         var key = ListenerKeys.Find(name);
         var byDefault = defaults.GetValueOrDefault(name) ?? defaults.GetValueOrDefault(key?.Name ?? "");

@@ -83,7 +83,7 @@ internal static class UnusedProperties
         : TieringCounterpart(name) is { } counterpart ? $"{NoEffect} Use {counterpart}."
         : IsKnown(name) ? NoEffect
         : name.StartsWith("akka.", StringComparison.Ordinal)
-            ? "ignored among Kafka's properties. Set it in a --config file, with --set, or in a variable that starts with ACTORBROKER__AKKA__."
+            ? "ignored among Kafka's properties. Set it in a --config file, with --set, or in an ACTORBROKER__AKKA__ variable."
         : KafkaProperties.Nearest(Normalize(name)) is { } nearest ? $"unknown property, ignored; did you mean {nearest}?"
         : "unknown property, ignored.";
 

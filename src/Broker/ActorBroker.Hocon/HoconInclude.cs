@@ -68,7 +68,7 @@ internal sealed class HoconInclude(HoconScanner scanner, HoconSource source, int
             throw include.Origin.Error($"more than {MaxDepth} nested includes; does \"{include.Name}\" include itself?");
         }
 
-        if (Find(include) is { } included)
+        if (Find(include) is { } included && !(included.IsBuiltIn && include.IsRequired))
         {
             budget.AddInclude(included, include.Origin);
             return new HoconReader(included, depth + 1, budget).Read();

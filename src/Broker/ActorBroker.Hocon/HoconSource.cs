@@ -13,6 +13,9 @@ public sealed record HoconSource(string Text, string? Name = null, Func<string, 
     /// <summary>A text whose includes are files, relative to <paramref name="directory"/>.</summary>
     public static HoconSource In(string directory, string text, string name) => In(directory, text, name, File.ReadAllText);
 
+    /// <summary>Gets whether the text stands in for a missing file, which does not satisfy a required include.</summary>
+    internal bool IsBuiltIn { get; init; }
+
     /// <param name="readFile">Reads and decodes an included file.</param>
     /// <param name="findBuiltIn">Returns the text for an include that matches no file, or null.</param>
     internal static HoconSource In(

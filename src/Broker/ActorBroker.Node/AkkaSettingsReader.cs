@@ -8,17 +8,20 @@ namespace ActorBroker.Node;
 internal static class AkkaSettingsReader
 {
     /// <param name="effective">The actor system's settings.</param>
-    public static IReadOnlyList<EffectiveSetting> Read(Config effective, BrokerOptions options, IEnumerable<string> workKinds, bool hasProfile)
+    public static IReadOnlyList<EffectiveSetting> Read(
+        Config effective, BrokerOptions options, IEnumerable<string> workKinds, bool hasProfile)
     {
         var required = Flatten(ClusterHocon.RequiredOf(options, workKinds));
         var profile = Flatten(hasProfile ? ConfigurationFactory.ParseString(options.ClusterAkkaHocon ?? "") : Config.Empty);
         var untuned = ClusterHocon.ConfigOf(options with { AkkaHocon = "" }, workKinds, hasProfile);
-        var defaults = Flatten((options.Cluster.IsClustered ? WithClusterModules(untuned) : untuned).WithFallback(ConfigurationFactory.Default()));
+        var defaults = Flatten((options.Cluster.IsClustered ? WithClusterModules(untuned) : untuned)
+            .WithFallback(ConfigurationFactory.Default()));
         return
         [
             .. Flatten(effective).Select(setting => required.ContainsKey(setting.Key)
                 ? new EffectiveSetting(setting.Key, setting.Value, SettingSource.Fixed, "by the node")
-                : new EffectiveSetting(setting.Key, setting.Value, SettingSource.Default, profile.ContainsKey(setting.Key) ? "of a cluster" : null)
+                : new EffectiveSetting(
+                    setting.Key, setting.Value, SettingSource.Default, profile.ContainsKey(setting.Key) ? "of a cluster" : null)
                 {
                     Default = defaults.GetValueOrDefault(setting.Key),
                 }),

@@ -25,7 +25,7 @@ public sealed record NodeEnvironment
     /// <summary>Says with what the node would be started again; null where that is nobody's business but the program's.</summary>
     public Func<SettingsReport>? Settings { get; init; }
 
-    /// <summary>Gets the function that adds the loaded settings and their sources to Akka.NET's; null if a program built the options.</summary>
+    /// <summary>Gets the function that adds the loaded settings to Akka.NET's; null if a program built the options.</summary>
     internal Func<IReadOnlyList<EffectiveSetting>, IReadOnlyList<EffectiveSetting>>? DescribeSettings { get; init; }
 
     /// <summary>Gets the source of <see cref="Status.NodeReport.ServiceProblems"/>; null if the process hosts no services.</summary>

@@ -168,8 +168,8 @@ internal sealed class NodeIncarnation : IDisposable
         var advertised = links?.Advertise(resolved) ?? resolved;
         var system = StartActors(advertised, tls);
         actors = system;
-        var settings = new SettingsReporter(
-            options, environment, () => AkkaSettingsReader.Read(system.Settings.Config, advertised, environment.WorkTopics.Keys, hasProfile));
+        var settings = new SettingsReporter(options, environment,
+            () => AkkaSettingsReader.Read(system.Settings.Config, advertised, environment.WorkTopics.Keys, hasProfile));
         status.Explain(settings.Report);
         OwnStart.Begin(system);
         AkkaLog.Start(system, environment.Loggers.CreateLogger("ActorBroker.Actors"), environment.LogLevels);

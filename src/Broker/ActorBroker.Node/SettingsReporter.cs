@@ -24,7 +24,8 @@ internal sealed class SettingsReporter(BrokerOptions options, NodeEnvironment en
         return new(options.Node.Id.Value, [.. settings.OrderBy(static setting => setting.Name, StringComparer.Ordinal)]);
     }
 
-    private static bool IsDynamic(DescribedConfig config) => config.Source is ConfigSource.DynamicBroker or ConfigSource.DynamicDefaultBroker;
+    private static bool IsDynamic(DescribedConfig config) =>
+        config.Source is ConfigSource.DynamicBroker or ConfigSource.DynamicDefaultBroker;
 
     private static EffectiveSetting WithDynamic(EffectiveSetting setting, DescribedConfig config) => setting with
     {
@@ -65,5 +66,6 @@ internal sealed class SettingsReporter(BrokerOptions options, NodeEnvironment en
     private IEnumerable<EffectiveSetting> ChangedLoggers() =>
         from logger in environment.LogLevels?.All ?? []
         where logger.Value != options.LogLevel
-        select new EffectiveSetting($"logger.{logger.Key}", logger.Value.ToString().ToLowerInvariant(), SettingSource.Dynamic, "until a restart");
+        select new EffectiveSetting(
+            $"logger.{logger.Key}", logger.Value.ToString().ToLowerInvariant(), SettingSource.Dynamic, "until a restart");
 }

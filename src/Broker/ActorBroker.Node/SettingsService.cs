@@ -26,7 +26,8 @@ internal sealed class SettingsService
         this.options = options;
         this.cluster = cluster;
         var self = options.Node.Id;
-        Peers = new NodePeers(system, self, Nodes, AddressOf, _ => Task.Run(() => new NodeAnswer(self.Value) { Settings = reporter.Report() }))
+        Peers = new NodePeers(
+            system, self, Nodes, AddressOf, _ => Task.Run(() => new NodeAnswer(self.Value) { Settings = reporter.Report() }))
         {
             ActorName = ActorName,
             Timeout = TimeSpan.FromSeconds(4),
@@ -41,7 +42,8 @@ internal sealed class SettingsService
         var nodes = Nodes().Where(node => entry == NodeSettingsReport.EntryName
             || entry == string.Create(CultureInfo.InvariantCulture, $"{NodeSettingsReport.EntryName}.{node.Value}"));
         var reports = await Task.WhenAll(nodes.Select(async node =>
-            (await Peers.AskAsync(node, new NodeQuestion()).ConfigureAwait(false))?.Settings ?? new(node.Value, null))).ConfigureAwait(false);
+            (await Peers.AskAsync(node, new NodeQuestion()).ConfigureAwait(false))?.Settings
+                ?? new(node.Value, null))).ConfigureAwait(false);
         return NodeSettingsReport.Format(reports);
     }
 

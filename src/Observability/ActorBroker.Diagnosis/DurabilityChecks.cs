@@ -8,10 +8,13 @@ internal static class DurabilityChecks
 {
     public static async Task<IEnumerable<Finding>> RunAsync(KafkaAdmin admin, ClusterDescription cluster, CancellationToken cancellation)
     {
-        var described = await admin.DescribeConfigsAsync(
-            cluster.Brokers.Select(static broker => ConfigResource.Broker(broker.NodeId)), [UnsyncedEntry.Name], cancellation: cancellation);
-        var unsynced = described.Where(static broker => broker.Entries.Any(static entry => entry is { Name: UnsyncedEntry.Name, Value: "true" }))
+        var brokers = cluster.Brokers.Select(static broker => ConfigResource.Broker(broker.NodeId));
+        var described = await admin.DescribeConfigsAsync(brokers, [UnsyncedEntry.Name], cancellation: cancellation);
+        var unsynced = described
+            .Where(static broker => broker.Entries.Any(static entry => entry is { Name: UnsyncedEntry.Name, Value: "true" }))
             .Select(static broker => broker.Resource.Name).Order(StringComparer.Ordinal).ToList();
-        return unsynced is [] ? [] : [Finding.Warning($"{UnsyncedEntry.Cause} (nodes: {string.Join(", ", unsynced)})", UnsyncedEntry.Advice)];
+        return unsynced is []
+            ? []
+            : [Finding.Warning($"{UnsyncedEntry.Cause} (nodes: {string.Join(", ", unsynced)})", UnsyncedEntry.Advice)];
     }
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model.Options;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Diagnosis;
 
@@ -33,7 +34,8 @@ internal static class NodeSettingsReader
         KafkaAdmin admin, ConfigResource broker, string name, CancellationToken cancellation)
     {
         var described = (await admin.DescribeConfigsAsync([broker], [name], cancellation: cancellation).ConfigureAwait(false))[0];
-        KafkaException.ThrowIf(described.Error, described.Message);
+        var isDenied = described.Error == ErrorCode.ClusterAuthorizationFailed;
+        KafkaException.ThrowIf(described.Error, isDenied ? "a node's settings need DescribeConfigs on the cluster" : described.Message);
         return described.Entries.FirstOrDefault(entry => entry.Name == name)?.Value is { } json ? NodeSettingsReport.Parse(json) : null;
     }
 }

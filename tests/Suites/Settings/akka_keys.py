@@ -13,7 +13,8 @@ OPPOSITE = {"on": "off", "true": "off", "off": "on", "false": "on"}
 OTHER = {
     "executor": "fork-join-executor", "type": "TaskDispatcher", "loglevel": "WARNING", "byte-order": "big-endian",
     "use-dispatcher": "akka.actor.default-fork-join-dispatcher", "guardian-supervisor-strategy": "Akka.Actor.StoppingSupervisorStrategy",
-    "logger-formatter": "Akka.Event.DefaultLogMessageFormatter, Akka", "transport-class": "Akka.Remote.Transport.DotNetty.TcpTransport,Akka.Remote",
+    "logger-formatter": "Akka.Event.DefaultLogMessageFormatter, Akka",
+    "transport-class": "Akka.Remote.Transport.DotNetty.TcpTransport,Akka.Remote",
     "transport-protocol": "udp", "tcp-reuse-addr": "off", "ask-timeout": "30s", "unstarted-push-timeout": "10s", "log-dead-letters": "10",
     "publish-stats-interval": "1s", "log-frame-size-exceeding": "1000b", "auto-down-unreachable-after": "5s",
     "shutdown-after-unsuccessful-join-seed-nodes": "5s", "seed-nodes": ["akka.tcp://actorbroker@127.0.0.1:2552"],

@@ -19,7 +19,8 @@ def ready(nodes):
 
 def flush_mode(cluster, node=1):
     cluster.run("topics", "create", "orders")
-    found = eventually(lambda: re.search(r"flush\.mode\s+(\S+)", cluster.run("configs", "describe", "-t", "orders", "--all", node=node).stdout), 20)
+    found = eventually(
+        lambda: re.search(r"flush\.mode\s+(\S+)", cluster.run("configs", "describe", "-t", "orders", "--all", node=node).stdout), 20)
     return found[1]
 
 
@@ -151,7 +152,8 @@ def every_node_shows_its_values_and_sources():
         described = cluster.output("configs", "describe", "--broker", "2", "--all")
         assert re.search(rf"{PAUSE} +7s +1s", diff) and re.search(rf"{PAUSE} +file \S+two.conf:1 +6s", described), diff
         url = f"http://127.0.0.1:{cluster.port + CONSOLE_PORT}/api/v1/nodes"
-        pages = [urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{url}/{node}/settings").read().decode() for node in (3, 4)]
+        pages = [urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{url}/{node}/settings").read().decode()
+            for node in (3, 4)]
         assert next(row for row in json.loads(pages[0]) if row["name"] == PAUSE)["value"] == "7s"
         cluster.output("bundle", "--output", "bundle.tar.gz", "--data-dir", nodes[3].data, "--config", file)
         with tarfile.open(cluster.directory / "bundle.tar.gz") as bundle:

@@ -89,7 +89,7 @@ class Cluster:
             if node.is_running:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(node.launcher.pid(node.number), signal.SIGKILL)
-                eventually(lambda: not node.is_running, 10)
+                eventually(lambda node=node: not node.is_running, 10)
         shutil.rmtree(self.directory)
 
     def write(self, name, text):
@@ -112,7 +112,7 @@ class Cluster:
 
     def run(self, *arguments, node=1, text=""):
         command = [PROGRAM, *arguments, "--bootstrap-server", f"127.0.0.1:{self.port + node - 1}"]
-        return subprocess.run(command, input=text, capture_output=True, text=True, timeout=120, cwd=self.directory)
+        return subprocess.run(command, input=text, capture_output=True, text=True, timeout=120, cwd=self.directory, check=False)
 
     def output(self, *arguments, **options):
         done = self.run(*arguments, **options)
@@ -128,4 +128,4 @@ class Cluster:
         """A replica exists only if the controller and sharding work."""
         command = ["kcat", "-P", "-b", f"127.0.0.1:{self.port}", "-t", "probe", "-p", "0", "-X", "message.timeout.ms=30000",
                    "-X", "topic.metadata.refresh.fast.interval.ms=20"]
-        return subprocess.run(command, input=b"record\n", capture_output=True, timeout=60).returncode == 0
+        return subprocess.run(command, input=b"record\n", capture_output=True, timeout=60, check=False).returncode == 0

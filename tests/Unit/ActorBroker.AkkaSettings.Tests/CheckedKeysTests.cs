@@ -2,7 +2,7 @@ using ActorBroker.Configuration;
 
 namespace ActorBroker.AkkaSettings.Tests;
 
-/// <summary>A node checks the <c>akka</c> section against its own table, which must keep up with Akka.NET's reference configurations.</summary>
+/// <summary>A node checks the <c>akka</c> section against its own table, which must keep up with Akka.NET's own keys.</summary>
 public sealed class CheckedKeysTests
 {
     [Fact]
@@ -14,6 +14,6 @@ public sealed class CheckedKeysTests
             .ToList();
 
         Assert.True(ReferenceKeys.Defaults.Count > 400);
-        Assert.All(complaints, static warning => Assert.Matches("has no effect|takes precedence", warning));
+        Assert.All(complaints, static warning => Assert.Matches("has no effect|takes precedence|applies only to the shards", warning));
     }
 }

@@ -23,7 +23,8 @@ internal static class ReferenceKeys
 
     /// <summary>Gets the keys whose default is a single value, except those that are class names.</summary>
     public static IReadOnlyDictionary<string, string> Defaults { get; } =
-        Known.Where(static key => key.Value is not null && !key.Key.Any(char.IsUpper)).ToDictionary(static key => key.Key, static key => key.Value!);
+        Known.Where(static key => key.Value is not null && !key.Key.Any(char.IsUpper))
+            .ToDictionary(static key => key.Key, static key => key.Value!);
 
     /// <summary>The key as a reference names it: of an open section the section, of sharding's own replicator the one whose settings it takes over.</summary>
     public static string Of(string key)

@@ -18,8 +18,7 @@ public sealed class AkkaSectionTests : IDisposable
     [InlineData("akka.cluster.log-info = maybe", "expected on or off")]
     [InlineData("akka.loglevel = VERBOSE", "expected DEBUG, INFO, WARNING, ERROR, OFF")]
     [InlineData("akka.actor.default-dispatcher.throughput = 1.5", "expected a whole number")]
-    [InlineData("akka.actor.default-dispatcher.executor = \"No.Such, Thing\"", "fork-join-executor")]
-    [InlineData("akka.cluster.use-dispatcher = my-dispatcher", "a dispatcher's section within akka")]
+    [InlineData("akka.actor.default-dispatcher.type = \"\"", "ForkJoinDispatcher")]
     public void An_invalid_value_names_its_key_file_and_line(string setting, string expected)
     {
         var error = Assert.Single(Assert.Throws<OptionsException>(() => files.Hocon($"\n{setting}")).Problems);
@@ -41,6 +40,11 @@ public sealed class AkkaSectionTests : IDisposable
     [InlineData("akka.actor.default-dispatcher.executor = channel-executor", "uses its default executor")]
     [InlineData("akka.remote.dot-netty.tcp.ssl.suppress-validation = on", "enable-ssl is off")]
     [InlineData($"{Detector}.acceptable-heartbeat-pause = 1 sec", "The node uses the default.")]
+    [InlineData("akka.actor.default-dispatcher.executor = \"No.Such, Thing\"", "fork-join-executor")]
+    [InlineData("akka.cluster.use-dispatcher = my-dispatcher", "a dispatcher's section within akka")]
+    [InlineData("akka.actor.internal-dispatcher = akka.actor.internal-dispatcher", "it must be an object")]
+    [InlineData("akka.actor.internal-dispatcher.type = PinnedDispatcher", "uses the default type")]
+    [InlineData("akka.remote.backoff-remote-dispatcher.throughput = 5", "no actor runs on this dispatcher")]
     [InlineData("akka.cluster = 5", "it must be an object")]
     public void A_key_without_effect_is_named_and_not_passed_on(string setting, string expected)
     {
@@ -55,6 +59,9 @@ public sealed class AkkaSectionTests : IDisposable
     [InlineData("akka.cluster.gossip-interval = 0s", "1ms", "0s is too low to run with, so the node uses 1ms.")]
     [InlineData("akka.cluster.leader-actions-interval = infinite", "10000ms", "infinite is too high to run with, so the node uses 10s.")]
     [InlineData($"{Detector}.heartbeat-interval = 30s", "5000ms", "the nodes would remove each other")]
+    [InlineData("akka.cluster.gossip-interval = \"1,5\"", "15ms", "a comma groups digits")]
+    [InlineData("akka.cluster.sharding.buffer-size = 500", "500", "applies only to the shards of tasks")]
+    [InlineData("akka.remote.dot-netty.tcp.enable-ssl = on", "on", "cannot start without a certificate")]
     [InlineData("akka.loglevel = debug", "DEBUG", "Set actorbroker.log-level = debug.")]
     [InlineData("akka.actor.default-dispatcher.fork-join-executor.parallelism-max = 8", "8", "executor is not fork-join-executor")]
     public void A_doubtful_value_works_with_a_warning(string setting, string used, string expected)
@@ -74,6 +81,9 @@ public sealed class AkkaSectionTests : IDisposable
     [InlineData("akka.actor.ask-timeout = Infinite", "infinite")]
     [InlineData("akka.remote.dot-netty.tcp.send-buffer-size = 1.5 MiB", "1572864b")]
     [InlineData("akka.cluster.use-dispatcher = akka.own\nakka.own.executor = fork-join-executor", "akka.own")]
+    [InlineData("akka.cluster.use-dispatcher = akka.fast\nakka.fast = akka.actor.default-dispatcher", "akka.fast")]
+    [InlineData("akka.actor.internal-dispatcher = akka.actor.default-dispatcher", "akka.actor.default-dispatcher")]
+    [InlineData("akka.scheduler.tick-duration = 5ms", "5ms")]
     public void A_valid_value_is_passed_on_in_akkas_form(string setting, string used)
     {
         var loaded = files.Hocon(setting);
@@ -87,12 +97,23 @@ public sealed class AkkaSectionTests : IDisposable
     {
         files.Sources = new();
 
-        var loaded = files.Hocon($"akka.cluster.gossip-interval = 1 sec\n{Detector} {{ heartbeat-interval = 1s, expected-response-after = 2s }}");
+        var loaded = files.Hocon(
+            $"akka.cluster.gossip-interval = 1 sec\n{Detector} {{ heartbeat-interval = 1s, expected-response-after = 2s }}");
 
         Assert.Collection(
             loaded.Warnings,
             static invalid => Assert.EndsWith("found \"1 sec\". The node uses the default.", invalid),
             static unread => Assert.Contains("heartbeat-interval and 1 more of Akka.NET's cluster settings: has no effect", unread));
+    }
+
+    [Fact]
+    public void A_dedicated_pool_without_a_size_is_not_passed_on()
+    {
+        var loaded = files.Hocon(
+            "akka.actor.default-dispatcher { type = ForkJoinDispatcher, dedicated-thread-pool.threadtype = background }");
+
+        Assert.Contains("thread-count", Assert.Single(loaded.Warnings));
+        Assert.DoesNotContain("dedicated-thread-pool", loaded.Options.AkkaHocon);
     }
 
     [Fact]
@@ -115,6 +136,7 @@ public sealed class AkkaSectionTests : IDisposable
     private static string? ValueOf(LoadedOptions loaded, string setting)
     {
         var path = setting.Split(' ')[0].Split('.');
-        return path[1..].Aggregate(HoconDocument.Parse(loaded.Options.AkkaHocon).Items[path[0]], static (value, key) => value.Object!.Items[key]).Text;
+        return path[1..]
+            .Aggregate(HoconDocument.Parse(loaded.Options.AkkaHocon).Items[path[0]], static (value, key) => value.Object!.Items[key]).Text;
     }
 }

@@ -24,7 +24,7 @@ public sealed class ConfigFilesTests : IDisposable
 
     [Theory]
     [InlineData("include \"cluster.conf\"")]
-    [InlineData("include required(file(\"hocon/cluster.conf\"))")]
+    [InlineData("include file(\"hocon/cluster.conf\")")]
     public void The_cluster_profile_can_be_included_from_any_directory_and_needs_no_three_brokers(string include)
     {
         var (options, warnings) = files.Hocon(include);
@@ -46,7 +46,15 @@ public sealed class ConfigFilesTests : IDisposable
 
     [Fact]
     public void A_missing_include_gets_a_warning() =>
-        Assert.Contains(":2:1: the include \"tunning.conf\" does not exist", Assert.Single(files.Hocon("\ninclude \"tunning.conf\"").Warnings));
+        Assert.Contains(":2:1: the include \"tunning.conf\" does not exist",
+            Assert.Single(files.Hocon("\ninclude \"tunning.conf\"").Warnings));
+
+    [Fact]
+    public void The_built_in_profile_does_not_hide_a_missing_file_of_the_user()
+    {
+        Assert.Contains("does not exist", Assert.Single(files.Hocon("include \"typo/cluster.conf\"").Warnings));
+        Assert.Throws<OptionsException>(() => files.Hocon("include required(\"cluster.conf\")"));
+    }
 
     [Fact]
     public void A_brace_may_start_the_next_line() =>

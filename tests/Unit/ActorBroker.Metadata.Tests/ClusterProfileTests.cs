@@ -32,7 +32,8 @@ public sealed class ClusterProfileTests
     {
         var options = ReplicationDefaults.Apply(Node(voters), ImageOf(hasProfile, brokers));
 
-        Assert.Equal((replicas, replicas), (options.Groups.OffsetsTopicReplicationFactor, options.Transactions.StateTopicReplicationFactor));
+        Assert.Equal(
+            (replicas, replicas), (options.Groups.OffsetsTopicReplicationFactor, options.Transactions.StateTopicReplicationFactor));
         Assert.Equal(replicas == 3 ? 2 : 1, options.Transactions.StateTopicMinInSyncReplicas);
     }
 

@@ -19,7 +19,7 @@ function Value({ setting }: { setting: NodeSetting }): JSX.Element {
 }
 
 const columns: Column<NodeSetting>[] = [
-    { id: "name", head: "Name", value: (one) => one.name, cell: (one) => one.name,
+    { id: "name", head: "Name", value: (one) => one.name, cell: (one) => <span class="path"><bdi>{one.name}</bdi></span>,
         title: (one) => (one.kafkaName === null ? one.name : `${one.name} (Kafka: ${one.kafkaName})`) },
     { id: "value", head: "Value", value: (one) => one.value, cell: (one) => <Value setting={one} />,
         title: (one) => (isSetByUser(one) && one.default !== null ? `${one.value ?? ""} (default: ${one.default})` : one.value ?? "") },
@@ -34,7 +34,8 @@ export function NodeSettings({ id }: { id: string }): JSX.Element {
     const [set, setSet] = useParam("set");
     const all = useMemo(() => (loaded.data ?? []).filter((one) => set === "" || isSetByUser(one)), [loaded.data, set]);
     const rows = useMemo(
-        () => all.filter((one) => matcher(search)(`${one.name} ${one.kafkaName ?? ""} ${one.value ?? ""} ${sourceOf(one)}`)), [all, search]);
+        () => all.filter((one) => matcher(search)(`${one.name} ${one.kafkaName ?? ""} ${one.value ?? ""} ${sourceOf(one)}`)),
+        [all, search]);
     const noted = (loaded.data ?? []).filter((one) => one.note !== null);
     return (
         <>

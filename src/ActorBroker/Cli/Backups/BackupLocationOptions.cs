@@ -54,7 +54,8 @@ internal sealed class BackupLocationOptions
     /// <summary>Returns the backup directory; null if the options name an object store.</summary>
     public string? FindDirectory(ParseResult arguments)
     {
-        if (arguments.GetValue(Directory) is null && (arguments.GetValue(store) is not null || arguments.GetRequiredValue(nodeConfig) is not []))
+        if (arguments.GetValue(Directory) is null
+            && (arguments.GetValue(store) is not null || arguments.GetRequiredValue(nodeConfig) is not []))
         {
             return null;
         }
@@ -89,7 +90,8 @@ internal sealed class BackupLocationOptions
     {
         var options = Load(arguments, arguments.GetValue(store)).Backup;
         return options.Store is null
-            ? throw CommandException.Usage($"{string.Join(", ", arguments.GetRequiredValue(nodeConfig))} does not set backup.store. Add --store.")
+            ? throw CommandException.Usage(
+                $"{string.Join(", ", arguments.GetRequiredValue(nodeConfig))} does not set backup.store. Add --store.")
             : BackupStore.Open(options.Store, options.S3, options.Azure, TimeProvider.System, ReadKeys(arguments));
     }
 

@@ -2,6 +2,8 @@ using System.CommandLine;
 using ActorBroker.Cli.Options;
 using ActorBroker.Configuration;
 using ActorBroker.Diagnosis;
+using ActorBroker.Model.Options;
+using ActorBroker.Network.Tls;
 
 namespace ActorBroker.Cli.Settings;
 
@@ -32,7 +34,7 @@ internal sealed class SettingsCheck(CommandContext context, NodeDirectories node
         }
         else
         {
-            foreach (var line in errors.Select(static error => $"ERROR    {error}").Concat(warnings.Select(static one => $"WARNING  {one}")))
+            foreach (var line in errors.Select(static one => $"ERROR    {one}").Concat(warnings.Select(static one => $"WARNING  {one}")))
             {
                 context.Line(line);
             }
@@ -51,12 +53,43 @@ internal sealed class SettingsCheck(CommandContext context, NodeDirectories node
             var loaded = OptionsLoader.Load(sources);
             loaded = loaded.Options.Limits.MemoryBytes > 0 ? MemoryDefaults.Apply(loaded) : loaded;
             var findings = NodeChecks.Of(loaded.Options, maxOpenFiles: null, freeBytes: static _ => null);
-            return ([], [.. loaded.Warnings, .. findings.Select(static finding => $"{finding.What}. {finding.Advice}.")]);
+            return (CheckStores(loaded.Options), [.. loaded.Warnings, .. findings.Select(static one => $"{one.What}. {one.Advice}.")]);
         }
         catch (OptionsException error)
         {
             return (error.Problems, error.Warnings);
         }
+    }
+
+    private static List<string> CheckStores(BrokerOptions options)
+    {
+        (string Prefix, TlsOptions? Tls)[] users =
+        [
+            .. options.Listeners.Select(static listener => ("", listener.Tls)),
+            ("", options.Console.Tls), ("", options.Amqp.Tls), ("", options.Mqtt.Tls), ("actorbroker.cluster.tls: ", options.Cluster.Tls),
+        ];
+        List<string> errors = [];
+        foreach (var (prefix, tls) in users)
+        {
+            try
+            {
+                if (tls is { KeyStore.IsGiven: true })
+                {
+                    CertificateStores.LoadKeys(tls.KeyStore).Certificate.Dispose();
+                }
+
+                if (tls is { TrustStore.IsGiven: true })
+                {
+                    CertificateStores.LoadTrusted(tls.TrustStore);
+                }
+            }
+            catch (TlsSettingsException error)
+            {
+                errors.Add(prefix + error.Message);
+            }
+        }
+
+        return [.. errors.Distinct()];
     }
 
     /// <summary>A file is Kafka's if its name ends with .properties, as for <c>start</c>.</summary>

@@ -30,7 +30,8 @@ internal sealed class SettingsShow(CommandContext context, NodeDirectories local
     public static void Print(CommandContext context, IReadOnlyList<EffectiveSetting> settings)
     {
         context.Table(
-            ["  NAME", "SOURCE", "VALUE"], settings.Select(static setting => (string[])["  " + setting.Name, SourceOf(setting), ValueOf(setting)]));
+            ["  NAME", "SOURCE", "VALUE"],
+            settings.Select(static setting => (string[])["  " + setting.Name, SourceOf(setting), ValueOf(setting)]));
         foreach (var setting in settings.Where(static setting => setting.Note is not null))
         {
             context.Line($"  Note: {setting.Name}: {setting.Note}");
@@ -79,7 +80,7 @@ internal sealed class SettingsShow(CommandContext context, NodeDirectories local
         {
             var directories = local.Find(arguments);
             reports = directories.Select(StatusSocket.AskForEffectiveSettings).FirstOrDefault(static found => found is not null)
-                ?? throw new CommandException($"no node in {string.Join(", ", directories)} reports its settings. Start it, or upgrade it.");
+                ?? throw new CommandException($"no node in {string.Join(", ", directories)} reports its settings. Start or upgrade it.");
         }
         else
         {

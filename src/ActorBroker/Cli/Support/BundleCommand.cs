@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Configuration;
 using ActorBroker.Diagnosis;
 using ActorBroker.Model.Text;
 using ActorBroker.Node.Status;
@@ -63,14 +64,15 @@ internal sealed class BundleCommand(CommandContext context)
     private async Task AddNodeAsync(BundleFile bundle, ParseResult arguments, CancellationToken cancellation)
     {
         context.Progress("collecting node information");
-        var directories = node.Find(arguments);
+        var loaded = LoadSettings(bundle, node.Sources(arguments));
+        var directories = loaded.Options.Storage.DataDirs;
         await bundle.AddAsync("machine.txt", () => Task.FromResult(Machine.Describe(directories)), cancellation);
         HashSet<string> names = [];
         foreach (var (index, file) in node.Files(arguments).Index())
         {
             var name = names.Add(Path.GetFileName(file)) ? Path.GetFileName(file) : $"{index + 1}-{Path.GetFileName(file)}";
             await bundle.AddAsync($"settings/{name}",
-                () => Task.Run(() => Redaction.Apply(TextInput.ReadText(file))), cancellation);
+                () => Task.Run(() => Redaction.Apply(TextInput.ReadText(file), SettingsDescription.SecretsOf(loaded))), cancellation);
         }
 
         var report = directories.Select(StatusSocket.Ask).FirstOrDefault(static answer => answer is not null);
@@ -88,6 +90,20 @@ internal sealed class BundleCommand(CommandContext context)
 
             await bundle.AddAsync("threads.txt", () => Task.FromResult(Machine.Threads(report.Process)), cancellation);
             await bundle.AddAsync("actors.txt", () => Task.FromResult(directories.Select(StatusSocket.AskForActors).FirstOrDefault(static tree => tree is not null) ?? ""), cancellation);
+        }
+    }
+
+    /// <summary>Invalid files must not prevent a bundle, because they may be the problem that it is for.</summary>
+    private static LoadedOptions LoadSettings(BundleFile bundle, SettingSources sources)
+    {
+        try
+        {
+            return OptionsLoader.Load(sources);
+        }
+        catch (OptionsException)
+        {
+            bundle.Missing.Add("the node's data directories from its settings, which are invalid. Run actorbroker configs check.");
+            return OptionsLoader.Load(new() { DataDir = sources.DataDir });
         }
     }
 

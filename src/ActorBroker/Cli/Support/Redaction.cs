@@ -37,6 +37,10 @@ internal static partial class Redaction
         return string.Join('\n', lines);
     }
 
+    /// <summary>Also removes known secrets, which a substitution can take from a key of any name.</summary>
+    public static string Apply(string text, IEnumerable<string> secrets) => secrets.Where(static secret => secret.Length > 0).Aggregate(
+        Apply(text), static (rest, secret) => Regex.Replace(rest, $@"(?<![\w.-]){Regex.Escape(secret)}(?![\w.-])", Hidden));
+
     private static bool IsBlank(string text) => text.Trim() is "" or ['#', ..] or ['/', '/', ..];
 
     private static int Balance(string line) => line.Count(static c => c is '{' or '[') - line.Count(static c => c is '}' or ']');
@@ -45,9 +49,9 @@ internal static partial class Redaction
     [GeneratedRegex("\"\"\".*?\"\"\"|-----BEGIN.*?-----END[^-\n]*-----", RegexOptions.Singleline)]
     private static partial Regex Blocks();
 
-    /// <summary>Matches a key with a name like a secret's and its separator, at the start of a line or within braces.</summary>
+    /// <summary>Matches a key with a name like a secret's and its separator, at the start of a line or within brackets.</summary>
     [GeneratedRegex(
-        @"(?<=^|[{,])\s*[\w.""-]*(?:password|passwd|secret|cookie|jaas|token|credential|users|headers|connection.?string|\bkeys?\b|\bazure\b)"
-        + @"[\w.""-]*\s*(?:[=:{]|$|(?=#|//))", RegexOptions.IgnoreCase)]
+        @"(?<=^|[{,\[])\s*[\w.""-]*(?:pas+w|secret|cookie|jaas|token|credential|users|headers|connection.?string|\bkeys?\b|\bazure\b)"
+        + @"[\w.""-]*\s*(?:\+?=|[:{]|$|(?=#|//)|(?<=\s)(?=\S))", RegexOptions.IgnoreCase)]
     private static partial Regex Secret();
 }

@@ -36,6 +36,17 @@ public sealed class ConfigsCheckTests : IDisposable
         Assert.Equal((2, 1), (report.GetProperty("errors").GetArrayLength(), report.GetProperty("warnings").GetArrayLength()));
     }
 
+    [Fact]
+    public async Task A_missing_key_store_is_an_error()
+    {
+        var file = Write("tls.properties", "listeners=SSL://:9093\nssl.keystore.location=absent.pem");
+
+        var run = await CommandRun.Of("configs", "check", file);
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("absent.pem does not exist", run.Out, StringComparison.Ordinal);
+    }
+
     private string Write(string name, string text)
     {
         var path = Path.Combine(directory.FullName, name);

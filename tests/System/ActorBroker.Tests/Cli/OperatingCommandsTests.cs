@@ -100,6 +100,23 @@ public sealed class OperatingCommandsTests(RunningNode node) : IClassFixture<Run
         Assert.Contains(".absent", (string?)Assert.Single(result["missing"]!.AsArray()));
     }
 
+    [Theory]
+    [InlineData("pw = hush-hush-hush-hush-hush\nactorbroker.delegation-tokens.secret-key = ${pw}", "pw = (hidden)")]
+    [InlineData("actorbroker.node.idd = 1", "node.idd = 1")]
+    public async Task A_bundle_has_the_settings_without_secrets_even_if_they_are_invalid(string settings, string expected)
+    {
+        var (file, path) = (Write(settings), Path.Combine(files.FullName, $"{Guid.NewGuid():N}.tar.gz"));
+
+        var run = await node.Run("", "bundle", "--output", path, "--data-dir", node.DataDirectory, "--config", file);
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        using var archive = new StreamReader(
+            new System.IO.Compression.GZipStream(File.OpenRead(path), System.IO.Compression.CompressionMode.Decompress));
+        var text = await archive.ReadToEndAsync();
+        Assert.Contains(expected, text, StringComparison.Ordinal);
+        Assert.DoesNotContain("hush-hush", text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Log_directories_and_features_are_shown()
     {

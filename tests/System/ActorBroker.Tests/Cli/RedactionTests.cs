@@ -39,6 +39,10 @@ public sealed class RedactionTests
     [InlineData("console.schema-registry = \"http://alice:hush@registry\"")]
     [InlineData("tiering.azure.endpoint = \"https://account?sig=hush\"")]
     [InlineData("akka.persistence.journal.sql.connection-string = \"Pwd=hush\"")]
+    [InlineData("sasl.plain.users += \"eve:hush\"")]
+    [InlineData("ssl.truststore.password hush")]
+    [InlineData("connect.defaults = [\"producer.ssl.key.password=hush\"]")]
+    [InlineData("certificate.pasword = hush")]
     public void Secrets_do_not_leave_settings_in_any_layout(string text) =>
         Assert.DoesNotContain("hush", Redaction.Apply(text), StringComparison.Ordinal);
 
