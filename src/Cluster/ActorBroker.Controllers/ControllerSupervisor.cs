@@ -16,6 +16,7 @@ namespace ActorBroker.Controllers;
 /// <see cref="AddQuorumVoter"/> and <see cref="RemoveQuorumVoter"/>, which the journal answers at any time.
 /// Supervision: a controller that stopped, since it lost the quorum, is started again: the first time at once, since an old promise may have been all; then another
 /// controller gets its time, and each time more of it. An I/O error stops the node, since nothing may change that is not on disk. Other errors are the parent's.
+/// A violated invariant ends only the term: the next controller recovers from the journal.
 /// </summary>
 public sealed class ControllerSupervisor : HandlerActor, IWithTimers
 {
@@ -100,6 +101,12 @@ public sealed class ControllerSupervisor : HandlerActor, IWithTimers
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(error =>
     {
+        if (error.GetBaseException() is InvariantViolationException violation)
+        {
+            ControllerTrace.InvariantViolated(log, violation, setup.Node);
+            return Directive.Stop;
+        }
+
         if (error is not IOException)
         {
             return Directive.Escalate;

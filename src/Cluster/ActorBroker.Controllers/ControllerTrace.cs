@@ -38,6 +38,10 @@ internal static partial class ControllerTrace
         "failover from broker {Broker}: committed after {Milliseconds} ms, with changes to {Partitions} partition(s)")]
     public static partial void LossCommitted(ILogger logger, NodeId broker, long milliseconds, int partitions);
 
+    [LoggerMessage(4008, LogLevel.Error,
+        "The controller on node {Node} has violated an invariant; ending its term. This is a bug: please report it")]
+    public static partial void InvariantViolated(ILogger logger, Exception exception, NodeId node);
+
     [LoggerMessage(4100, LogLevel.Warning, "{Reason}")]
     public static partial void AwaitsControllers(ILogger logger, string reason);
 

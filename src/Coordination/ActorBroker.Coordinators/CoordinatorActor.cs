@@ -77,7 +77,15 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(error =>
+    {
+        if (error is InvariantViolationException)
+        {
+            CoordinatorTrace.InvariantViolated(logger, error, setup.Topic, partition);
+        }
+
+        return Directive.Escalate;
+    });
 
     /// <summary>After a restart nobody tells again which epoch it is.</summary>
     protected override void PreStart()

@@ -16,6 +16,10 @@ internal static partial class CoordinatorTrace
     [LoggerMessage(6002, LogLevel.Error, "{Topic}-{Partition} cannot be loaded; retrying")]
     public static partial void LoadFailed(ILogger logger, Exception? exception, string topic, int partition);
 
+    [LoggerMessage(6003, LogLevel.Error,
+        "The coordinator of {Topic}-{Partition} has violated an invariant; reloading the partition. This is a bug: please report it")]
+    public static partial void InvariantViolated(ILogger logger, Exception exception, string topic, int partition);
+
     [LoggerMessage(6093, LogLevel.Error, "Assignor {Assignor} failed for group {GroupId} in epoch {Epoch}; the members keep their assignments, and the next heartbeat retries")]
     public static partial void AssignorFailed(ILogger logger, Exception exception, string assignor, string groupId, int epoch);
 

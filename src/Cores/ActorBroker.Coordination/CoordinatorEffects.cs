@@ -1,3 +1,5 @@
+using ActorBroker.Model;
+
 namespace ActorBroker.Coordination;
 
 /// <summary>Gathers what one step decides, and knows the writes that are on their way to the log.</summary>
@@ -59,12 +61,8 @@ public sealed class CoordinatorEffects<TRecord, TReply>
             return null;
         }
 
-        if (place > 0 && outcome == WriteOutcome.Written)
-        {
-            throw new InvalidOperationException(
-                $"Write {writeId} was committed before write {inFlight[0].Id} was decided: records would be applied out of log order.");
-        }
-
+        // Otherwise records would be applied out of log order.
+        Invariant.Check(place == 0 || outcome != WriteOutcome.Written);
         var write = inFlight[place];
         inFlight.RemoveAt(place);
         return write;

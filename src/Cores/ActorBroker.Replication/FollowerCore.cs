@@ -65,6 +65,9 @@ public sealed class FollowerCore
     /// </summary>
     private Offset Held => acksAfterFlush ? Offset.Min(flushed, logEnd) : logEnd;
 
+    /// <summary>Gets whether the session belongs to the leader that the partition's state names.</summary>
+    private bool IsSessionCurrent => stream.LeaderEpoch == state.LeaderEpoch && stream.Leader == state.Leader;
+
     public void Step(BecomeFollower start, MonotonicTime now, List<FollowerEffect> effects)
     {
         var isSameEpoch = IsFollowing && state.LeaderEpoch == start.State.LeaderEpoch && state.Leader == start.State.Leader;
@@ -143,6 +146,7 @@ public sealed class FollowerCore
             return;
         }
 
+        Invariant.Check(IsSessionCurrent);
         if (truncate.To < HighWatermark && !truncate.RestartAt)
         {
             effects.Add(new FollowerEffect { Kind = FollowerEffectKind.ReportDivergedBelowHighWatermark, Offset = truncate.To });
@@ -201,6 +205,7 @@ public sealed class FollowerCore
         }
         else if (push.Bytes > 0 && push.From == accepted)
         {
+            Invariant.Check(IsSessionCurrent);
             accepted = push.End;
             acceptedEpoch = push.LastEpoch;
             gapToldAt = Offset.Unknown;
@@ -362,6 +367,7 @@ public sealed class FollowerCore
 
     private void AddAck(PushVerdict verdict, List<FollowerEffect> effects)
     {
+        Invariant.Check(IsSessionCurrent);
         wantsAck = false;
         effects.Add(new FollowerEffect
         {

@@ -34,6 +34,20 @@ internal sealed class InSyncReplicas(Leadership led, LeaderSettings settings)
         return lowest;
     }
 
+    /// <summary>Returns whether every follower in the committed ISR has acknowledged the records below an offset.</summary>
+    public bool AllHold(Offset end)
+    {
+        foreach (var follower in led.Followers.Values)
+        {
+            if (follower.LogEnd < end && led.State.Isr.Contains(follower.Node))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     /// <summary>Proposes the in-sync replicas as they should be when they are not.</summary>
     public void Review(MonotonicTime now, List<LeaderEffect> effects)
     {
@@ -51,6 +65,7 @@ internal sealed class InSyncReplicas(Leadership led, LeaderSettings settings)
                 if (replica.Node != led.Self && !led.State.Isr.Contains(replica.Node))
                 {
                     // It joins with what is committed, and has the lag time for the rest.
+                    Invariant.Check(led.Followers[replica.Node].LogEnd >= Offset.Max(led.HighWatermark, led.EpochStart));
                     led.Followers[replica.Node].BeginLagTime(now);
                 }
             }

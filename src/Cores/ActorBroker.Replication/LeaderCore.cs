@@ -439,6 +439,8 @@ public sealed class LeaderCore
         var held = inSync.HeldByAll();
         if (held > led.HighWatermark)
         {
+            Invariant.Check(held <= led.LogEnd);
+            Invariant.Check(inSync.AllHold(held));
             led.HighWatermark = held;
             effects.Add(new LeaderEffect { Kind = LeaderEffectKind.AdvanceHighWatermark, HighWatermark = held });
             pushes.TellOffsets(effects);

@@ -36,6 +36,10 @@ internal static partial class ReplicaTrace
     [LoggerMessage(5007, LogLevel.Warning, "the controller has not yet been notified of {Count} failed replicas on this node: {Reason}")]
     public static partial void FailuresNotTold(ILogger logger, int count, string reason);
 
+    [LoggerMessage(5009, LogLevel.Error,
+        "Replica {Partition} has violated an invariant; closing it and reopening its log. This is a bug: please report it")]
+    public static partial void InvariantViolated(ILogger logger, Exception exception, TopicPartition partition);
+
     [LoggerMessage(5100, LogLevel.Information, "{Partition}: the ISR is now [{Nodes}]")]
     public static partial void InSync(ILogger logger, TopicPartition partition, string nodes);
 

@@ -92,6 +92,7 @@ internal sealed class LogRetention(
 
     private long RemoveOldest(int count)
     {
+        Invariant.Check(segments.All[count].BaseOffset <= offsets.HighWatermark);
         var bytes = segments.All.Take(count).Sum(segment => (long)segment.Size);
         state.Guard(() =>
         {

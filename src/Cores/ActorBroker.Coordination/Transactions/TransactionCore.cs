@@ -145,6 +145,7 @@ public sealed class TransactionCore(string transactionalId, TransactionSettings 
     /// <summary>Gives the producer its id and epoch.</summary>
     private void Begin(TransactionRequest.Init init, long nowMs)
     {
+        Invariant.Check(!IsChanging);
         var known = init.Known.Epoch;
         if (stored is { } current && known != ProducerEpoch.None && known != current.Epoch)
         {
@@ -205,6 +206,7 @@ public sealed class TransactionCore(string transactionalId, TransactionSettings 
     /// <summary>Writes all of them at once.</summary>
     private void Add(IReadOnlyList<TransactionRequest.AddPartitions> adds, long nowMs)
     {
+        Invariant.Check(!IsChanging);
         var (next, promises) = (stored, new List<PromisedReply<TransactionReply>>());
         foreach (var add in adds)
         {
@@ -331,6 +333,7 @@ public sealed class TransactionCore(string transactionalId, TransactionSettings 
     /// <summary>Writes how the transaction ends. The producer is answered when that is committed; markers follow.</summary>
     private void Prepare(TransactionRequest.End end, long nowMs)
     {
+        Invariant.Check(!IsChanging);
         var next = stored! with { ClientVersion = end.Version };
         if (end.Version.RaisesEpoch)
         {
@@ -350,6 +353,7 @@ public sealed class TransactionCore(string transactionalId, TransactionSettings 
     /// <summary>Aborts an open transaction in the place of its producer, which is out from then on.</summary>
     private void Fence(TransactionSnapshot ongoing, IReadOnlyList<PromisedReply<TransactionReply>> promises, long nowMs)
     {
+        Invariant.Check(!IsChanging);
         var version = settings.Version();
         var next = version.RaisesEpoch ? Raised(ongoing) : ongoing with { Epoch = NextEpoch(ongoing.Epoch) };
         if (next is null)
@@ -428,9 +432,10 @@ public sealed class TransactionCore(string transactionalId, TransactionSettings 
 
     private void Complete(long nowMs)
     {
+        Invariant.Check(stored!.State.IsPrepared() && unmarked.IsEmpty);
         if (!Effects.HasWritesInFlight)
         {
-            Effects.Write([new TransactionRecord(Id, stored!.Completed(nowMs))], []);
+            Effects.Write([new TransactionRecord(Id, stored.Completed(nowMs))], []);
         }
     }
 

@@ -66,6 +66,9 @@ internal sealed class JournalFeed(ProposerTerm term)
     public Offset HeldByMajority(VoterSet voters) =>
         voters.Voters.Select(voter => FindVoter(voter)?.Match ?? Offset.Unknown).OrderDescending().ElementAt(voters.Majority - 1);
 
+    /// <summary>Returns the number of voters that have the journal on disk up to an offset.</summary>
+    public int CountHolders(VoterSet voters, Offset end) => voters.Voters.Count(voter => FindVoter(voter)?.Match >= end);
+
     /// <summary>Whether a majority of the voters was heard of lately.</summary>
     public bool HearsMajority(VoterSet voters) =>
         voters.Voters.Count(voter => FindVoter(voter) is { } follower && term.Tick - follower.LastReplyTick < term.Options.MajorityTimeoutTicks) >= voters.Majority;

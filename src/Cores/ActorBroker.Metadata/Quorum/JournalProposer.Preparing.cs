@@ -112,6 +112,7 @@ public sealed partial class JournalProposer
 
     private void BeginAdopting(Promise newest)
     {
+        Invariant.Check(!promises.All.Any(promise => promise.Outline.IsNewerThan(newest.Outline)));
         Phase = ProposerPhase.Adopting;
         best = newest;
         term.Journal = promises.Of(options.Node).Outline;

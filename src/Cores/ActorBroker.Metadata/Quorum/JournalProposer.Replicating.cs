@@ -129,6 +129,8 @@ public sealed partial class JournalProposer
             return;
         }
 
+        Invariant.Check(2 * feed.CountHolders(term.Journal.Voters!, candidate) > term.Journal.Voters!.Voters.Length);
+        Invariant.Check(term.Journal.PositionAt(candidate).Epoch == Epoch);
         term.Committed = candidate;
         term.Effects.Add(new Commit(candidate));
     }

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using ActorBroker.Model.Services;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;

@@ -1,3 +1,5 @@
+using ActorBroker.Model;
+
 namespace ActorBroker.Queues.Core;
 
 /// <summary>A set of offsets, stored as ordered ranges that do not touch each other.</summary>

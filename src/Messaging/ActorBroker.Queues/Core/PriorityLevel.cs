@@ -1,3 +1,5 @@
+using ActorBroker.Model;
+
 namespace ActorBroker.Queues.Core;
 
 /// <summary>A queue's messages with one effective priority: entries in memory, followed by a tail that is only counted.</summary>

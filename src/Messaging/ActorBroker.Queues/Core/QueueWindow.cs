@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using ActorBroker.Queues.Messages;
 
 namespace ActorBroker.Queues.Core;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ActorBroker.Model;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorBroker.Model;
 using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
 using ActorBroker.Queues.Core;

@@ -1,3 +1,4 @@
+using ActorBroker.Model;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Hosting;
 using ActorBroker.Queues.Peers;

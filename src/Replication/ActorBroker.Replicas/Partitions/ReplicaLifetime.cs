@@ -199,6 +199,11 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
     {
         if (Partition is { IsOffline: false } && !isDeleted)
         {
+            if (reason is InvariantViolationException)
+            {
+                ReplicaTrace.InvariantViolated(Logger, reason, Partition.Id);
+            }
+
             known.IsLogInDoubt |= Replica is not null;
             known.EndBeforeCrash = Replica?.Log.View.LogEndOffset ?? known.EndBeforeCrash;
             Close(ReplicaPhase.Restarting, $"the replica failed: {reason.Message}");

@@ -14,6 +14,8 @@ internal sealed class LeaderAppender(LogBounds offsets, SegmentRolling rolling, 
     /// <param name="results">As many as there are requests.</param>
     public void Append(ReadOnlySpan<AppendRequest> requests, Span<AppendResult> results, LeaderEpoch epoch, LogConfig config, long nowMs)
     {
+        // Batches that an earlier call left behind would be written from buffers that their senders have reused.
+        Invariant.Check(staged.Size == 0 && staged.EndOffset == offsets.End);
         var written = 0;
         results.Clear();
         try

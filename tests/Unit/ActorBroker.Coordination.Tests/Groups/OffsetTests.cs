@@ -97,7 +97,9 @@ public sealed class OffsetTests
         group.Send(Commit(1));
         group.Send(Commit(2));
 
-        Assert.Throws<InvalidOperationException>(() => group.Complete(group.Held.Last(), WriteOutcome.Written));
+        var error = Assert.ThrowsAny<InvalidOperationException>(() => group.Complete(group.Held.Last(), WriteOutcome.Written));
+
+        Assert.Equal("InvariantViolationException", error.GetType().Name);
     }
 
     [Fact]
