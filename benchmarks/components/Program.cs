@@ -13,6 +13,7 @@ return args switch
     ["singleton-peer", .. var ports] => SingletonBenchmark.RunPeer(ports),
     ["fetch-waits", ..] => FetchWaitsBenchmark.Run(),
     ["hosted-consumer", ..] => HostedConsumerBenchmark.Run(),
+    ["invariants", ..] => InvariantsBenchmark.Run(),
     ["links", .. var rest] => LinksBenchmark.Run(rest is ["tls"]),
     ["links-peer", .. var files] => LinksBenchmark.RunPeer(files),
     ["metrics", ..] => MetricsBenchmark.Run(),
@@ -29,6 +30,6 @@ return args switch
 
 static int Usage()
 {
-    Console.Error.WriteLine("usage: Benchmarks actors | authorizer | clients [latency] | cluster | singleton | fetch-waits | hosted-consumer | links [tls] | metadata | metrics | planner | records | scale [PARTITIONS [BROKERS...]] | codecs [managed] [NAME] | storage [DIR] | replication [DIR] | testing [growth | seeds | log]");
+    Console.Error.WriteLine("usage: Benchmarks actors | authorizer | clients [latency] | cluster | singleton | fetch-waits | hosted-consumer | invariants | links [tls] | metadata | metrics | planner | records | scale [PARTITIONS [BROKERS...]] | codecs [managed] [NAME] | storage [DIR] | replication [DIR] | testing [growth | seeds | log]");
     return 2;
 }

@@ -46,6 +46,25 @@ internal static class ReplicationBenchmark
         return 0;
     }
 
+    /// <summary>Returns the CPU time of all three nodes for one append, in nanoseconds: the median of the rounds after a warm-up.</summary>
+    public static double MeasureCpuNsPerAppend(int batchBytes, int inFlight)
+    {
+        const int Appends = 150_000;
+        var root = Directory.CreateTempSubdirectory("replication-benchmark-");
+        try
+        {
+            using var cluster = new BenchCluster(root);
+            var bytes = (long)Appends * batchBytes;
+            Measure(cluster, batchBytes, inFlight, bytes);
+            var rounds = Enumerable.Range(0, Rounds).Select(_ => Measure(cluster, batchBytes, inFlight, bytes).CpuSecondsPerGigabyte);
+            return rounds.Order().ElementAt(Rounds / 2) * batchBytes;
+        }
+        finally
+        {
+            root.Delete(recursive: true);
+        }
+    }
+
     private static (double MegabytesPerSecond, double CpuSecondsPerGigabyte) Measure(BenchCluster cluster, int batchBytes, int inFlight, long bytes)
     {
         using var done = new CountdownEvent(Nodes * inFlight);
