@@ -1,20 +1,26 @@
 using System.Diagnostics;
 using System.Globalization;
 using Simulation;
+using Simulation.Exploration;
 
 // Clusters of the pure cores with faults, one for each seed: see run. A failing seed is printed with the command that replays it.
 var options = new Dictionary<string, long> { ["seeds"] = 200, ["steps"] = 20_000, ["first"] = 1, ["seed"] = -1, ["fine"] = 0, ["drill"] = 0, ["until-failure"] = 0 };
-options["registry"] = options["mirroring"] = options["tiering"] = options["balancing"] = options["services"] = 0;
+options["registry"] = options["mirroring"] = options["tiering"] = options["balancing"] = options["services"] = options["explore"] = 0;
 for (var i = 0; i < args.Length; i += 2)
 {
     var name = args[i].TrimStart('-');
     if (!options.ContainsKey(name) || i + 1 == args.Length || !long.TryParse(args[i + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var value))
     {
-        Console.Error.WriteLine($"simulation: cannot use '{args[i]}'; known are --seeds N, --steps N, --first SEED, --registry 1 to run only the schema registry, --mirroring 1 to run only mirroring, --tiering 1 to run only tiered storage, --balancing 1 to run only balancing, --services 1 to run only state topics and the placement of work, --until-failure 1 to end with the first failed seed, and --seed SEED to see one run, with --fine 1 every step of its replicas, with --drill 1 its drill");
+        Console.Error.WriteLine($"simulation: cannot use '{args[i]}'; known are --seeds N, --steps N, --first SEED, --registry 1 to run only the schema registry, --mirroring 1 to run only mirroring, --tiering 1 to run only tiered storage, --balancing 1 to run only balancing, --services 1 to run only state topics and the placement of work, --explore 1 or 2 to run every schedule up to the small or the large bound, --until-failure 1 to end with the first failed seed, and --seed SEED to see one run, with --fine 1 every step of its replicas, with --drill 1 its drill");
         return 2;
     }
 
     options[name] = value;
+}
+
+if (options["explore"] > 0)
+{
+    return Scenarios.Run(isLarge: options["explore"] > 1, untilFailure: options["until-failure"] > 0);
 }
 
 var runsAll = options["registry"] == 0 && options["mirroring"] == 0 && options["tiering"] == 0 && options["balancing"] == 0

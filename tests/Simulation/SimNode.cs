@@ -510,7 +510,7 @@ public sealed class SimNode(World world, NodeId id)
         }
     }
 
-    private static PartitionState StateOf(ClusterImage image, PartitionImage partition) => new(
+    internal static PartitionState StateOf(ClusterImage image, PartitionImage partition) => new(
         partition.LeaderEpoch,
         partition.Epoch,
         partition.Leader,
