@@ -1,22 +1,15 @@
 using ActorBroker.Harness;
 using ActorBroker.Upgrade;
-using ActorBroker.Upgrade.Drills;
 using ActorBroker.Upgrade.Kept;
 using ActorBroker.Upgrade.Services;
 
-// See the scripts run, drill and keep, which build what is needed, start this, and stop the nodes that it leaves.
-var options = new Options(args, "program", "work", "earlier", "config", "from", "keep", "drill-timeout");
+// See the scripts run and keep, which build what is needed, start this, and stop the nodes that it leaves.
+var options = new Options(args, "program", "work", "earlier", "config", "from", "keep");
 var (program, work) = (options.Text("program", "artifacts/actorbroker/actorbroker"), options.Text("work", "artifacts/upgrade/nodes"));
 if (options.Text("keep", "") is { Length: > 0 } version)
 {
     await Keeper.KeepAsync(program, work, Release.Find(version));
     return 0;
-}
-
-if (options.Number("drill-timeout", 0) is > 0 and var seconds)
-{
-    using var cluster = new DrillCluster(work, options.Text("config", ""));
-    return await new Drill(cluster, options.Text("earlier", ""), program, TimeSpan.FromSeconds(seconds)).RunAsync();
 }
 
 var report = new CheckReport("upgrade");

@@ -9,8 +9,6 @@ namespace ActorBroker.Upgrade.Kept;
 internal static class KeptView
 {
     private static readonly string[] Topics = [KeptData.Codecs, KeptData.Latest, KeptData.Moved];
-    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(100);
-
     public static async Task<string> TellAsync(string bootstrap, CancellationToken cancellation)
     {
         await using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = bootstrap });
@@ -75,40 +73,13 @@ internal static class KeptView
             string.Create(CultureInfo.InvariantCulture, $"quota of {string.Join(", ", quota.Subjects.Select(static one => $"{one.Type} {one.Name ?? "(default)"}"))}: {value.Key}={value.Value}"))),
     ];
 
-    /// <summary>Returns all committed records of a topic.</summary>
-    public static async Task<List<ConsumeResult>> ConsumeAllAsync(
-        string bootstrap, string topic, CancellationToken cancellation, ClientSecurity? security = null, Action? onRecord = null)
-    {
-        await using var consumer = new KafkaConsumer(new ConsumerOptions
-        {
-            BootstrapServers = bootstrap,
-            Security = security,
-            ReadCommitted = true,
-            AutoOffsetReset = AutoOffsetReset.Earliest,
-        });
-        TopicPartition[] partitions = [.. (await consumer.PartitionsOfAsync(topic, cancellation)).Select(partition => new TopicPartition(topic, partition.Partition))];
-        var ends = await consumer.EndOffsetsAsync(partitions, cancellation);
-        consumer.Assign(partitions);
-        var records = new List<ConsumeResult>();
-        while (partitions.Any(partition => (consumer.PositionOf(partition) ?? 0) < ends[partition]))
-        {
-            if (await consumer.ConsumeAsync(Look, cancellation) is { } record)
-            {
-                records.Add(record);
-                onRecord?.Invoke();
-            }
-        }
-
-        return records;
-    }
-
     /// <summary>
     /// Committed records in their order; of a compacted topic the last one of each key, whether the cleaner was there
     /// or not.
     /// </summary>
     private static async Task<IEnumerable<string>> RecordsAsync(string bootstrap, string topic, CancellationToken cancellation)
     {
-        var records = await ConsumeAllAsync(bootstrap, topic, cancellation);
+        var records = await ServiceClient.ConsumeAllAsync(bootstrap, topic, cancellation);
         var told = topic == KeptData.Latest ? records.GroupBy(static record => record.KeyText).Select(static same => same.Last()) : records;
         return told.OrderBy(static record => record.Partition.Partition).ThenBy(static record => record.Offset).Select(Line);
     }

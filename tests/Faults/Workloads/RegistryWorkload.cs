@@ -1,0 +1,52 @@
+using System.Collections.Concurrent;
+
+namespace ActorBroker.FaultHarness;
+
+/// <summary>Registers a new schema under a subject for each message, and lists the subjects.</summary>
+internal sealed class RegistryWorkload(SecuredCluster cluster) : NodeWorkload(cluster, "registry")
+{
+    private readonly ConcurrentDictionary<string, int> schemaIds = [];
+
+    protected override Promise Promise => new() { Rereads = true };
+
+    public override Task CreateAsync() => Cluster.Client.SendAsync(HttpMethod.Put, "/registry/config", new { compatibility = "FULL" });
+
+    public override async Task<IEnumerable<(string Id, long? Offset)>?> ReadStoredAsync() =>
+        (await ListAsync(1)).Select(static subject => (subject, (long?)null));
+
+    public override async Task<List<string>> FindLostStateAsync()
+    {
+        List<string> changed = [];
+        foreach (var (subject, schemaId) in schemaIds.ToArray())
+        {
+            if ((int?)(await Cluster.Client.GetAsync($"/registry/subjects/{subject}/versions/1"))["id"] != schemaId)
+            {
+                changed.Add(subject);
+            }
+
+            OnAudited();
+        }
+
+        return changed;
+    }
+
+    protected override Task SendAsync(int node, CancellationToken stop) => SendEachAsync(node, id => RegisterAsync(node, id), stop);
+
+    protected override async Task ReceiveAsync(int node, CancellationToken stop)
+    {
+        foreach (var subject in await ListAsync(node).WaitAsync(RequestTimeout, stop))
+        {
+            History.Deliver(subject);
+        }
+    }
+
+    private async Task RegisterAsync(int node, string id)
+    {
+        var schema = $$"""{"type":"record","name":"{{id.Replace('-', '_')}}","fields":[]}""";
+        var response = await Cluster.ClientOf(node).SendAsync(HttpMethod.Post, $"/registry/subjects/{id}/versions", new { schema });
+        schemaIds[id] = (int)response["id"]!;
+    }
+
+    private async Task<IEnumerable<string>> ListAsync(int node) =>
+        (await Cluster.ClientOf(node).GetAsync("/registry/subjects")).AsArray().GetValues<string>();
+}

@@ -1,0 +1,28 @@
+using ActorBroker.Client;
+
+namespace ActorBroker.FaultHarness;
+
+/// <summary>Produces JSON strings and fetches them through the REST API.</summary>
+internal sealed class RestWorkload(SecuredCluster cluster) : TopicWorkload(cluster, "rest")
+{
+    protected override Promise Promise => new() { Order = Order.Acknowledged };
+
+    protected override string IdOf(ConsumeResult record) => record.ValueText!.Trim('"');
+
+    protected override Task SendAsync(int node, CancellationToken stop) => SendEachAsync(node, id => ProduceAsync(node, id), stop);
+
+    protected override async Task ReceiveAsync(int node, CancellationToken stop)
+    {
+        var route = $"/rest/topics/{Name}/partitions/{node - 1}/records?format=json&offset={NextOffsets[node - 1]}";
+        var page = await Cluster.ClientOf(node).GetAsync(route).WaitAsync(RequestTimeout, stop);
+        foreach (var record in page["records"]!.AsArray())
+        {
+            History.Deliver((string)record!["value"]!);
+        }
+
+        NextOffsets[node - 1] = (long)page["next_offset"]!;
+    }
+
+    private async Task ProduceAsync(int node, string id) =>
+        await Cluster.ClientOf(node).SendAsync(HttpMethod.Post, $"/rest/topics/{Name}/records", id, ("Kafka-Partition", $"{node - 1}"));
+}

@@ -1,0 +1,68 @@
+using System.Collections.Concurrent;
+
+namespace ActorBroker.FaultHarness;
+
+/// <summary>The clients of one protocol or service, which record what they do and see in a history.</summary>
+/// <param name="name">The name of the workload, and of its topic or queue.</param>
+internal abstract class Workload(string name)
+{
+    private readonly ConcurrentQueue<string> errors = new();
+    private readonly Lock gate = new();
+    private int audited;
+
+    public string Name => name;
+
+    public History History
+    {
+        get
+        {
+            lock (gate)
+            {
+                return field ??= new(Promise);
+            }
+        }
+    }
+
+    /// <summary>Gets the clients' errors, which are expected during a fault.</summary>
+    public IEnumerable<string> Errors => errors;
+
+    /// <summary>Gets the number of messages that the audit has read so far.</summary>
+    public int Audited => Volatile.Read(ref audited);
+
+    protected virtual Promise Promise => Promise.AtLeastOnce;
+
+    /// <summary>Returns the lanes that must make progress while these nodes are available.</summary>
+    public abstract IEnumerable<int> LanesOf(IReadOnlyList<int> available);
+
+    public abstract Task CreateAsync();
+
+    /// <summary>Runs the clients until the token is canceled.</summary>
+    public abstract Task RunAsync(CancellationToken stop);
+
+    /// <summary>Reads all messages again, in the order of their partitions. Returns null if delivered messages are not retained.</summary>
+    public virtual Task<IEnumerable<(string Id, long? Offset)>?> ReadStoredAsync() => Task.FromResult<IEnumerable<(string, long?)>?>(null);
+
+    /// <summary>Returns the messages for which the service has lost state that deliveries do not show, such as an aggregate.</summary>
+    public virtual Task<List<string>> FindLostStateAsync() => Task.FromResult<List<string>>([]);
+
+    protected void OnAudited() => Interlocked.Increment(ref audited);
+
+    /// <summary>Runs a client again whenever it returns or fails.</summary>
+    protected async Task SuperviseAsync(string client, Func<Task> run, TimeSpan backoff, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                await Task.Run(run, stop);
+            }
+            catch (Exception error)
+            {
+                var reason = error.GetBaseException().Message.ReplaceLineEndings(" ");
+                errors.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} {name} {client}: {error.GetType().Name}: {reason}");
+            }
+
+            await Task.Delay(backoff, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}
