@@ -1,31 +1,19 @@
 using ActorBroker.FaultHarness;
-using ActorBroker.Harness;
 
 // Runs one row. The script `run` builds the programs, and gives this process its own network and process table.
-var options = new Options(args, "row", "work", "logs", "program", "earlier", "config", "seed", "timeout", "launcher");
-var (work, logs, program) = (options.Text("work", ""), options.Text("logs", ""), options.Text("program", ""));
-var first = options.Text("earlier", program);
-var timeout = TimeSpan.FromSeconds(options.Number("timeout", 180));
-var seed = options.Number("seed", Random.Shared.Next(100_000));
-var random = new Random(seed);
-
-var row = Scenario.Find(options.Text("row", ""));
-var moves = new DirectoryMoves(work);
-var site = row.CreateSite(work, options.Text("config", ""), options.Text("launcher", "deploy/local-cluster"), moves);
-var workloads = row.CreateWorkloads(site, first, random);
-var report = new CheckReport(row.Name);
-var steps = new Steps(site, workloads, timeout, report);
-var catalog = new EventCatalog(site, steps, first, program, moves, random);
-var events = row.Events.Select(name => (Name: name, RunAsync: catalog.Find(name))).ToList();
+var run = new Run(args);
+var (workloads, report) = (run.Workloads, run.Report);
+var events = run.Row.Events.Select(word => (Name: word, RunAsync: Catalog.Bind<EventAttribute, Task>(word, run))).ToList();
 
 using var stop = new CancellationTokenSource();
 var load = Task.CompletedTask;
 var interruption = await RunEventsAsync();
 var verdicts = await Task.WhenAll(workloads.Select(workload => Task.Run(() => AuditAsync(workload))));
 var verdict = verdicts.Append(interruption is null ? Verdict.Passed : Verdict.Stalled).Max();
-report.Add($"verdict: {Word(verdict)}", verdict == Verdict.Passed, $"seed {seed}{(interruption is null ? "" : $"; {interruption}")}");
+report.Add($"verdict: {Word(verdict)}", verdict == Verdict.Passed, $"seed {run.Seed}{(interruption is null ? "" : $"; {interruption}")}");
 
-await File.WriteAllLinesAsync(Path.Combine(logs, "clients.log"), workloads.SelectMany(static one => one.Errors).Order(StringComparer.Ordinal));
+var errors = workloads.SelectMany(static workload => workload.Errors).Order(StringComparer.Ordinal);
+await File.WriteAllLinesAsync(Path.Combine(run.Logs, "clients.log"), errors);
 await stop.CancelAsync();
 await Task.WhenAny(load, Task.Delay(TimeSpan.FromSeconds(5)));
 report.Close();
@@ -36,13 +24,16 @@ async Task<string?> RunEventsAsync()
 {
     try
     {
-        await site.StartAsync(first);
+        await run.Site.StartAsync(run.FirstProgram);
         await Task.WhenAll(workloads.Select(static workload => Task.Run(workload.CreateAsync)));
-        await steps.RunAsync("start the load", () => load = Task.WhenAll(workloads.Select(workload => workload.RunAsync(stop.Token))));
+        await run.Steps.RunAsync("start the load", () => load = Task.WhenAll(workloads.Select(workload => workload.RunAsync(stop.Token))));
         foreach (var (name, runAsync) in events)
         {
             await runAsync();
-            Array.ForEach(workloads, workload => workload.History.Add(new(EntryKind.Event, name)));
+            foreach (var workload in workloads)
+            {
+                workload.History.Add(new(EntryKind.Event, name));
+            }
         }
 
         return null;
@@ -56,11 +47,11 @@ async Task<string?> RunEventsAsync()
 async Task<Verdict> AuditAsync(Workload workload)
 {
     var history = workload.History;
-    var stall = history.Position == 0 ? "it did not start" : await new Audit(workload, [.. site.Nodes.Ids], timeout).RunAsync();
-    var (result, anomalies) = Checker.Judge(history, stall is not null || steps.Stalled.Contains(workload));
+    var stall = history.Position == 0 ? "it did not start" : await new Audit(workload, [.. run.Site.Nodes.Ids], run.Timeout).RunAsync();
+    var (result, anomalies) = Checker.Judge(history, stall is not null || run.Steps.Stalled.Contains(workload));
     if (result != Verdict.Passed)
     {
-        history.Save(Path.Combine(logs, $"{workload.Name}.jsonl"));
+        history.Save(Path.Combine(run.Logs, $"{workload.Name}.jsonl"));
     }
 
     string?[] details = [$"{history.Acknowledged.Count} acknowledged", stall, .. anomalies.Select(static anomaly => anomaly.ToString())];

@@ -27,17 +27,21 @@ internal sealed class BridgeNetwork(Nodes nodes)
     }
 
     /// <summary>Drops all packets between a node and the other nodes. Clients still reach both sides.</summary>
-    public void Cut(int id)
+    public void Cut(int id) => Cut(id, nodes.Ids.Except([id]));
+
+    public void Heal(int id) => Heal(id, nodes.Ids.Except([id]));
+
+    public void Cut(int id, IEnumerable<int> peers)
     {
-        foreach (var (from, to) in RoutesOf(id))
+        foreach (var (from, to) in RoutesOf(id, peers))
         {
             Ip(from, $"neighbour replace {nodes.HostOf(to)} dev eth0 lladdr {BlackHole} nud permanent");
         }
     }
 
-    public void Heal(int id)
+    public void Heal(int id, IEnumerable<int> peers)
     {
-        foreach (var (from, to) in RoutesOf(id))
+        foreach (var (from, to) in RoutesOf(id, peers))
         {
             Ip(from, $"neighbour delete {nodes.HostOf(to)} dev eth0");
         }
@@ -48,5 +52,6 @@ internal sealed class BridgeNetwork(Nodes nodes)
     private static void Ip(int id, string command) =>
         CommandLine.Execute("nsenter", [$"--net=/run/netns/node-{id}", "ip", .. command.Split(' ')]);
 
-    private IEnumerable<(int From, int To)> RoutesOf(int id) => nodes.Ids.Except([id]).SelectMany(peer => new[] { (id, peer), (peer, id) });
+    private static IEnumerable<(int From, int To)> RoutesOf(int id, IEnumerable<int> peers) =>
+        peers.SelectMany(peer => new[] { (id, peer), (peer, id) });
 }

@@ -3,66 +3,40 @@ using ActorBroker.Client;
 namespace ActorBroker.FaultHarness;
 
 /// <summary>Three nodes with TLS, SCRAM, ACLs, a cookie and every listener, and a single node that is the source of their link.</summary>
-internal sealed class SecuredCluster : ISite
+/// <param name="config">The release's <c>secure.conf</c>, which the nodes retain through an upgrade.</param>
+internal sealed class SecuredCluster(string work, string config)
+    : ProcessCluster(work, config, Credentials.Scram(work, "admin", Password), Credentials.Scram(work, User, Password))
 {
     /// <summary>The workloads' user, whose permissions come from ACLs.</summary>
     public const string User = "app";
 
     public const string Password = "password-of-the-drill";
 
-    private const int KafkaPort = 9092;
     private const int SessionTimeoutMs = 6_000;
 
-    private readonly string work;
-    private readonly Dictionary<int, ServiceClient> clients;
-    private readonly Credentials outsider;
+    private readonly string work = work;
+    private readonly Credentials outsider = Credentials.Scram(work, "outsider", Password);
 
-    /// <param name="config">The release's <c>secure.conf</c>, which the nodes retain through the upgrade.</param>
-    public SecuredCluster(string work, string config)
-    {
-        this.work = work;
-        Nodes = new Nodes(Path.Combine(work, "cluster"), 3, KafkaPort, config)
-        {
-            Host = BridgeNetwork.NodeAddress,
-            NetworkNamespace = BridgeNetwork.NodeNamespace,
-            Operator = Credentials.Scram(work, "admin", Password),
-        };
-        Source = new Nodes(Path.Combine(work, "source"), 1, KafkaPort) { Host = BridgeNetwork.ClientAddress };
-        Network = new BridgeNetwork(Nodes);
-        outsider = Credentials.Scram(work, "outsider", Password);
-        var user = Credentials.Scram(work, User, Password);
-        clients = Nodes.Ids.ToDictionary(static id => id, id => new ServiceClient(Nodes, id, user));
-    }
-
-    public Nodes Nodes { get; }
-
-    public Nodes Source { get; }
-
-    public BridgeNetwork Network { get; }
-
-    public ServiceClient Client => ClientOf(1);
+    public Nodes Source { get; } = new(Path.Combine(work, "source"), 1, KafkaPort) { Host = BridgeNetwork.ClientAddress };
 
     /// <summary>Gets the directory whose files connectors may use.</summary>
     public string Files => Folder("files");
 
-    /// <summary>Gets the properties of the workloads' Kafka clients, which abandon an unresponsive node sooner than by default.</summary>
-    public Dictionary<string, string> ClientProperties => new()
+    public override Dictionary<string, string> ClientProperties => new(base.ClientProperties)
     {
-        ["bootstrap.servers"] = Nodes.Bootstrap,
         ["security.protocol"] = "SASL_SSL",
         ["sasl.mechanism"] = "SCRAM-SHA-512",
         ["sasl.username"] = User,
         ["sasl.password"] = Password,
-        ["request.timeout.ms"] = "3000",
-        ["socket.connection.setup.timeout.ms"] = "3000",
     };
 
-    public ServiceClient ClientOf(int id) => clients[id];
+    [Site("secured")]
+    public static ISite Create(Run run) => new SecuredCluster(run.Work, run.SecureConfig);
 
     public string AzureConnectionOf(int id) =>
         $"Endpoint=sb://{Nodes.HostOf(id)}:5671;SharedAccessKeyName={User};SharedAccessKey={Password}";
 
-    public async Task StartAsync(string program)
+    public override async Task StartAsync(string program)
     {
         Network.Create();
         var certificates = Folder("certificates");
@@ -82,40 +56,16 @@ internal sealed class SecuredCluster : ISite
             result.ThrowIfFailed();
         }
 
-        foreach (var client in clients.Values)
+        foreach (var client in Nodes.Ids.Select(ClientOf))
         {
             await Nodes.Await("the ACLs apply", async () => !await client.IsForbiddenAsync("/connect/connectors"));
         }
     }
 
-    public async Task<int> FindControllerAsync()
+    public override async Task AwaitHealthyAsync(IReadOnlyList<int> ids)
     {
-        await using var admin = Nodes.CreateAdmin();
-        var controller = -1;
-        await Nodes.Await("a controller is active", async () =>
-        {
-            controller = (await admin.DescribeQuorumAsync()).LeaderId;
-            return controller > 0;
-        });
-        return controller;
-    }
-
-    public async Task AwaitHealthyAsync(IReadOnlyList<int> ids)
-    {
-        await AwaitMembersAsync(ids);
+        await base.AwaitHealthyAsync(ids);
         await Task.WhenAll(ids.Select(AwaitDenialAsync));
-    }
-
-    /// <summary>Waits until exactly these nodes are active brokers, and their replicas are all in sync.</summary>
-    private async Task AwaitMembersAsync(IReadOnlyList<int> ids)
-    {
-        var properties = ClientProperties;
-        properties["bootstrap.servers"] = Nodes.Bootstrap.Split(',')[ids[0] - 1];
-        properties["sasl.username"] = "admin";
-        await using var admin = new KafkaAdmin(ClientOptions.FromProperties(properties));
-        await Nodes.Await($"the in-sync replicas are those of nodes {string.Join(", ", ids)}", async () =>
-            (await admin.ListTopicsAsync(includeInternal: true)).SelectMany(static topic => topic.Partitions)
-                .All(partition => partition.Isr.Order().SequenceEqual(ids)));
     }
 
     /// <summary>Waits until a node denies a request of a user without ACLs.</summary>

@@ -3,6 +3,8 @@ namespace ActorBroker.FaultHarness;
 /// <summary>Source connectors that follow a growing file each. A sender first reads its connector's status from its node.</summary>
 internal sealed class ConnectWorkload(SecuredCluster cluster) : TopicWorkload(cluster, "connect")
 {
+    private readonly SecuredCluster secured = cluster;
+
     private readonly Lock gate = new();
 
     public override async Task CreateAsync()
@@ -34,5 +36,5 @@ internal sealed class ConnectWorkload(SecuredCluster cluster) : TopicWorkload(cl
         }
     }
 
-    private string FileOf(int node) => Path.Combine(Cluster.Files, $"lines-{node}.txt");
+    private string FileOf(int node) => Path.Combine(secured.Files, $"lines-{node}.txt");
 }

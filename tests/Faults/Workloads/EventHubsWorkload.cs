@@ -7,6 +7,8 @@ namespace ActorBroker.FaultHarness;
 /// <summary>Event Hubs producers, and readers that own their partitions.</summary>
 internal sealed class EventHubsWorkload(SecuredCluster cluster) : TopicWorkload(cluster, "event-hubs")
 {
+    private readonly SecuredCluster secured = cluster;
+
     private static readonly EventHubsRetryOptions NoRetries = new() { MaximumRetries = 0, TryTimeout = RequestTimeout };
 
     protected override Promise Promise => Promise.ExactlyOnce with { Order = Order.Acknowledged };
@@ -14,7 +16,7 @@ internal sealed class EventHubsWorkload(SecuredCluster cluster) : TopicWorkload(
     protected override async Task SendAsync(int node, CancellationToken stop)
     {
         await using var producer = new EventHubProducerClient(
-            Cluster.AzureConnectionOf(node), Name, new EventHubProducerClientOptions { RetryOptions = NoRetries });
+            secured.AzureConnectionOf(node), Name, new EventHubProducerClientOptions { RetryOptions = NoRetries });
         var options = new SendEventOptions { PartitionId = $"{node - 1}" };
         await SendEachAsync(node, id => producer.SendAsync([new EventData(id)], options, stop), stop);
     }
@@ -22,7 +24,7 @@ internal sealed class EventHubsWorkload(SecuredCluster cluster) : TopicWorkload(
     protected override async Task ReceiveAsync(int node, CancellationToken stop)
     {
         await using var consumer = new EventHubConsumerClient(
-            "drill", Cluster.AzureConnectionOf(node), Name, new EventHubConsumerClientOptions { RetryOptions = NoRetries });
+            "drill", secured.AzureConnectionOf(node), Name, new EventHubConsumerClientOptions { RetryOptions = NoRetries });
         var index = node - 1;
         var start = NextOffsets[index] == 0
             ? EventPosition.Earliest

@@ -4,7 +4,7 @@ namespace ActorBroker.FaultHarness;
 /// A sender and a receiver for each node, which reconnect after any error. They never fail over to another node, because that would
 /// hide a node that cannot serve. Kafka clients use a partition for each node instead. A lane is a node's id.
 /// </summary>
-internal abstract class NodeWorkload(SecuredCluster cluster, string name) : Workload(name)
+internal abstract class NodeWorkload(ProcessCluster cluster, string name) : Workload(name)
 {
     /// <summary>The time after which a client abandons a request. The request may still take effect.</summary>
     protected static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
@@ -15,7 +15,7 @@ internal abstract class NodeWorkload(SecuredCluster cluster, string name) : Work
     /// <summary>Gets whether its clients are Kafka clients, which must all continue while a node is unavailable.</summary>
     public virtual bool FollowsLeaders => false;
 
-    protected SecuredCluster Cluster => cluster;
+    protected ProcessCluster Cluster => cluster;
 
     public override IEnumerable<int> LanesOf(IReadOnlyList<int> available) => FollowsLeaders ? cluster.Nodes.Ids : available;
 

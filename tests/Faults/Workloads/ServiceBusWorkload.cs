@@ -6,13 +6,13 @@ namespace ActorBroker.FaultHarness;
 /// <summary>Senders to a Service Bus topic, and competing receivers of its subscription.</summary>
 internal sealed class ServiceBusWorkload(SecuredCluster cluster) : NodeWorkload(cluster, "service-bus")
 {
-    private const string Subscription = "all";
+    private readonly SecuredCluster secured = cluster;
 
-    protected override Promise Promise => new() { FlagsRepeats = true };
+    private const string Subscription = "all";
 
     public override async Task CreateAsync()
     {
-        var administration = new ServiceBusAdministrationClient(Cluster.AzureConnectionOf(1));
+        var administration = new ServiceBusAdministrationClient(secured.AzureConnectionOf(1));
         await administration.CreateTopicAsync(Name);
         await administration.CreateSubscriptionAsync(
             new CreateSubscriptionOptions(Name, Subscription) { LockDuration = TimeSpan.FromSeconds(5), MaxDeliveryCount = 1000 });
@@ -31,11 +31,11 @@ internal sealed class ServiceBusWorkload(SecuredCluster cluster) : NodeWorkload(
         var receiver = client.CreateReceiver(Name, Subscription);
         await foreach (var message in receiver.ReceiveMessagesAsync(stop))
         {
-            History.Deliver(message.Body.ToString(), message.DeliveryCount > 1);
+            History.Deliver(message.Body.ToString());
             await receiver.CompleteMessageAsync(message, stop);
         }
     }
 
     private ServiceBusClient CreateClient(int node) => new(
-        Cluster.AzureConnectionOf(node), new ServiceBusClientOptions { RetryOptions = { MaxRetries = 0, TryTimeout = RequestTimeout } });
+        secured.AzureConnectionOf(node), new ServiceBusClientOptions { RetryOptions = { MaxRetries = 0, TryTimeout = RequestTimeout } });
 }

@@ -4,7 +4,7 @@ using ActorBroker.Model;
 namespace ActorBroker.FaultHarness;
 
 /// <summary>A workload whose messages end up in a topic with a partition for each node. By default it uses Kafka clients.</summary>
-internal abstract class TopicWorkload(SecuredCluster cluster, string name) : NodeWorkload(cluster, name)
+internal abstract class TopicWorkload(ProcessCluster cluster, string name) : NodeWorkload(cluster, name)
 {
     /// <summary>Gets the offset at which each partition's receiver continues.</summary>
     protected long[] NextOffsets { get; } = new long[cluster.Nodes.Count];

@@ -1,0 +1,37 @@
+namespace ActorBroker.FaultHarness;
+
+/// <summary>What operators do to a cluster under load. None of it concerns the workloads' data or permissions.</summary>
+internal static class OperatorEvents
+{
+    private const string Visitor = "visitor";
+
+    /// <summary>Gives the workloads' user a redundant permission, and takes it away.</summary>
+    [Event("edit-permissions")]
+    public static Task EditPermissionsAsync(Run run, SecuredCluster cluster)
+    {
+        string[] acl = ["--allow-principal", $"User:{SecuredCluster.User}", "--operation", "Read", "--topic", "amqp"];
+        return RunAsync(run, cluster, "edit permissions", ["acls", "--add", .. acl], ["acls", "--remove", "--force", .. acl]);
+    }
+
+    [Event("delete-user")]
+    public static Task DeleteUserAsync(Run run, SecuredCluster cluster)
+    {
+        string[] alter = ["configs", "--alter", "--entity-type", "users", "--entity-name", Visitor];
+        return RunAsync(run, cluster, "delete a user",
+            [.. alter, "--add-config", "SCRAM-SHA-512=[password=visitor]"],
+            ["acls", "--add", "--allow-principal", $"User:{Visitor}", "--operation", "Read", "--topic", "*"],
+            [.. alter, "--delete-config", "SCRAM-SHA-512"]);
+    }
+
+    /// <summary>Backs up the whole cluster, and restores a topic next to its original.</summary>
+    [Event("back-up")]
+    public static Task BackUpAsync(Run run, SecuredCluster cluster)
+    {
+        var directory = Path.Combine(run.Work, "backup");
+        return RunAsync(run, cluster, "back up and restore",
+            ["backup", "--dir", directory], ["restore", "--dir", directory, "--topic", "transactions", "--as", $"restored-{Guid.NewGuid():N}"]);
+    }
+
+    private static Task RunAsync(Run run, ProcessCluster cluster, string step, params string[][] commands) =>
+        run.Steps.RunAsync(step, () => Array.ForEach(commands, command => cluster.Client.Run(run.Program, command)));
+}

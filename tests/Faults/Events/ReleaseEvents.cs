@@ -1,0 +1,23 @@
+namespace ActorBroker.FaultHarness;
+
+/// <summary>Moves a cluster between the last release and the program under test.</summary>
+internal static class ReleaseEvents
+{
+    [Event("upgrade")]
+    public static Task UpgradeAsync(Run run) => RollAsync(run, "upgrade", run.Program);
+
+    [Event("roll-back")]
+    public static Task RollBackAsync(Run run) => RollAsync(run, "roll back", run.FirstProgram);
+
+    [Event("finalize")]
+    public static Task FinalizeAsync(Run run, ProcessCluster cluster) =>
+        run.Steps.RunAsync("finalize", () => cluster.Client.Run(run.Program, "features", "finalize"));
+
+    private static async Task RollAsync(Run run, string verb, string program)
+    {
+        foreach (var id in run.Site.Nodes.Ids)
+        {
+            await run.Steps.RunAsync($"{verb} node {id}", () => run.Site.Nodes.Roll(id, program));
+        }
+    }
+}
