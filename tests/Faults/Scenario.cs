@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Harness;
 
 namespace ActorBroker.FaultHarness;
 
@@ -6,12 +7,15 @@ namespace ActorBroker.FaultHarness;
 /// <param name="Events">With each repetition listed.</param>
 internal sealed record Scenario(string Name, string Site, IReadOnlyList<string> Workloads, IReadOnlyList<string> Events)
 {
+    public static IEnumerable<Scenario> All =>
+        from line in Directory.GetFiles(Path.Combine(Checkout.Root, "tests/Faults"), "scenarios*").SelectMany(File.ReadLines)
+        where line is not ("" or ['#', ..])
+        let words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        select new Scenario(words[0], words[1], words[2].Split(','), [.. words[3..].SelectMany(Expand)]);
+
     /// <exception cref="ArgumentException">There is no such row.</exception>
-    public static Scenario Find(string name) => Directory.GetFiles("tests/Faults", "scenarios*").SelectMany(File.ReadLines)
-        .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-        .FirstOrDefault(words => words is [var first, _, _, _, ..] && first == name) is { } row
-        ? new(name, row[1], row[2].Split(','), [.. row[3..].SelectMany(Expand)])
-        : throw new ArgumentException($"tests/Faults/scenarios has no row '{name}'.");
+    public static Scenario Find(string name) =>
+        All.FirstOrDefault(row => row.Name == name) ?? throw new ArgumentException($"tests/Faults/scenarios has no row '{name}'.");
 
     private static IEnumerable<string> Expand(string word) =>
         word.Split('*') is [var name, var count] ? Enumerable.Repeat(name, int.Parse(count, CultureInfo.InvariantCulture)) : [word];

@@ -8,17 +8,18 @@ internal sealed class Checker
     private readonly Dictionary<string, (int Index, Entry Item)> sent;
     private readonly Dictionary<string, (int Index, Entry Item)> acknowledged;
 
-    /// <summary>The messages that were acknowledged before the audit, in that order.</summary>
+    /// <summary>The messages that were acknowledged before the audit and not written off, in that order.</summary>
     private readonly List<string> owed;
 
-    private Checker(History history)
+    private Checker(History history, Promise promise)
     {
-        promise = history.Promise;
+        this.promise = promise;
         entries = history.Entries.Index().ToLookup(static entry => entry.Item.Kind);
         sent = entries[EntryKind.Sent].ToDictionary(static entry => entry.Item.Id);
-        acknowledged = entries[EntryKind.Acknowledged].DistinctBy(static entry => entry.Item.Id).ToDictionary(static entry => entry.Item.Id);
+        acknowledged = entries[EntryKind.Acknowledged].DistinctBy(static one => one.Item.Id).ToDictionary(static one => one.Item.Id);
         var audit = FirstOf(EntryKind.Audit) ?? int.MaxValue;
-        owed = [.. entries[EntryKind.Acknowledged].TakeWhile(entry => entry.Index < audit).Select(static entry => entry.Item.Id)];
+        var promised = entries[EntryKind.Acknowledged].TakeWhile(entry => entry.Index < audit).Select(static entry => entry.Item.Id);
+        owed = [.. promised.Except(IdsOf(EntryKind.WrittenOff))];
     }
 
     private IEnumerable<string> Delivered => IdsOf(EntryKind.Delivered);
@@ -26,9 +27,10 @@ internal sealed class Checker
     private IEnumerable<string> Stored => IdsOf(EntryKind.Stored);
 
     /// <param name="hasStalled">Whether the workload made no progress after an event, or its audit could not finish.</param>
-    public static Judgement Judge(History history, bool hasStalled)
+    /// <param name="promise">A weaker promise that holds after the run's events; null for that of the history.</param>
+    public static Judgement Judge(History history, bool hasStalled, Promise? promise = null)
     {
-        var checker = new Checker(history);
+        var checker = new Checker(history, promise ?? history.Promise);
         List<Anomaly> anomalies = [.. checker.FindAnomalies().Where(static anomaly => anomaly.Ids.Count > 0)];
         var isIncomplete = checker.owed is [] || (history.Promise.HasReceivers && checker.owed.Except(checker.Delivered).Any());
         return new(anomalies is not [] ? Verdict.Unsafe : hasStalled || isIncomplete ? Verdict.Stalled : Verdict.Passed, anomalies);
@@ -49,7 +51,7 @@ internal sealed class Checker
 
         // A receiver may record the first delivery after another one has recorded its repeat, so any one may lack the flag.
         yield return new(AnomalyKind.Unflagged, [.. Repeated(promise.FlagsRepeats ? unflagged : [])]);
-        yield return new(AnomalyKind.Reordered, [.. Overtaken(Delivered).Union(Overtaken(Stored))]);
+        yield return new(AnomalyKind.Reordered, [.. Overtaken(promise.Requeues ? unflagged : Delivered).Union(Overtaken(Stored))]);
         yield return new(AnomalyKind.Moved, [.. entries[EntryKind.Stored].Where(IsMoved).Select(static entry => entry.Item.Id)]);
         yield return new(AnomalyKind.Rewound, promise.Rereads ? [] : FindRewound());
         yield return new(AnomalyKind.Reported, [.. IdsOf(EntryKind.Reported)]);
@@ -75,7 +77,7 @@ internal sealed class Checker
     private bool IsMoved((int Index, Entry Item) stored) => stored.Item.Offset is { } found
         && acknowledged.TryGetValue(stored.Item.Id, out var ack) && ack.Item.Offset is { } promised && promised != found;
 
-    /// <summary>A fault repeats the latest messages. Only a lost position repeats every lane's first message after the first event.</summary>
+    /// <summary>A fault repeats the latest messages. Only a lost position repeats every lane's first message after an event.</summary>
     private List<string> FindRewound()
     {
         var settled = FirstOf(EntryKind.Event) ?? int.MaxValue;

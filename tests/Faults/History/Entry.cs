@@ -11,6 +11,9 @@ internal enum EntryKind
     /// <summary>The audit found the message in the cluster. These entries have the order of their partitions.</summary>
     Stored,
 
+    /// <summary>The product has reported the loss of the message, so it is no longer owed.</summary>
+    WrittenOff,
+
     /// <summary>The workload found an anomaly that only it can see.</summary>
     Reported,
 

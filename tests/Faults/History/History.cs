@@ -26,7 +26,10 @@ internal sealed class History(Promise promise)
 
     public IReadOnlyList<Entry> Entries => Read(entries.ToList);
 
-    public List<string> Acknowledged => Read(() => messages.Where(static one => one.Value.IsAcknowledged).Select(static one => one.Key).ToList());
+    public List<string> Acknowledged => IdsOf(static message => message.IsAcknowledged);
+
+    /// <summary>Gets the acknowledged messages that have been neither delivered nor written off.</summary>
+    public List<string> Undelivered => IdsOf(static message => message is { IsAcknowledged: true, Deliveries: 0, IsWrittenOff: false });
 
     /// <summary>Records a new message, and returns its id.</summary>
     /// <param name="id">Null to generate one.</param>
@@ -50,8 +53,9 @@ internal sealed class History(Promise promise)
         lock (gate)
         {
             entries.Add(entry);
-            if (entry.Kind is EntryKind.Acknowledged or EntryKind.Delivered && messages.TryGetValue(entry.Id, out var message))
+            if (entry.Kind != EntryKind.Stored && messages.TryGetValue(entry.Id, out var message))
             {
+                message.IsWrittenOff |= entry.Kind == EntryKind.WrittenOff;
                 message.IsAcknowledged |= entry.Kind == EntryKind.Acknowledged;
                 message.Deliveries += entry.Kind == EntryKind.Delivered ? 1 : 0;
                 if (message.IsAcknowledged && (message.Deliveries > 0 || !promise.HasReceivers))
@@ -70,6 +74,9 @@ internal sealed class History(Promise promise)
     /// <summary>Writes one JSON object for each entry.</summary>
     public void Save(string path) => File.WriteAllLines(path, Entries.Select(static entry => JsonSerializer.Serialize(entry, Json)));
 
+    private List<string> IdsOf(Func<Message, bool> filter) =>
+        Read(() => messages.Where(message => filter(message.Value)).Select(static message => message.Key).ToList());
+
     private T Read<T>(Func<T> query)
     {
         lock (gate)
@@ -81,6 +88,8 @@ internal sealed class History(Promise promise)
     private sealed record Message(int Lane, int SentAt)
     {
         public bool IsAcknowledged { get; set; }
+
+        public bool IsWrittenOff { get; set; }
 
         public int Deliveries { get; set; }
     }

@@ -28,6 +28,9 @@ internal sealed record Promise
     /// <summary>Gets whether the protocol marks every delivery that may repeat an earlier one.</summary>
     public bool FlagsRepeats { get; init; }
 
+    /// <summary>Gets whether a flagged delivery may be out of order, because its message has returned to a queue.</summary>
+    public bool Requeues { get; init; }
+
     /// <summary>Gets whether the receivers read everything on each poll, instead of continuing from a position.</summary>
     public bool Rereads { get; init; }
 

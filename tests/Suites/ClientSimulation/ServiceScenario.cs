@@ -38,7 +38,7 @@ internal static class ServiceScenario
         try
         {
             await scene.StartAsync(nodes: 3);
-            for (var round = 0; round < Rounds && flows.TrueForAll(flow => flow.Failure is null); round++)
+            for (var round = 0; round < Rounds && flows.TrueForAll(flow => flow.Stall is null); round++)
             {
                 var happening = dice.Pick(events);
                 var (name, api) = Pauses.OrderBy(_ => dice.NextDouble()).First(one => CanHold(scene.Site.Kafka, one.Api));
@@ -62,7 +62,7 @@ internal static class ServiceScenario
             violations.Add($"[event] {error}");
         }
 
-        violations.AddRange(flows.Where(flow => flow.Failure is not null).Select(flow => $"[{flow.Name}] {flow.Failure}"));
+        violations.AddRange(flows.Select(flow => flow.Judge() is { } failure ? $"[{flow.Name}] {failure}" : null).OfType<string>());
         if (printTrace)
         {
             Console.WriteLine(string.Join('\n', scene.Log.Lines));

@@ -5,7 +5,7 @@ namespace ActorBroker.Guarantees.Tests;
 
 public sealed class GuaranteesPageTests
 {
-    private const string Marker = "<!-- The rest is generated from the lists in tests/Guarantees. -->";
+    private const string Marker = "<!-- The rest is generated from the lists in tests/Faults/InProcess and tests/Guarantees. -->";
 
     [Fact]
     public void The_page_lists_the_matrix()

@@ -1,43 +1,45 @@
 using System.Collections.Concurrent;
+using ActorBroker.FaultHarness;
 
 namespace ActorBroker.Guarantees.Tests;
 
-/// <summary>A test for each cell. An event runs once, for all its cells. <c>MATRIX_EVENTS</c> selects events by name.</summary>
+/// <summary>A test for each flow of each in-process row. A row runs once, for all its flows. <c>MATRIX_ROWS</c> selects rows.</summary>
 public sealed class MatrixTests
 {
     private static readonly ConcurrentDictionary<string, Task<Dictionary<string, string?>>> Runs = [];
 
-    /// <summary>Limits the number of events that run concurrently.</summary>
+    /// <summary>Limits the number of rows that run concurrently.</summary>
     private static readonly SemaphoreSlim Clusters = new(3);
 
     public static IEnumerable<object[]> Cells =>
-        Events.SelectMany(happening => FlowsOf(happening).Select(flow => new object[] { happening.Name, flow.Name }));
+        Rows.SelectMany(row => Matrix.FlowsOf(row).Select(flow => new object[] { row.Name, flow.Name }));
 
-    private static IEnumerable<MatrixEvent> Events => Matrix.Events
-        .Where(happening => Environment.GetEnvironmentVariable("MATRIX_EVENTS")?.Split(',').Contains(happening.Name) != false);
+    private static IEnumerable<Scenario> Rows =>
+        Matrix.Rows.Where(row => Environment.GetEnvironmentVariable("MATRIX_ROWS")?.Split(',').Contains(row.Name) != false);
 
     [Theory]
     [MemberData(nameof(Cells))]
     [Trait("Category", "Slow")]
-    public async Task An_acknowledged_message_arrives_or_is_reported(string happening, string flow)
+    public async Task A_flow_keeps_its_promise(string row, string flow)
     {
-        await Task.WhenAll(Events.Select(one => Runs.GetOrAdd(one.Name, _ => Task.Run(() => RunAsync(one)))));
+        await Task.WhenAll(Rows.Select(one => Runs.GetOrAdd(one.Name, _ => Task.Run(() => RunAsync(one)))));
 
-        var failure = (await Runs[happening])[flow];
+        var failure = (await Runs[row])[flow];
         Assert.True(failure is null, failure);
     }
 
     [Fact]
     public void Every_service_has_a_flow() => Assert.Empty(Matrix.ServicesWithoutFlow);
 
-    private static List<Flow> FlowsOf(MatrixEvent happening) => Matrix.CreateFlows().FindAll(flow => happening.Exemption(flow) is null);
+    [Fact]
+    public void Every_event_has_a_row() => Assert.Empty(Matrix.Events.Except(Matrix.Rows.SelectMany(Matrix.EventsOf)));
 
-    private static async Task<Dictionary<string, string?>> RunAsync(MatrixEvent happening)
+    private static async Task<Dictionary<string, string?>> RunAsync(Scenario row)
     {
         await Clusters.WaitAsync();
         try
         {
-            return await Matrix.RunAsync(happening, FlowsOf(happening));
+            return await Matrix.RunAsync(row);
         }
         finally
         {

@@ -10,9 +10,7 @@ public sealed class SlowOutboxTests
     {
         var flow = new OutboxFlow();
         await using var scene = new Scene([flow], new Random(1));
-        scene.Site = await scene.AddSiteAsync(1);
-        scene.Site.Entry = scene.PickNode();
-        await flow.StartAsync(scene);
+        await scene.StartAsync(nodes: 1);
         await flow.DisconnectAsync();
         var delay = scene.Site.Kafka.Faults.Delay(ApiKey.InitProducerId, OutboxFlow.LeaseTimeout * 1.25, times: int.MaxValue);
 
@@ -20,6 +18,6 @@ public sealed class SlowOutboxTests
         await flow.DrainAsync();
 
         Assert.True(delay.HasFired);
-        Assert.Empty(flow.Ledger.Missing);
+        Assert.Null(flow.Judge());
     }
 }

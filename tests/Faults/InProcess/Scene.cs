@@ -18,6 +18,12 @@ internal sealed class Scene(IReadOnlyList<Flow> flows, Random random) : IAsyncDi
     /// <summary>Gets or sets whether a position can have lost its meaning, so that a reader may stop and say why.</summary>
     public bool AllowsStops { get; set; }
 
+    /// <summary>Gets or sets whether an event has removed records that the readers had already received.</summary>
+    public bool HasDeletedRecords { get; set; }
+
+    /// <summary>Gets or sets whether the flows have moved to a copy, whose positions can be older than the original's.</summary>
+    public bool HasSwitched { get; set; }
+
     public string PathOf(string name) => Path.Combine(files.FullName, name);
 
     public TestNode PickNode() => Site.Kafka.Nodes[random.Next(Site.Kafka.Nodes.Count)];
@@ -27,9 +33,14 @@ internal sealed class Scene(IReadOnlyList<Flow> flows, Random random) : IAsyncDi
     /// <summary>Starts a cluster, on which every flow then delivers its first messages and stores its position.</summary>
     public async Task StartAsync(int nodes)
     {
+        foreach (var flow in flows)
+        {
+            flow.Join(this);
+        }
+
         Site = await AddSiteAsync(nodes);
         Site.Entry = PickNode();
-        await StepAsync("start", flow => flow.StartAsync(this));
+        await StepAsync("start", flow => flow.StartAsync());
     }
 
     public async Task<Site> AddSiteAsync(int nodes)
@@ -38,11 +49,11 @@ internal sealed class Scene(IReadOnlyList<Flow> flows, Random random) : IAsyncDi
         return sites[^1];
     }
 
-    /// <summary>Runs a step concurrently for the flows that have neither failed nor stopped.</summary>
+    /// <summary>Runs a step concurrently for the flows that have neither stalled nor stopped.</summary>
     public Task StepAsync(string name, Func<Flow, Task> step)
     {
         Log.Trace($"STEP {name}");
-        return Task.WhenAll(flows.Where(flow => flow is { Failure: null, StopReason: null }).Select(async flow =>
+        return Task.WhenAll(flows.Where(flow => flow is { Stall: null, StopReason: null }).Select(async flow =>
         {
             try
             {
@@ -51,7 +62,7 @@ internal sealed class Scene(IReadOnlyList<Flow> flows, Random random) : IAsyncDi
             }
             catch (Exception error)
             {
-                flow.Failure = $"{name}: {error.Message}";
+                flow.Stall = $"{name}: {error.Message}";
                 Log.Trace($"{flow.Name}: FAILED {error}");
             }
         }));
@@ -64,7 +75,7 @@ internal sealed class Scene(IReadOnlyList<Flow> flows, Random random) : IAsyncDi
         await flow.SendAsync(hasBacklog?.Invoke(flow) == false ? 0 : Flow.Burst);
     });
 
-    /// <summary>Writes past the positions that the readers have stored, resumes them, and settles the ledgers.</summary>
+    /// <summary>Writes past the positions that the readers have stored, resumes them, and waits for every message.</summary>
     public Task SettleAsync() => StepAsync("settle", async flow =>
     {
         await flow.SendAsync(2 * Flow.Burst);
@@ -88,11 +99,16 @@ internal sealed class Scene(IReadOnlyList<Flow> flows, Random random) : IAsyncDi
         }
     }
 
-    /// <summary>Writes the log to a new temporary file, and returns its path.</summary>
+    /// <summary>Writes the log to a new temporary file, with the histories next to it, and returns its path.</summary>
     public string SaveLog()
     {
         var path = Path.Combine(Path.GetTempPath(), $"{files.Name}.log");
         File.WriteAllLines(path, Log.Lines);
+        foreach (var flow in flows)
+        {
+            flow.Recorder.History.Save(Path.ChangeExtension(path, $"{flow.Name}.jsonl"));
+        }
+
         return path;
     }
 

@@ -1,7 +1,11 @@
+using ActorBroker.FaultHarness;
+
 namespace ActorBroker.Guarantees.Flows;
 
 internal sealed class StompFlow() : Flow("stomp", "STOMP queue", FlowRoles.Store, "queues", "stomp")
 {
+    protected override Promise Promise => QueueOrder;
+
     public override string[] Topics => [$"queue.{Name}"];
 
     protected override async Task WriteAsync(string body, CancellationToken cancellation) =>
@@ -12,10 +16,10 @@ internal sealed class StompFlow() : Flow("stomp", "STOMP queue", FlowRoles.Store
         using var client = await StompClient.OpenAsync(Site.Entry.StompAddress.Port, cancellation);
         await client.ConnectAsync("", cancellation);
         await client.CallAsync($"SUBSCRIBE\nid:1\ndestination:/amq/queue/{Name}\nack:client-individual", "", cancellation);
-        while (Ledger.Missing is not [])
+        while (Recorder.Missing is not [])
         {
             var message = await client.ReceiveAsync(cancellation);
-            Ledger.Receive(message.Body);
+            Recorder.Receive(message.Body, message["redelivered"] == "true");
             await client.SendAsync($"ACK\nid:{message["ack"]}", "", cancellation);
         }
 

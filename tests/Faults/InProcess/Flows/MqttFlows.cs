@@ -1,3 +1,4 @@
+using ActorBroker.FaultHarness;
 using MQTTnet;
 using MQTTnet.Protocol;
 
@@ -23,7 +24,7 @@ internal abstract class MqttFlow(string name, string title, FlowRoles roles) : F
         var client = new MqttClientFactory().CreateMqttClient();
         client.ApplicationMessageReceivedAsync += delivery =>
         {
-            Ledger.Receive(delivery.ApplicationMessage.ConvertPayloadToString());
+            Recorder.Receive(delivery.ApplicationMessage.ConvertPayloadToString(), delivery.ApplicationMessage.Dup);
             return Task.CompletedTask;
         };
         var options = new MqttClientOptionsBuilder().WithTcpServer("127.0.0.1", Site.Entry.MqttAddress.Port)
@@ -36,6 +37,8 @@ internal abstract class MqttFlow(string name, string title, FlowRoles roles) : F
 /// <summary>It subscribes only once, so the cluster must retain the session.</summary>
 internal sealed class MqttSessionFlow() : MqttFlow("mqtt_session", "MQTT session", FlowRoles.Reader)
 {
+    protected override Promise Promise => InOrder with { FlagsRepeats = true };
+
     public override bool OwnsMessages => true;
 
     protected override async Task CreateAsync(CancellationToken cancellation) =>
@@ -60,12 +63,14 @@ internal sealed class MqttPublisherFlow() : MqttFlow("mqtt_publisher", "MQTT pub
 /// <summary>Each message has its own MQTT topic, so that a new subscription gets all of them.</summary>
 internal sealed class MqttRetainedFlow() : MqttFlow("mqtt_retained", "Retained MQTT messages", FlowRoles.Reader)
 {
+    protected override Promise Promise => Promise.AtLeastOnce;
+
     public override bool OwnsMessages => true;
 
     protected override async Task WriteAsync(string body, CancellationToken cancellation)
     {
         var client = await ConnectAsync(cancellation);
-        var topic = $"{Name}/{Ledger.IdsIn(body).Single()}";
+        var topic = $"{Name}/{Recorder.IdsIn(body).Single()}";
         if (await client.PublishStringAsync(topic, body, Qos, retain: true, cancellation) is { IsSuccess: false } result)
         {
             throw new IOException($"Failed to publish: {result.ReasonCode}");
@@ -75,7 +80,7 @@ internal sealed class MqttRetainedFlow() : MqttFlow("mqtt_retained", "Retained M
     protected override async Task ReadAsync(CancellationToken cancellation)
     {
         var client = await ConnectAsync(cancellation);
-        foreach (var id in Ledger.Missing)
+        foreach (var id in Recorder.Missing)
         {
             await client.SubscribeAsync($"{Name}/{id}", Qos, cancellation);
         }

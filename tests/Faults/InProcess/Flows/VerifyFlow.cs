@@ -1,4 +1,5 @@
 using ActorBroker.Connect.Runtime;
+using ActorBroker.FaultHarness;
 
 namespace ActorBroker.Guarantees.Flows;
 
@@ -7,6 +8,8 @@ internal sealed class VerifyFlow() : Flow("verify", "`connectors verify`", FlowR
 {
     private readonly Dictionary<TopicPartition, long> scanned = [];
     private readonly Dictionary<TopicPartition, LogPosition> ends = [];
+
+    protected override Promise Promise => OnceInOrder;
 
     protected override async Task ReadAsync(CancellationToken cancellation)
     {
@@ -18,7 +21,7 @@ internal sealed class VerifyFlow() : Flow("verify", "`connectors verify`", FlowR
             {
                 await foreach (var batch in scanner.ReadAsync(partition, scanned.GetValueOrDefault(partition), end, cancellation))
                 {
-                    batch.ForEach(record => Ledger.Receive(record.ValueText));
+                    batch.ForEach(record => Recorder.Receive(record.ValueText));
                 }
 
                 scanned[partition] = end;

@@ -24,8 +24,8 @@ internal static class CopyEvents
 
         await scene.HoldAsync();
         await CatchUpAsync(source, standby, lagging);
-        await scene.StepAsync("exclude what no mirror has", async flow => flow.Ledger.WriteOff(
-            flow.Topics is [var first, _] ? flow.Ledger.Missing.Except(Ledger.IdsIn(await standby.ReadAllAsync(first))) : []));
+        await scene.StepAsync("exclude what no mirror has", async flow => flow.Recorder.WriteOff(
+            flow.Topics is [var first, _] ? flow.Recorder.Missing.Except(Recorder.IdsIn(await standby.ReadAllAsync(first))) : []));
 
         // Each offset proves another pass of the link, which could have copied the queues' progress.
         var marker = new TopicPartition(scene.Flows[0].Topics[0], 0);
@@ -55,7 +55,7 @@ internal static class CopyEvents
         await scene.Site.Entry.KillAsync();
         scene.Log.Trace(await next.RunAsync(command));
         scene.Site = next;
-        scene.AllowsStops = true;
+        scene.AllowsStops = scene.HasSwitched = true;
         await scene.SettleAsync();
     }
 }

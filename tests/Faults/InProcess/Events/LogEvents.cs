@@ -6,7 +6,7 @@ internal static class LogEvents
     public static async Task RecreateAsync(Scene scene)
     {
         await scene.HoldAsync(flow => flow.Roles == FlowRoles.Store);
-        scene.AllowsStops = true;
+        scene.AllowsStops = scene.HasDeletedRecords = true;
         await scene.StepAsync("recreate", async flow =>
         {
             foreach (var deleted in (await scene.Site.Admin.DeleteTopicsAsync(flow.Topics)).Where(result => result.Succeeded))
@@ -22,7 +22,7 @@ internal static class LogEvents
     public static async Task TruncateAsync(Scene scene)
     {
         await scene.HoldAsync(flow => flow.IsSynced);
-        scene.AllowsStops = true;
+        scene.AllowsStops = scene.HasDeletedRecords = true;
         await scene.StepAsync("disconnect", flow => flow.DisconnectAsync());
         var node = scene.Site.Entry;
         await node.KillAsync();
@@ -46,7 +46,7 @@ internal static class LogEvents
             }
             else if (results.Any(result => result.Succeeded))
             {
-                flow.Failure = "its topic has got a partition that it does not read";
+                flow.Recorder.Report("its topic has got a partition that it does not read");
             }
         });
         await scene.SettleAsync();
@@ -56,21 +56,21 @@ internal static class LogEvents
     public static async Task OvertakeAsync(Scene scene)
     {
         await scene.HoldAsync(flow => flow.Roles.HasFlag(FlowRoles.Reader));
-        scene.AllowsStops = true;
+        scene.AllowsStops = scene.HasDeletedRecords = true;
         var earlier = scene.Log.Warnings.Count;
         await scene.StepAsync("overtake", async flow =>
         {
-            var deleted = flow.OwnsMessages ? [] : flow.Ledger.Missing;
+            var deleted = flow.OwnsMessages ? [] : flow.Recorder.Missing;
             await scene.Site.Admin.DeleteRecordsAsync(
                 flow.Topics.ToDictionary(topic => new TopicPartition(topic, flow.Partition), _ => -1L));
             if (flow.Roles == FlowRoles.Store && await scene.Site.TrySetAsync(ConfigResource.Topic(flow.Topics[^1]), "retention.ms", "1"))
             {
-                flow.Failure = "its topic has accepted a retention that deletes waiting messages";
+                flow.Recorder.Report("its topic has accepted a retention that deletes waiting messages");
             }
 
             await flow.SendAsync(Flow.Burst);
             await flow.ResumeAsync();
-            await flow.DrainAsync(() => flow.Ledger.WriteOff(
+            await flow.DrainAsync(() => flow.Recorder.WriteOff(
                 scene.Log.Warnings.Skip(earlier).Any(text => text.Contains(flow.Name, StringComparison.Ordinal)) ? deleted : []));
         });
     }
@@ -92,7 +92,7 @@ internal static class LogEvents
 
             if (await scene.Site.OffsetOfAsync(topic, OffsetSpec.Latest) > end)
             {
-                flow.Failure = "it has stored a message without a schema";
+                flow.Recorder.Report("it has stored a message without a schema");
             }
         });
     }

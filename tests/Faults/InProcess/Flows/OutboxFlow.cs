@@ -1,5 +1,6 @@
 using ActorBroker.Client.Hosting;
 using ActorBroker.Client.Outbox;
+using ActorBroker.FaultHarness;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -13,6 +14,8 @@ internal sealed class OutboxFlow() : Flow("outbox", "EF Core outbox", FlowRoles.
     public static readonly TimeSpan LeaseTimeout = TimeSpan.FromSeconds(2);
 
     private const string SlowRound = "Kafka or the database has not responded within the lease's timeout.";
+
+    protected override Promise Promise => InOrder;
 
     protected override async Task CreateAsync(CancellationToken cancellation)
     {

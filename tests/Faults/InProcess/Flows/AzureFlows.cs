@@ -1,3 +1,4 @@
+using ActorBroker.FaultHarness;
 using Azure.Messaging.EventHubs;
 using Azure.Messaging.EventHubs.Consumer;
 using Azure.Messaging.EventHubs.Primitives;
@@ -11,6 +12,9 @@ internal abstract class ServiceBusFlow(string name, string title) : Flow(name, t
 {
     protected static readonly TimeSpan LockDuration = TimeSpan.FromSeconds(5);
     protected static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
+
+    /// <summary>Only sessions promise an order.</summary>
+    protected override Promise Promise => Promise.AtLeastOnce;
 
     protected ServiceBusAdministrationClient Administration => new(Site.Entry.AzureConnectionString);
 
@@ -39,7 +43,7 @@ internal abstract class ServiceBusFlow(string name, string title) : Flow(name, t
         var receiver = await ReceiverAsync();
         foreach (var message in await receiver.ReceiveMessagesAsync(100, Backoff * 5, cancellation))
         {
-            Ledger.Receive($"{message.Body}");
+            Recorder.Receive($"{message.Body}");
             await receiver.CompleteMessageAsync(message, cancellation);
         }
     }
@@ -103,6 +107,8 @@ internal sealed class HubReaderFlow() : Flow("hub_reader", "Event Hubs reader", 
 {
     private readonly Dictionary<int, EventPosition> checkpoints = [];
 
+    protected override Promise Promise => OnceInOrder;
+
     protected override async Task ReadAsync(CancellationToken cancellation)
     {
         try
@@ -126,7 +132,7 @@ internal sealed class HubReaderFlow() : Flow("hub_reader", "Event Hubs reader", 
             () => new PartitionReceiver("$Default", $"{index}", start, Site.Entry.AzureConnectionString, Name, options), key: $"{index}");
         foreach (var read in await receiver.ReceiveBatchAsync(100, Backoff, cancellation))
         {
-            Ledger.Receive($"{read.EventBody}");
+            Recorder.Receive($"{read.EventBody}");
             checkpoints[index] = EventPosition.FromOffset(read.OffsetString, isInclusive: false);
         }
     }

@@ -33,7 +33,7 @@ internal sealed class SqlQueryFlow() : SqlFlow("sql_query", "SQL query", FlowRol
 
     protected override async Task ReadAsync(CancellationToken cancellation)
     {
-        Ledger.Receive(await Site.ReadAllAsync("copied", cancellation));
+        Recorder.ReceiveAll(await Site.ReadAllAsync("copied", cancellation));
         if (await RunAsync($"EXPLAIN {query};", cancellation) is var state && state.Contains("\"ERROR\"", StringComparison.Ordinal))
         {
             throw new ReaderStoppedException(state);

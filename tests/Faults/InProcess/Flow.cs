@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorBroker.FaultHarness;
 
 namespace ActorBroker.Guarantees;
 
@@ -28,11 +29,16 @@ internal abstract class Flow(string name, string title, FlowRoles roles, params 
     public static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(40);
     protected static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
+    protected static readonly Promise InOrder = new() { Order = Order.Acknowledged };
+    protected static readonly Promise OnceInOrder = Promise.ExactlyOnce with { Order = Order.Acknowledged };
+    protected static readonly Promise QueueOrder = InOrder with { FlagsRepeats = true, Requeues = true };
+
     /// <summary>A loss shows only at the deadline, so a run that expects one can shorten it.</summary>
     private static readonly TimeSpan Deadline =
         int.TryParse(Environment.GetEnvironmentVariable("MATRIX_DEADLINE"), out var seconds) ? new(0, 0, seconds) : Eventually.Deadline;
 
     private readonly Dictionary<string, (object Client, Func<Task> Close)> clients = [];
+    private Recorder? recorder;
     private bool isPaused;
     private string? lastError;
 
@@ -44,7 +50,7 @@ internal abstract class Flow(string name, string title, FlowRoles roles, params 
 
     public string[] Services => services;
 
-    public Ledger Ledger { get; } = new();
+    public Recorder Recorder => LazyInitializer.EnsureInitialized(ref recorder, () => new(Promise));
 
     /// <summary>Gets the topics that a message passes, in that order.</summary>
     public virtual string[] Topics => [name];
@@ -58,11 +64,14 @@ internal abstract class Flow(string name, string title, FlowRoles roles, params 
     /// <summary>Gets or sets the topic's last partition, to which a writer that can choose sends.</summary>
     public int Partition { get; set; }
 
-    /// <summary>Gets or sets the guarantee that was broken.</summary>
-    public string? Failure { get; set; }
+    /// <summary>Gets or sets the step that the flow could not finish, and why.</summary>
+    public string? Stall { get; set; }
 
     /// <summary>Gets the reason that the reader has given for stopping.</summary>
     public string? StopReason { get; private set; }
+
+    /// <summary>Gets what the part guarantees. By default, a writer stores each message once, and any other part may repeat one.</summary>
+    protected virtual Promise Promise => roles == FlowRoles.Writer ? OnceInOrder : InOrder;
 
     protected Scene Scene { get; private set; } = null!;
 
@@ -71,9 +80,10 @@ internal abstract class Flow(string name, string title, FlowRoles roles, params 
     /// <summary>Gets whether the reader commits to a consumer group in the background.</summary>
     protected virtual bool CommitsLater => false;
 
-    public async Task StartAsync(Scene scene)
+    public void Join(Scene scene) => Scene = scene;
+
+    public async Task StartAsync()
     {
-        Scene = scene;
         await (roles == FlowRoles.Store ? Task.CompletedTask : Site.CreateTopicAsync(name));
         await RetryAsync("the creation", CreateAsync);
         await SendAsync(Burst);
@@ -104,14 +114,35 @@ internal abstract class Flow(string name, string title, FlowRoles roles, params 
 
     /// <summary>Reads until every acknowledged message has arrived, or the reader has stopped with a reason.</summary>
     /// <param name="audit">Runs after each read.</param>
-    public Task DrainAsync(Action? audit = null) => UntilAsync(
-        () => $"acknowledged, but neither delivered nor reported: {string.Join(' ', Ledger.Missing)}",
-        async () =>
+    /// <exception cref="TimeoutException">Messages are missing. The history shows whether they are lost or only late.</exception>
+    public async Task DrainAsync(Action? audit = null)
+    {
+        try
         {
-            await AttemptAsync(ReadAsync);
-            audit?.Invoke();
-            return StopReason is not null || Ledger.Missing is [];
-        });
+            await UntilAsync(() => $"{Recorder.Missing.Count} acknowledged messages have not arrived", async () =>
+            {
+                await AttemptAsync(ReadAsync);
+                audit?.Invoke();
+                return StopReason is not null || Recorder.Missing is [];
+            });
+        }
+        catch (TimeoutException)
+        {
+            await OvertakeMissingAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Ends the history, and returns the verdict with its evidence; null if the flow has passed.</summary>
+    public string? Judge()
+    {
+        Recorder.WriteOff(StopReason is null ? [] : Recorder.Missing);
+        Recorder.Close(isComplete: Stall is null && !Scene.HasDeletedRecords);
+        var promise = Scene.HasSwitched ? Promise with { StoresOnce = false, DeliversOnce = false, FlagsRepeats = false } : Promise;
+        var (verdict, anomalies) = Checker.Judge(Recorder.History, Stall is not null, promise);
+        var evidence = anomalies.Select(static anomaly => $"{anomaly}").Append(Stall).OfType<string>();
+        return verdict == Verdict.Passed ? null : $"{verdict.ToString().ToLowerInvariant()}: {string.Join("; ", evidence)}";
+    }
 
     public async Task PauseAsync()
     {
@@ -130,9 +161,9 @@ internal abstract class Flow(string name, string title, FlowRoles roles, params 
     public Task ProbeAsync(CancellationToken stop) => AttemptAsync(
         async cancellation =>
         {
-            if (await CountAsync(cancellation).WaitAsync(cancellation) is { } count && count < Ledger.Missing.Length)
+            if (await CountAsync(cancellation).WaitAsync(cancellation) is { } count && count < Recorder.Missing.Count)
             {
-                Failure = $"counted {count} of {Ledger.Missing.Length} acknowledged messages";
+                Recorder.Report($"counted {count} of {Recorder.Missing.Count} acknowledged messages");
             }
         },
         stop);
@@ -158,9 +189,10 @@ internal abstract class Flow(string name, string title, FlowRoles roles, params 
         await producer.ProduceAsync(new ProducerRecord(name, $"{name}/key", body) { Partition = Partition }, cancellation);
     }
 
-    /// <summary>Enters what has arrived in the ledger, and then acknowledges it.</summary>
+    /// <summary>Records what has arrived, and then acknowledges it.</summary>
     /// <exception cref="ReaderStoppedException">The reader has stopped visibly.</exception>
-    protected virtual async Task ReadAsync(CancellationToken cancellation) => Ledger.Receive(await Site.ReadAllAsync(name, cancellation));
+    protected virtual async Task ReadAsync(CancellationToken cancellation) =>
+        Recorder.ReceiveAll(await Site.ReadAllAsync(name, cancellation));
 
     /// <summary>Pauses or resumes a reader that runs in the cluster.</summary>
     protected virtual Task SetPausedAsync(bool pauses, CancellationToken cancellation) => Task.CompletedTask;
@@ -202,9 +234,30 @@ internal abstract class Flow(string name, string title, FlowRoles roles, params 
 
     private async Task SendOneAsync(CancellationToken cancellation)
     {
-        var body = Ledger.NextBody();
+        // Most writers cannot choose among several partitions, so each of their messages then gets a separate lane.
+        var body = Recorder.Send(roles == FlowRoles.Writer && Partition > 0 ? -Recorder.History.Position : Partition);
         await WriteAsync(body, cancellation);
-        Ledger.Acknowledge(body);
+        Recorder.Acknowledge(body);
+    }
+
+    /// <summary>A missing message is lost, and not late, if the reader gets a newer one instead.</summary>
+    private async Task OvertakeMissingAsync()
+    {
+        var missing = Recorder.Missing;
+        if (!await TrySendAsync())
+        {
+            return;
+        }
+
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed < 2 * RequestTimeout; await Task.Delay(Backoff))
+        {
+            await AttemptAsync(ReadAsync);
+            if (!Recorder.Missing.Except(missing).Any())
+            {
+                Recorder.History.Add(new(EntryKind.Drained));
+                return;
+            }
+        }
     }
 
     private async Task<bool> HasCommittedAsync()

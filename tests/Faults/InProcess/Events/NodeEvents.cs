@@ -28,7 +28,7 @@ internal static class NodeEvents
         var site = scene.Site;
         var leader = scene.NodeAfter(site.Entry);
         var follower = scene.NodeAfter(leader);
-        var topics = scene.Flows.Where(flow => flow.Failure is null).SelectMany(flow => flow.Topics).ToHashSet();
+        var topics = scene.Flows.Where(flow => flow.Stall is null).SelectMany(flow => flow.Topics).ToHashSet();
         await site.PlaceAsync(topics.Contains, [leader.Id, follower.Id]);
         await scene.HoldAsync();
         await Task.WhenAll(leader.KillAsync(), follower.KillAsync());

@@ -1,3 +1,4 @@
+using ActorBroker.FaultHarness;
 using Microsoft.Data.Sqlite;
 
 namespace ActorBroker.Guarantees.Flows;
@@ -42,7 +43,7 @@ internal abstract class ConnectorFlow(string name, string title, FlowRoles roles
             throw new ReaderStoppedException(status);
         }
 
-        Ledger.Receive(await ReadOutputAsync(cancellation));
+        Recorder.ReceiveAll(await ReadOutputAsync(cancellation));
     }
 
     protected abstract Task<string?> ReadOutputAsync(CancellationToken cancellation);
@@ -64,6 +65,8 @@ internal sealed class FileSinkFlow() : ConnectorFlow("file_sink", "Sink connecto
 
 internal sealed class JdbcSinkFlow() : ConnectorFlow("jdbc_sink", "JDBC sink with `offsets.table`", FlowRoles.Reader)
 {
+    protected override Promise Promise => OnceInOrder;
+
     protected override Dictionary<string, string> Settings => new()
     {
         ["connector.class"] = "io.confluent.connect.jdbc.JdbcSinkConnector",
@@ -95,6 +98,9 @@ internal sealed class JdbcSinkFlow() : ConnectorFlow("jdbc_sink", "JDBC sink wit
 /// <summary>Reads the ids from the table's uncompressed data files.</summary>
 internal sealed class IcebergSinkFlow() : ConnectorFlow("iceberg_sink", "Iceberg sink", FlowRoles.Reader, "iceberg")
 {
+    /// <summary>The files include uncommitted ones, and their statistics repeat ids.</summary>
+    protected override Promise Promise => Promise.AtLeastOnce;
+
     protected override Dictionary<string, string> Settings => new()
     {
         ["connector.class"] = "org.apache.iceberg.connect.IcebergSinkConnector",
@@ -115,6 +121,8 @@ internal sealed class IcebergSinkFlow() : ConnectorFlow("iceberg_sink", "Iceberg
 /// <summary>A line counts as acknowledged once it is in the file.</summary>
 internal sealed class FileSourceFlow() : ConnectorFlow("file_source", "Source connector", FlowRoles.Writer)
 {
+    protected override Promise Promise => InOrder;
+
     protected override Dictionary<string, string> Settings => new() { ["connector.class"] = "FileStreamSource", ["file"] = Path };
 
     protected override async Task CreateAsync(CancellationToken cancellation)

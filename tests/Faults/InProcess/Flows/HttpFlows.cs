@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
+using ActorBroker.FaultHarness;
 
 namespace ActorBroker.Guarantees.Flows;
 
@@ -35,7 +36,7 @@ internal sealed class RestConsumerFlow() : Flow("rest_consumer", "REST consumer"
             subscribed = instance;
         }
 
-        Ledger.Receive($"{await CallAsync("GET", $"{instance}/records?timeout=100", null, cancellation)}");
+        Recorder.Receive($"{await CallAsync("GET", $"{instance}/records?timeout=100", null, cancellation)}");
         await CallAsync("POST", $"{instance}/offsets", null, cancellation);
     }
 
@@ -58,6 +59,8 @@ internal sealed class RestTailFlow() : Flow("rest_tail", "REST tail", FlowRoles.
 {
     private volatile string? lastId;
     private Task following = Task.CompletedTask;
+
+    protected override Promise Promise => OnceInOrder;
 
     protected override async Task ReadAsync(CancellationToken cancellation)
     {
@@ -88,7 +91,7 @@ internal sealed class RestTailFlow() : Flow("rest_tail", "REST tail", FlowRoles.
 
         await foreach (var item in SseParser.Create(await response.Content.ReadAsStreamAsync(stop)).EnumerateAsync(stop))
         {
-            Ledger.Receive(item.EventType == "error" ? throw new ReaderStoppedException(item.Data) : item.Data);
+            Recorder.Receive(item.EventType == "error" ? throw new ReaderStoppedException(item.Data) : item.Data);
             lastId = item.EventId ?? lastId;
         }
 
@@ -99,11 +102,13 @@ internal sealed class RestTailFlow() : Flow("rest_tail", "REST tail", FlowRoles.
 /// <summary>Registers a subject for each message.</summary>
 internal sealed class RegistryFlow() : Flow("_schemas", "Schema registry", FlowRoles.Store, "registry")
 {
+    protected override Promise Promise => Promise.ExactlyOnce;
+
     protected override Task WriteAsync(string body, CancellationToken cancellation) =>
-        Site.CallAsync("POST", $"/registry/subjects/{Ledger.IdsIn(body).Single()}/versions", new { schema = "\"string\"" }, cancellation);
+        Site.CallAsync("POST", $"/registry/subjects/{Recorder.IdsIn(body).Single()}/versions", new { schema = "\"string\"" }, cancellation);
 
     protected override async Task ReadAsync(CancellationToken cancellation) =>
-        Ledger.Receive($"{await Site.CallAsync("GET", "/registry/subjects", null, cancellation)}");
+        Recorder.ReceiveAll($"{await Site.CallAsync("GET", "/registry/subjects", null, cancellation)}");
 
     protected override async Task<long?> CountAsync(CancellationToken cancellation) =>
         (await Site.CallAsync("GET", "/registry/subjects", null, cancellation))!.AsArray().Count;

@@ -1,4 +1,5 @@
 using ActorBroker.Client.Hosting;
+using ActorBroker.FaultHarness;
 using ActorBroker.Protocol;
 using ActorBroker.Streams;
 using Microsoft.Extensions.DependencyInjection;
@@ -31,7 +32,7 @@ internal sealed class ConsumerFlow() : Flow("consumer", "Consumer", FlowRoles.Re
 
             while (await consumer.ConsumeAsync(Backoff, cancellation) is { } record)
             {
-                Ledger.Receive(record.ValueText);
+                Recorder.Receive(record.ValueText);
             }
 
             await consumer.CommitAsync(cancellation);
@@ -58,7 +59,7 @@ internal sealed class HostedConsumerFlow() : Flow("hosted", "Hosted consumer", F
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration["Kafka:bootstrap.servers"] = Site.Kafka.BootstrapServers;
         builder.Configuration["Kafka:auto.offset.reset"] = "earliest";
-        builder.Services.AddSingleton(Ledger).AddSingleton<ILoggerFactory>(Scene.Log).AddSingleton<IHostLifetime, EmbeddedLifetime>();
+        builder.Services.AddSingleton(Recorder).AddSingleton<ILoggerFactory>(Scene.Log).AddSingleton<IHostLifetime, EmbeddedLifetime>();
         builder.Services.AddActorBrokerClient(builder.Configuration.GetSection("Kafka"));
         builder.Services.AddActorBrokerConsumer<Handler>(Name, [Name]);
         var host = builder.Build();
@@ -74,11 +75,11 @@ internal sealed class HostedConsumerFlow() : Flow("hosted", "Hosted consumer", F
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
-    private sealed class Handler(Ledger ledger) : IRecordHandler
+    private sealed class Handler(Recorder recorder) : IRecordHandler
     {
         public Task HandleAsync(ConsumeResult record, CancellationToken cancellation)
         {
-            ledger.Receive(record.ValueText);
+            recorder.Receive(record.ValueText);
             return Task.CompletedTask;
         }
     }
@@ -86,6 +87,8 @@ internal sealed class HostedConsumerFlow() : Flow("hosted", "Hosted consumer", F
 
 internal sealed class ShareGroupFlow() : Flow("share_group", "Share group", FlowRoles.Reader)
 {
+    protected override Promise Promise => Promise.AtLeastOnce;
+
     protected override async Task CreateAsync(CancellationToken cancellation)
     {
         await Site.TrySetAsync(new(ConfigResourceType.Group, Name), "share.auto.offset.reset", "earliest");
@@ -99,7 +102,7 @@ internal sealed class ShareGroupFlow() : Flow("share_group", "Share group", Flow
             member => member.SubscribeAsync(Name));
         while (await consumer.ConsumeAsync(Backoff, cancellation) is { } record)
         {
-            Ledger.Receive(record.ValueText);
+            Recorder.Receive(record.ValueText);
         }
 
         await consumer.CommitAsync(cancellation);
@@ -122,7 +125,7 @@ internal sealed class StreamsFlow() : Flow("streams", "Streams task", FlowRoles.
     private StreamsApplication Start()
     {
         var builder = new StreamBuilder();
-        builder.Stream<string, string>(Name).ForEach((_, value) => Ledger.Receive(value));
+        builder.Stream<string, string>(Name).ForEach((_, value) => Recorder.Receive(value));
         var options = new StreamsOptions { ApplicationId = Name, BootstrapServers = Site.Kafka.BootstrapServers };
         options.LoggerFactory = Scene.Log;
         var application = new StreamsApplication(builder.Build(), options);

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.FaultHarness;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Events;
 
@@ -56,7 +57,7 @@ internal abstract class AmqpFlow(string name, string title, FlowRoles roles, par
         var channel = await ChannelAsync(cancellation);
         while (await channel.BasicGetAsync(Name, autoAck: false, cancellation) is { } message)
         {
-            Ledger.Receive(Encoding.UTF8.GetString(message.Body.Span));
+            Recorder.Receive(Encoding.UTF8.GetString(message.Body.Span), message.Redelivered);
             await channel.BasicAckAsync(message.DeliveryTag, multiple: false, cancellation);
         }
     }
@@ -64,6 +65,8 @@ internal abstract class AmqpFlow(string name, string title, FlowRoles roles, par
 
 internal sealed class QuorumQueueFlow() : AmqpFlow("quorum", "Quorum queue with a TTL", FlowRoles.Store)
 {
+    protected override Promise Promise => QueueOrder;
+
     protected override Task CreateAsync(CancellationToken cancellation) =>
         DeclareAsync(Name, new() { ["x-queue-type"] = "quorum", ["x-message-ttl"] = HourMs }, cancellation);
 
@@ -73,6 +76,8 @@ internal sealed class QuorumQueueFlow() : AmqpFlow("quorum", "Quorum queue with 
 
 internal sealed class ExpiringQueueFlow() : AmqpFlow("expiring", "Classic queue with `x-expires`", FlowRoles.Store)
 {
+    protected override Promise Promise => QueueOrder;
+
     protected override Task CreateAsync(CancellationToken cancellation) =>
         DeclareAsync(Name, new() { ["x-expires"] = HourMs }, cancellation);
 
@@ -83,6 +88,8 @@ internal sealed class ExpiringQueueFlow() : AmqpFlow("expiring", "Classic queue 
 
 internal sealed class ManagementFlow() : AmqpFlow("managed", "RabbitMQ's management API", FlowRoles.Store, "amqp-management")
 {
+    protected override Promise Promise => QueueOrder;
+
     protected override Task CreateAsync(CancellationToken cancellation) => DeclareAsync(Name, [], cancellation);
 
     protected override Task WriteAsync(string body, CancellationToken cancellation) => Site.CallAsync(
@@ -92,6 +99,9 @@ internal sealed class ManagementFlow() : AmqpFlow("managed", "RabbitMQ's managem
 
 internal sealed class DeadLetterFlow() : AmqpFlow("dead", "Dead letters", FlowRoles.Store)
 {
+    /// <summary>A repeated move creates a second message, which has no flag.</summary>
+    protected override Promise Promise => InOrder with { Requeues = true };
+
     public override string[] Topics => ["queue.dying", "queue.dead"];
 
     protected override string RoutingKey => "dying";
@@ -107,6 +117,8 @@ internal sealed class DeadLetterFlow() : AmqpFlow("dead", "Dead letters", FlowRo
 
 internal sealed class DelayFlow() : AmqpFlow("delayed", "Delayed messages", FlowRoles.Store)
 {
+    protected override Promise Promise => InOrder with { Requeues = true };
+
     public override string[] Topics => ["_actorbroker-queues-delay-6", "queue.delayed"];
 
     protected override string Exchange => Name;
@@ -126,6 +138,8 @@ internal sealed class AmqpStreamFlow() : AmqpFlow("stream", "AMQP stream", FlowR
 {
     private long next;
 
+    protected override Promise Promise => OnceInOrder;
+
     protected override Task CreateAsync(CancellationToken cancellation) =>
         DeclareAsync(Name, new() { ["x-queue-type"] = "stream", ["x-max-age"] = "1h" }, cancellation);
 
@@ -141,7 +155,7 @@ internal sealed class AmqpStreamFlow() : AmqpFlow("stream", "AMQP stream", FlowR
         var consumer = new AsyncEventingBasicConsumer(channel);
         consumer.ReceivedAsync += (_, message) =>
         {
-            Ledger.Receive(Encoding.UTF8.GetString(message.Body.Span));
+            Recorder.Receive(Encoding.UTF8.GetString(message.Body.Span));
             next = (long)message.BasicProperties.Headers!["x-stream-offset"]! + 1;
             return Task.CompletedTask;
         };
@@ -153,6 +167,8 @@ internal sealed class AmqpStreamFlow() : AmqpFlow("stream", "AMQP stream", FlowR
 /// <summary>Its queue is short, so the feed waits while the consumer is paused.</summary>
 internal sealed class FeedFlow() : AmqpFlow("feed", "Feed from a topic", FlowRoles.Reader)
 {
+    protected override Promise Promise => InOrder with { Requeues = true };
+
     protected override bool CommitsLater => true;
 
     protected override async Task CreateAsync(CancellationToken cancellation)
