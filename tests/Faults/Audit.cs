@@ -35,7 +35,7 @@ internal sealed class Audit(Workload workload, IReadOnlyList<int> nodes, TimeSpa
         }
     }
 
-    /// <summary>A message counts as lost only if the receivers get newer ones in every lane, so that a backlog is not taken for a loss.</summary>
+    /// <summary>A message is lost only if the receivers get newer ones in every lane, so a backlog does not count as a loss.</summary>
     private async Task<string?> DrainAsync()
     {
         var owed = history.Acknowledged;

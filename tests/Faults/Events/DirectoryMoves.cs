@@ -29,5 +29,6 @@ internal sealed class DirectoryMoves(string work)
         connection.Call<AlterReplicaLogDirsResponse>(request, AlterReplicaLogDirsVersion);
     }
 
-    public void CountInterrupted() => Interrupted += directories.SelectMany(static path => Directory.GetDirectories(path, "*-future")).Count();
+    public void CountInterrupted() =>
+        Interrupted += directories.SelectMany(static path => Directory.GetDirectories(path, "*-future")).Count();
 }

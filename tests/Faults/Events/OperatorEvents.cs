@@ -29,7 +29,25 @@ internal static class OperatorEvents
     {
         var directory = Path.Combine(run.Work, "backup");
         return RunAsync(run, cluster, "back up and restore",
-            ["backup", "--dir", directory], ["restore", "--dir", directory, "--topic", "transactions", "--as", $"restored-{Guid.NewGuid():N}"]);
+            ["backup", "--dir", directory],
+            ["restore", "--dir", directory, "--topic", "transactions", "--as", $"restored-{Guid.NewGuid():N}"]);
+    }
+
+    /// <summary>Exports the cluster, creates a topic, and applies the export with <c>--prune</c>. Only that topic may disappear.</summary>
+    [Event("prune")]
+    public static async Task PruneAsync(Run run, SecuredCluster cluster)
+    {
+        var file = Path.Combine(run.Work, $"{Guid.NewGuid():N}.yaml");
+        string[] console = ["--http-url", $"{cluster.Nodes.HttpAddressOf(1)}"];
+        await using var admin = cluster.Nodes.CreateAdmin();
+        var before = await ListAsync();
+        await RunAsync(run, cluster, "apply --prune",
+            ["export", "--file", file, .. console], ["topics", "create", "undeclared"], ["apply", "--file", file, "--prune", .. console]);
+        var after = await ListAsync();
+        run.Report.Add("only the undeclared topic is pruned", after.IsSupersetOf(before) && !after.Contains("undeclared"),
+            string.Join(", ", before.Except(after)));
+
+        async Task<HashSet<string>> ListAsync() => [.. (await admin.ListTopicsAsync(includeInternal: true)).Select(static one => one.Name)];
     }
 
     private static Task RunAsync(Run run, ProcessCluster cluster, string step, params string[][] commands) =>

@@ -11,11 +11,12 @@ internal class ProcessCluster : ISite
 
     /// <param name="config">The nodes' HOCON file; null for that of the launcher.</param>
     /// <param name="user">The user of the workloads.</param>
-    public ProcessCluster(string work, string? config, Credentials administrator, Credentials user)
+    /// <param name="host">The nodes' address or name, in which <c>{id}</c> is a node's id.</param>
+    public ProcessCluster(string work, string? config, Credentials administrator, Credentials user, string host = BridgeNetwork.NodeAddress)
     {
         Nodes = new Nodes(Path.Combine(work, "cluster"), 3, KafkaPort, config)
         {
-            Host = BridgeNetwork.NodeAddress,
+            Host = host,
             NetworkNamespace = BridgeNetwork.NodeNamespace,
             Operator = administrator,
         };

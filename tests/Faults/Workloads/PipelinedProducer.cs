@@ -22,7 +22,8 @@ internal sealed class PipelinedProducer(int id, IPEndPoint address, History hist
     private readonly Queue<Batch> pending = new();
 
     /// <summary>Returns the records of a batch, whose id is <c>producer/partition/first sequence number/count</c>.</summary>
-    public static IEnumerable<byte[]> ValuesOf(string batch) => Enumerable.Range(0, int.Parse(batch.Split('/')[3], CultureInfo.InvariantCulture))
+    public static IEnumerable<byte[]> ValuesOf(string batch) => Enumerable
+        .Range(0, int.Parse(batch.Split('/')[3], CultureInfo.InvariantCulture))
         .Select(index => Encoding.ASCII.GetBytes($"{batch} {index} {new string('x', 40 + (index * 7 % 120))}"));
 
     /// <summary>Returns the id of the batch that a record belongs to; null if it is not a record for this partition.</summary>
@@ -80,7 +81,8 @@ internal sealed class PipelinedProducer(int id, IPEndPoint address, History hist
         }
 
         void Send(Batch batch) => connection.Send(
-            BrokerCalls.Produce(PipelinedWorkload.Topic, batch.Partition, batch.Bytes, (short)(id % 2 == 0 ? 1 : -1)), BrokerCalls.ProduceVersion);
+            BrokerCalls.Produce(PipelinedWorkload.Topic, batch.Partition, batch.Bytes, (short)(id % 2 == 0 ? 1 : -1)),
+            BrokerCalls.ProduceVersion);
     }
 
     private Batch NewBatch((long Id, short Epoch) producer)

@@ -33,7 +33,8 @@ internal sealed class PipelinedWorkload(Nodes nodes, Random random) : Workload(T
     {
         var producers = Enumerable.Range(0, Producers).Select(id => new PipelinedProducer(id, address, History, random.Next())).ToList();
         await Task.WhenAll(producers.Select(producer =>
-            Task.Factory.StartNew(() => producer.Run(() => isAudited, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+            Task.Factory.StartNew(
+                () => producer.Run(() => isAudited, stop), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
         stopped.SetResult();
     }
 

@@ -20,5 +20,6 @@ internal static class WorkloadSets
     public static Workload[] CompactionTester(SingleNode site) => [new CompactionTesterWorkload(site.Nodes)];
 
     [Workloads("kafka-tools")]
-    public static Workload[] KafkaTools(ProcessCluster cluster) => [new MessageCopierWorkload(cluster), new VerifiableShareWorkload(cluster)];
+    public static Workload[] KafkaTools(ProcessCluster cluster) =>
+        [new MessageCopierWorkload(cluster), new VerifiableShareWorkload(cluster)];
 }
