@@ -5,6 +5,10 @@ internal static class OperatorEvents
 {
     private const string Visitor = "visitor";
 
+    /// <summary>All kinds but schemas, which the load keeps adding after the export.</summary>
+    private const string PrunedKinds =
+        "topics,users,acls,quotas,connectors,vhosts,policies,exchanges,queues,bindings,serviceBus,mqttRules,sql";
+
     /// <summary>Gives the workloads' user a redundant permission, and takes it away.</summary>
     [Event("edit-permissions")]
     public static Task EditPermissionsAsync(Run run, SecuredCluster cluster)
@@ -42,7 +46,8 @@ internal static class OperatorEvents
         await using var admin = cluster.Nodes.CreateAdmin();
         var before = await ListAsync();
         await RunAsync(run, cluster, "apply --prune",
-            ["export", "--file", file, .. console], ["topics", "create", "undeclared"], ["apply", "--file", file, "--prune", .. console]);
+            ["export", "--file", file, "--only", PrunedKinds, .. console], ["topics", "create", "undeclared"],
+            ["apply", "--file", file, "--prune", .. console]);
         var after = await ListAsync();
         run.Report.Add("only the undeclared topic is pruned", after.IsSupersetOf(before) && !after.Contains("undeclared"),
             string.Join(", ", before.Except(after)));

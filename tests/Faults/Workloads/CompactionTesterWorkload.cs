@@ -18,7 +18,7 @@ internal sealed class CompactionTesterWorkload(Nodes nodes) : Workload("compacti
     {
         var run = History.Send(lane: 0);
         var (hasCompacted, isVerified) = (false, false);
-        string[] arguments = ["--bootstrap-server", nodes.Bootstrap, "--messages", "1000000", "--percent-deletes", "10", "--sleep", "3000"];
+        string[] arguments = ["--bootstrap-server", nodes.Bootstrap, "--messages", "1000000", "--percent-deletes", "10", "--sleep", "4"];
         await KafkaToolProcess.RunAsync("LogCompactionTester", arguments, OnLine, stop);
         if (hasCompacted && isVerified)
         {
