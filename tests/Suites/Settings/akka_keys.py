@@ -78,7 +78,8 @@ def try_text(text, names, voters=1, must_warn=False):
                 assert "stopped cleanly" in node.log, f"the node does not stop cleanly: {node.log[-600:]}"
         complaints = "\n".join(node.complaints for node in nodes)
     assert outcomes in ({"serves"}, {"exits"}), f"the node {' or '.join(outcomes)}: {complaints[:600]}"
-    assert not re.search(r"Unhandled exception|^\s+at \S+\(", complaints, re.MULTILINE), f"a stack trace: {complaints[:600]}"
+    trace = re.search(r"Unhandled exception|^\s+at \S+\(", complaints, re.MULTILINE)
+    assert not trace, f"a stack trace: {complaints[max(0, trace.start() - 800):trace.end() + 400]}"
     if outcomes == {"exits"}:
         assert any(name in complaints for name in names), f"the message does not name the key: {complaints[:600]}"
         assert not serves_with_earlier(text, voters), f"1.0.0 serves with it: {complaints[:600]}"

@@ -26,12 +26,26 @@ internal sealed class MqttDevice : IDisposable
         PacketIdentifier = packetId,
     };
 
+    /// <summary>Retries while the node is unavailable, because its peers list it before it accepts clients.</summary>
     public static async Task<MqttDevice> ConnectAsync(int port, MqttConnectPacket connect)
+    {
+        MqttDevice? device = null;
+        await Nodes.Await($"{connect.ClientId} is connected", async () => (device = await TryConnectAsync(port, connect)) is not null);
+        return device!;
+    }
+
+    private static async Task<MqttDevice?> TryConnectAsync(int port, MqttConnectPacket connect)
     {
         var device = new MqttDevice();
         var options = new MqttClientOptionsBuilder().WithTcpServer("127.0.0.1", port).WithProtocolVersion(MqttProtocolVersion.V500);
         await device.client.ConnectAsync(options.Build(), device.deadline.Token);
         var response = await device.CallAsync<MqttConnAckPacket>(connect);
+        if (response.ReasonCode == MqttConnectReasonCode.ServerUnavailable)
+        {
+            device.Dispose();
+            return null;
+        }
+
         return response.ReasonCode == MqttConnectReasonCode.Success
             ? device
             : throw new InvalidDataException($"Failed to connect as {connect.ClientId}: {response.ReasonCode}");
