@@ -48,6 +48,11 @@ internal sealed class BridgeNetwork(Nodes nodes)
 
     public void Heal(int id, IEnumerable<int> peers) => Change(RoutesOf(id, peers), route => cuts.Remove(route));
 
+    /// <summary>Drops the packets of each route, in its direction only.</summary>
+    public void Cut(IEnumerable<(int From, int To)> routes) => Change(routes, route => cuts.Add(route));
+
+    public void Heal(IEnumerable<(int From, int To)> routes) => Change(routes, route => cuts.Remove(route));
+
     /// <summary>Sends all later packets between the nodes through a relay, which can delay and drop them.</summary>
     public PacketRelay Relay()
     {
