@@ -11,7 +11,7 @@ namespace ActorBroker.FaultHarness;
 /// An idempotent producer with several batches in flight on one connection. After a lost connection it sends all of them again, the
 /// same bytes in the same order, until each is acknowledged: what the broker had appended before it was killed must not appear twice.
 /// </summary>
-internal sealed class PipelinedProducer(int id, IPEndPoint address, History history, int seed)
+internal class PipelinedProducer(int id, IPEndPoint address, History history, int seed)
 {
     private const int InFlight = 5;
     private const int MaxRecords = 40;
@@ -20,6 +20,10 @@ internal sealed class PipelinedProducer(int id, IPEndPoint address, History hist
     private readonly Random random = new(seed);
     private readonly int[] nextSequence = new int[Partitions];
     private readonly Queue<Batch> pending = new();
+
+    protected virtual string Topic => PipelinedWorkload.Topic;
+
+    protected virtual short Acks => (short)(id % 2 == 0 ? 1 : -1);
 
     /// <summary>Returns the records of a batch, whose id is <c>producer/partition/first sequence number/count</c>.</summary>
     public static IEnumerable<byte[]> ValuesOf(string batch) => Enumerable
@@ -39,8 +43,9 @@ internal sealed class PipelinedProducer(int id, IPEndPoint address, History hist
         {
             try
             {
-                producer ??= BrokerCalls.NewProducer(address);
-                using var connection = new WireConnection(address, 20_000);
+                var leader = FindLeader();
+                producer ??= BrokerCalls.NewProducer(leader);
+                using var connection = new WireConnection(leader, 20_000);
                 Converse(connection, producer.Value, () => isEnding() || stop.IsCancellationRequested);
             }
             catch (IOException)
@@ -54,6 +59,16 @@ internal sealed class PipelinedProducer(int id, IPEndPoint address, History hist
                 return;
             }
         }
+    }
+
+    protected virtual IPEndPoint FindLeader() => address;
+
+    protected virtual int ChoosePartition() => random.Next(Partitions);
+
+    protected virtual ProduceResponse Receive(WireConnection connection)
+    {
+        connection.Receive<ProduceResponse>(BrokerCalls.ProduceVersion, out var response);
+        return response;
     }
 
     private void Converse(WireConnection connection, (long Id, short Epoch) producer, Func<bool> isEnding)
@@ -74,20 +89,18 @@ internal sealed class PipelinedProducer(int id, IPEndPoint address, History hist
 
             if (pending.Count > 0)
             {
-                connection.Receive<ProduceResponse>(BrokerCalls.ProduceVersion, out var response);
-                Settle(pending.Peek(), response.Responses[0].PartitionResponses[0]);
+                Settle(pending.Peek(), Receive(connection).Responses[0].PartitionResponses[0]);
                 pending.Dequeue();
             }
         }
 
-        void Send(Batch batch) => connection.Send(
-            BrokerCalls.Produce(PipelinedWorkload.Topic, batch.Partition, batch.Bytes, (short)(id % 2 == 0 ? 1 : -1)),
-            BrokerCalls.ProduceVersion);
+        void Send(Batch batch) =>
+            connection.Send(BrokerCalls.Produce(Topic, batch.Partition, batch.Bytes, Acks), BrokerCalls.ProduceVersion);
     }
 
     private Batch NewBatch((long Id, short Epoch) producer)
     {
-        var (partition, count) = (random.Next(Partitions), random.Next(1, MaxRecords));
+        var (partition, count) = (ChoosePartition(), random.Next(1, MaxRecords));
         var first = nextSequence[partition];
         nextSequence[partition] += count;
         var batch = history.Send((id * Partitions) + partition, $"{id}/{partition}/{first}/{count}");

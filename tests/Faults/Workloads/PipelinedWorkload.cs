@@ -44,19 +44,20 @@ internal sealed class PipelinedWorkload(Nodes nodes, Random random) : Workload(T
         isAudited = true;
         await stopped.Task;
         using var connection = new WireConnection(address, 60_000);
-        return [.. Enumerable.Range(0, Partitions).SelectMany(partition => ReadBatches(connection, partition))];
+        return [.. Enumerable.Range(0, Partitions).SelectMany(partition =>
+            ReadBatches(BrokerCalls.ReadToEnd(connection, Topic, partition, 0), partition, OnAudited))];
     }
 
     /// <summary>A record that is changed, misplaced or missing from its batch gets an id that no producer has sent.</summary>
-    private IEnumerable<(string Id, long? Offset)> ReadBatches(WireConnection connection, int partition)
+    public static IEnumerable<(string Id, long? Offset)> ReadBatches(IEnumerable<(long, byte[])> records, int partition, Action? onBatch)
     {
         var expected = new Queue<byte[]>();
-        foreach (var (index, (offset, value)) in BrokerCalls.ReadToEnd(connection, Topic, partition, 0).Index())
+        foreach (var (index, (offset, value)) in records.Index())
         {
             if (expected.Count == 0 && PipelinedProducer.BatchOf(value, partition) is { } id)
             {
                 expected = new(PipelinedProducer.ValuesOf(id));
-                OnAudited();
+                onBatch?.Invoke();
                 yield return (id, offset);
             }
 
