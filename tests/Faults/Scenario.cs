@@ -17,6 +17,6 @@ internal sealed record Scenario(string Name, string Site, IReadOnlyList<string> 
     public static Scenario Find(string name) =>
         All.FirstOrDefault(row => row.Name == name) ?? throw new ArgumentException($"tests/Faults/scenarios has no row '{name}'.");
 
-    private static IEnumerable<string> Expand(string word) =>
+    public static IEnumerable<string> Expand(string word) =>
         word.Split('*') is [var name, var count] ? Enumerable.Repeat(name, int.Parse(count, CultureInfo.InvariantCulture)) : [word];
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.FaultHarness;
 /// <remarks>Every attempt has a new id, so a repeated id is never the result of the workload's own retry.</remarks>
 internal sealed class History(Promise promise)
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
         Converters = { new JsonStringEnumConverter() },
