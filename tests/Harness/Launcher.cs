@@ -19,6 +19,9 @@ public sealed class Launcher(string program, string directory, int port, IReadOn
     /// <summary>Gets the name of the nodes' network namespace, in which <c>{id}</c> is a node's id, or null for the caller's.</summary>
     public string? NetworkNamespace { get; init; }
 
+    /// <summary>Gets further options of the launcher's <c>start</c> command.</summary>
+    public IReadOnlyList<string> StartOptions { get; init; } = [];
+
     /// <summary>Where the node listens.</summary>
     public IPEndPoint Address => AddressOf(1);
 
@@ -47,7 +50,7 @@ public sealed class Launcher(string program, string directory, int port, IReadOn
         string[] host = Host is null ? [] : ["--host", Host];
         string[] network = NetworkNamespace is null ? [] : ["--netns", NetworkNamespace];
         var sets = settings.SelectMany(static setting => new[] { "--set", setting });
-        Spawned(Run("start", ["--port", $"{port}", "--nodes", $"{nodes}", .. config, .. host, .. network, .. sets]));
+        Spawned(Run("start", ["--port", $"{port}", "--nodes", $"{nodes}", .. config, .. host, .. network, .. StartOptions, .. sets]));
     }
 
     public void Restart() => Restart(1);

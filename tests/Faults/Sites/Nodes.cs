@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Globalization;
+using System.Net;
 using ActorBroker.Client;
 using ActorBroker.Harness;
 
@@ -21,6 +23,9 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
     /// <summary>For a busy machine: nothing here says how fast anything is.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
+    /// <summary>The program with which each node was started last.</summary>
+    private readonly Dictionary<int, string> programs = [];
+
     private Launcher launcher = new(LocalCluster, directory, port, [], count);
 
     /// <summary>Gets the nodes' IP address, in which <c>{id}</c> is a node's id.</summary>
@@ -34,6 +39,9 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
 
     /// <summary>Gets the user who administers the cluster.</summary>
     public Credentials Operator { get; init; } = Credentials.Anonymous;
+
+    /// <inheritdoc cref="Launcher.StartOptions"/>
+    public List<string> StartOptions { get; } = [];
 
     public IEnumerable<int> Ids => Enumerable.Range(1, count);
 
@@ -57,6 +65,14 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
 
     public string HostOf(int id) => Host.Replace("{id}", $"{id}", StringComparison.Ordinal);
 
+    public IPEndPoint EndPointOf(int id) => new(IPAddress.Parse(HostOf(id)), port + id - 1);
+
+    /// <summary>Returns the address at which a node listens for the other nodes.</summary>
+    public IPEndPoint ClusterEndPointOf(int id) => new(IPAddress.Parse(HostOf(id)), port + 100 + id);
+
+    public LaunchedProcess ProcessOf(int id) =>
+        new(int.Parse(File.ReadAllText(Path.Combine(directory, $"{id}.pid")), CultureInfo.InvariantCulture));
+
     public KafkaAdmin CreateAdmin() => new(new ClientOptions { BootstrapServers = Bootstrap, Security = Operator.Kafka });
 
     public string DataOf(int id) => launcher.DataDirectoryOf(id);
@@ -66,28 +82,56 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
     /// <summary>Starts all, and waits until they are a whole cluster.</summary>
     public Task StartAsync(string program, params IEnumerable<string> settings)
     {
+        Launch(program, settings);
+        return AwaitWholeAsync();
+    }
+
+    /// <summary>Starts all nodes, and does not wait for them.</summary>
+    public void Launch(string program, IEnumerable<string> settings)
+    {
         launcher = new Launcher(Script, directory, port, [.. settings], count)
         {
             Executable = program,
             ConfigFile = config,
             Host = Host,
             NetworkNamespace = NetworkNamespace,
+            StartOptions = StartOptions,
         };
         launcher.Start();
-        return AwaitWholeAsync();
+        foreach (var id in Ids)
+        {
+            programs[id] = program;
+        }
     }
 
-    /// <summary>Lets one node stop in order and start again with another program, by the script that operators use: it waits until the cluster is whole, before and after.</summary>
-    public void Roll(int id, string program) => Run(
-        program,
-        "deploy/rolling-restart",
-        [
-            "--bootstrap-server", Bootstrap, "--nodes", string.Join(',', Ids), "--wait-ms", $"{Limit.TotalMilliseconds}",
-            "--restart", $"if [ {{}} = {id} ]; then {StopAndStart(id)}; fi", .. Operator.Arguments,
-        ]);
+    /// <summary>Restarts a node with a program, by the operators' script, which waits for a healthy cluster before and after.</summary>
+    public void Roll(int id, string program)
+    {
+        programs[id] = program;
+        Run(
+            program,
+            "deploy/rolling-restart",
+            [
+                "--bootstrap-server", Bootstrap, "--nodes", string.Join(',', Ids), "--wait-ms", $"{Limit.TotalMilliseconds}",
+                "--restart", $"if [ {{}} = {id} ]; then {StopAndStart(id)}; fi", .. Operator.Arguments,
+            ]);
+    }
 
-    /// <summary>The same without a look at the others.</summary>
-    public void Replace(int id, string program) => Run(program, "bash", ["-c", StopAndStart(id)]);
+    /// <summary>Restarts a node with a program, and does not check the other nodes.</summary>
+    public void Replace(int id, string program)
+    {
+        programs[id] = program;
+        Run(program, "bash", ["-c", StopAndStart(id)]);
+    }
+
+    /// <summary>Starts nodes again with their programs, as soon as they have exited.</summary>
+    public void Restart(params IEnumerable<int> ids)
+    {
+        foreach (var id in ids)
+        {
+            Run(programs[id], Script, ["restart", "--dir", directory, "--node", $"{id}"]);
+        }
+    }
 
     /// <summary>Freezes all nodes before it kills them, so that none reacts to the loss of another.</summary>
     public void Kill()
