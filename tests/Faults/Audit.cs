@@ -11,7 +11,7 @@ internal sealed class Audit(Workload workload, IReadOnlyList<int> nodes, TimeSpa
         history.Add(new(EntryKind.Audit));
         try
         {
-            var stall = history.Promise.HasReceivers ? await DrainAsync() : null;
+            var stall = history.Promise.HasReceivers && !workload.HasFailed ? await DrainAsync() : null;
             if (await AwaitAsync("reading the stored messages", workload.ReadStoredAsync()) is { } stored)
             {
                 foreach (var (id, offset) in stored)
@@ -27,7 +27,13 @@ internal sealed class Audit(Workload workload, IReadOnlyList<int> nodes, TimeSpa
                 history.Add(new(EntryKind.Reported, $"lost state of {id}"));
             }
 
+            await workload.CheckAsync(isFinal: true);
             return stall;
+        }
+        catch (AnomalyException error)
+        {
+            workload.Fail(error.Message);
+            return null;
         }
         catch (Exception error)
         {

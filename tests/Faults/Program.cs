@@ -5,12 +5,14 @@ var run = new Run(args);
 var (workloads, report) = (run.Workloads, run.Report);
 var events = run.Row.Events.Select(word => (Name: word, RunAsync: Catalog.Bind<EventAttribute, Task>(word, run))).ToList();
 
+// Raw connections and commands block their threads, which must not delay the other clients.
+ThreadPool.SetMinThreads(32, 32);
 using var stop = new CancellationTokenSource();
 var load = Task.CompletedTask;
-var interruption = await RunEventsAsync();
+var (ending, interruption) = await RunEventsAsync();
 var verdicts = await Task.WhenAll(workloads.Select(workload => Task.Run(() => AuditAsync(workload))));
-var verdict = verdicts.Append(interruption is null ? Verdict.Passed : Verdict.Stalled).Max();
-report.Add($"verdict: {Word(verdict)}", verdict == Verdict.Passed, $"seed {run.Seed}{(interruption is null ? "" : $"; {interruption}")}");
+var verdict = verdicts.Append(ending).Max();
+report.Add($"verdict: {Word(verdict)}", verdict == run.Expected, $"seed {run.Seed}{(interruption is null ? "" : $"; {interruption}")}");
 
 var errors = workloads.SelectMany(static workload => workload.Errors).Order(StringComparer.Ordinal);
 await File.WriteAllLinesAsync(Path.Combine(run.Logs, "clients.log"), errors);
@@ -19,8 +21,8 @@ await Task.WhenAny(load, Task.Delay(TimeSpan.FromSeconds(5)));
 report.Close();
 return report.ExitCode;
 
-// Returns why the row ended early, or null. After the first stall, later events would only time out too.
-async Task<string?> RunEventsAsync()
+// Also returns why the row ended early, or null. After the first stall, later events would only time out too.
+async Task<(Verdict, string?)> RunEventsAsync()
 {
     try
     {
@@ -36,11 +38,15 @@ async Task<string?> RunEventsAsync()
             }
         }
 
-        return null;
+        return (Verdict.Passed, null);
+    }
+    catch (AnomalyException anomaly)
+    {
+        return (Verdict.Unsafe, anomaly.Message);
     }
     catch (Exception error)
     {
-        return error is TimeoutException ? error.Message : error.ToString();
+        return (Verdict.Stalled, error is TimeoutException ? error.Message : error.ToString());
     }
 }
 
@@ -54,10 +60,10 @@ async Task<Verdict> AuditAsync(Workload workload)
         history.Save(Path.Combine(run.Logs, $"{workload.Name}.jsonl"));
     }
 
-    string?[] details = [$"{history.Acknowledged.Count} acknowledged", stall, .. anomalies.Select(static anomaly => anomaly.ToString())];
+    object?[] details = [$"{history.Acknowledged.Count} acknowledged", workload.Summary, stall, .. anomalies];
     lock (report)
     {
-        report.Add($"{workload.Name}: {Word(result)}", result == Verdict.Passed, string.Join("; ", details.OfType<string>()));
+        report.Add($"{workload.Name}: {Word(result)}", result == run.Expected, string.Join("; ", details.OfType<object>()));
     }
 
     return result;

@@ -10,8 +10,13 @@ internal sealed class Run
     /// <exception cref="ArgumentException">An option or a word of the row is not valid.</exception>
     public Run(string[] arguments)
     {
-        options = new(arguments, "row", "work", "logs", "program", "earlier", "config", "seed", "timeout", "launcher");
+        options = new(arguments, "row", "work", "logs", "program", "earlier", "config", "seed", "timeout", "launcher", "events");
         Row = Scenario.Find(options.Text("row", ""));
+        if (options.Text("events", "") is { Length: > 0 } events)
+        {
+            Row = Row with { Events = [.. events.Split(' ', StringSplitOptions.RemoveEmptyEntries).SelectMany(Scenario.Expand)] };
+        }
+
         Seed = options.Number("seed", Random.Shared.Next(100_000));
         Random = new(Seed);
         Report = new(Row.Name);
@@ -34,6 +39,9 @@ internal sealed class Run
 
     public Steps Steps { get; }
 
+    /// <summary>Gets or sets the verdict with which the row passes. A row that provokes a loss shows that its checks can fail.</summary>
+    public Verdict Expected { get; set; }
+
     /// <summary>Gets the directory for the nodes' data, which is deleted after the run.</summary>
     public string Work => options.Text("work", "");
 
@@ -54,4 +62,7 @@ internal sealed class Run
 
     /// <summary>Gets the time without progress after which a workload has stalled.</summary>
     public TimeSpan Timeout => TimeSpan.FromSeconds(options.Number("timeout", 180));
+
+    /// <summary>Runs the event that a word names.</summary>
+    public Task RunEventAsync(string word) => Catalog.Bind<EventAttribute, Task>(word, this)();
 }

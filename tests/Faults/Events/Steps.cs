@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorBroker.Client;
 using ActorBroker.Harness;
 
 namespace ActorBroker.FaultHarness;
@@ -23,46 +24,118 @@ internal sealed class Steps(ISite site, IReadOnlyList<Workload> workloads, TimeS
         return findPending();
     }
 
+    /// <summary>Polls until nothing is pending. A query that fails because a node is unavailable is repeated.</summary>
+    /// <exception cref="TimeoutException">Something is still pending. The message lists it.</exception>
+    public static async Task RequireAsync(string condition, Func<IEnumerable<string>> findPending, TimeSpan timeout)
+    {
+        var clock = Stopwatch.StartNew();
+        while (Find() is [_, ..] pending)
+        {
+            if (clock.Elapsed > timeout)
+            {
+                throw new TimeoutException($"not within {timeout.TotalSeconds} s: {condition}: {string.Join("; ", pending)}");
+            }
+
+            await Task.Delay(PollInterval);
+        }
+
+        List<string> Find()
+        {
+            try
+            {
+                return [.. findPending().Take(5)];
+            }
+            catch (Exception error) when (error is KafkaException or IOException)
+            {
+                return [error.Message];
+            }
+        }
+    }
+
     /// <summary>Returns the lanes that do not complete a new message in time.</summary>
     public static Task<List<int>> FindStalledLanesAsync(Workload workload, IReadOnlyList<int> available, TimeSpan timeout)
     {
         var position = workload.History.Position;
-        return AwaitEmptyAsync(
-            () => workload.LanesOf(available).Where(lane => !workload.History.HasProgressed(lane, position)).ToList(), timeout);
+        return AwaitEmptyAsync(() => workload.LanesOf(available).Where(IsStalled).ToList(), timeout);
+
+        bool IsStalled(int lane) => !workload.HasFailed && !workload.History.HasProgressed(lane, position);
     }
 
     /// <summary>Makes a node unavailable in one step, and recovers it in another. The audit needs it, so a stall recovers it too.</summary>
-    public async Task DisturbAsync(int id, string fault, Action<int> inject, string recovery, Action<int> recover)
+    public Task DisturbAsync(int id, string fault, Action<int> inject, string recovery, Action<int> recover) =>
+        DisturbAsync([id], fault, () => inject(id), recovery, () => recover(id), TimeSpan.Zero);
+
+    /// <param name="hold">How long the fault lasts after the cluster has continued without the nodes.</param>
+    public async Task DisturbAsync(int[] ids, string fault, Action inject, string recovery, Action recover, TimeSpan hold)
     {
+        var subject = $"node {string.Join(", ", ids)}";
         try
         {
-            await RunAsync($"{fault} node {id}", () => inject(id), absent: id);
+            await AwaitWithoutAsync($"{fault} {subject}", () => RunBlockingAsync(inject), ids);
+            await Task.Delay(hold);
         }
-        catch (TimeoutException)
+        catch (Exception error) when (error is TimeoutException or AnomalyException)
         {
-            recover(id);
+            recover();
             throw;
         }
 
-        await RunAsync($"{recovery} node {id}", () => recover(id));
+        await RunAsync($"{recovery} {subject}", recover);
     }
 
+    /// <summary>Runs a step in which every workload must continue while a fault lasts, although no particular node gives way.</summary>
+    public Task HoldAsync(string name, Action inject, Action recover, TimeSpan hold) => AwaitAsync(name, async () =>
+    {
+        inject();
+        try
+        {
+            await Task.Delay(hold);
+            await AwaitProgressAsync(name);
+        }
+        finally
+        {
+            recover();
+        }
+    });
+
     /// <summary>Runs a step whose cause blocks its thread.</summary>
-    public Task RunAsync(string name, Action cause, int? absent = null) =>
-        AwaitAsync(name, () => Task.Factory.StartNew(cause, TaskCreationOptions.LongRunning), absent);
+    public Task RunAsync(string name, Action cause, int? absent = null) => AwaitAsync(name, () => RunBlockingAsync(cause), absent);
 
     /// <param name="absent">The node that the step makes unavailable.</param>
     /// <exception cref="TimeoutException">A workload or the cluster has stalled.</exception>
-    public async Task AwaitAsync(string name, Func<Task> cause, int? absent = null)
+    public Task AwaitAsync(string name, Func<Task> cause, int? absent = null) =>
+        AwaitWithoutAsync(name, cause, absent is { } id ? [id] : []);
+
+    /// <param name="absent">The nodes that are unavailable after the step.</param>
+    public async Task AwaitWithoutAsync(string name, Func<Task> cause, int[] absent)
     {
+        await Task.WhenAll(workloads.Select(static workload => workload.BeforeStepAsync()));
         var started = DateTime.UtcNow;
         var clock = Stopwatch.StartNew();
         await cause();
-        List<int> available = [.. site.Nodes.Ids.Where(id => id != absent)];
+        var slowest = await AwaitProgressAsync(name, absent, started);
+        await site.AwaitHealthyAsync([.. site.Nodes.Ids.Except(absent)]);
+        report.Add(name, true, $"at {started:HH:mm:ss}, for {clock.Elapsed.TotalSeconds:0} s; slowest: {slowest}");
+    }
+
+    /// <summary>Waits until every workload has made progress, within a step.</summary>
+    public Task AwaitProgressAsync(string name) => AwaitProgressAsync(name, [], DateTime.UtcNow);
+
+    private static Task RunBlockingAsync(Action action) => Task.Factory.StartNew(action, TaskCreationOptions.LongRunning);
+
+    /// <summary>Returns the slowest workloads with their times.</summary>
+    private async Task<string> AwaitProgressAsync(string name, int[] absent, DateTime started)
+    {
+        List<int> available = [.. site.Nodes.Ids.Except(absent)];
         var results = await Task.WhenAll(workloads.Select(async workload =>
-            (Workload: workload, Lanes: await FindStalledLanesAsync(workload, available, timeout), Seconds: clock.Elapsed.TotalSeconds)));
+            (Workload: workload, Lanes: await FindStalledLanesAsync(workload, available, timeout), Time: DateTime.UtcNow - started)));
         var failures = Array.FindAll(results, static result => result.Lanes.Count > 0);
         Stalled.UnionWith(failures.Select(static failure => failure.Workload));
+        if (workloads.FirstOrDefault(static workload => workload.HasFailed) is { } failed)
+        {
+            throw new AnomalyException($"{failed.Name} found an anomaly during '{name}' at {started:HH:mm:ss}");
+        }
+
         if (failures.Length > 0)
         {
             var details = failures.Select(static one =>
@@ -71,9 +144,10 @@ internal sealed class Steps(ISite site, IReadOnlyList<Workload> workloads, TimeS
                 $"no progress for {timeout.TotalSeconds} s after '{name}' at {started:HH:mm:ss}: {string.Join("; ", details)}");
         }
 
-        await site.AwaitHealthyAsync(available);
-        var slowest = results.OrderByDescending(static result => result.Seconds).Take(4)
-            .Select(static result => $"{result.Workload.Name} {result.Seconds:0} s");
-        report.Add(name, true, $"at {started:HH:mm:ss}, for {clock.Elapsed.TotalSeconds:0} s; slowest: {string.Join(", ", slowest)}");
+        return string.Join(", ", results.OrderByDescending(static result => result.Time).Take(4)
+            .Select(static result => $"{result.Workload.Name} {result.Time.TotalSeconds:0} s"));
     }
 }
+
+/// <summary>Ends a row as unsafe. An event throws it when the cluster has broken a promise, and never because of a timeout.</summary>
+internal sealed class AnomalyException(string message) : Exception(message);

@@ -2,7 +2,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.FaultHarness;
 
-/// <summary>Three processes with the shipped settings and no security, each with its own address in its own network namespace.</summary>
+/// <summary>Processes with the shipped settings and no security, each with its own address in its own network namespace.</summary>
 internal class ProcessCluster : ISite
 {
     protected const int KafkaPort = 9092;
@@ -12,21 +12,27 @@ internal class ProcessCluster : ISite
     /// <param name="config">The nodes' HOCON file; null for that of the launcher.</param>
     /// <param name="user">The user of the workloads.</param>
     /// <param name="host">The nodes' address or name, in which <c>{id}</c> is a node's id.</param>
-    public ProcessCluster(string work, string? config, Credentials administrator, Credentials user, string host = BridgeNetwork.NodeAddress)
+    public ProcessCluster(
+        string work, string? config, Credentials administrator, Credentials user, string host = BridgeNetwork.NodeAddress, int count = 3)
     {
-        Nodes = new Nodes(Path.Combine(work, "cluster"), 3, KafkaPort, config)
+        Nodes = new Nodes(Path.Combine(work, "cluster"), count, KafkaPort, config)
         {
             Host = host,
             NetworkNamespace = BridgeNetwork.NodeNamespace,
             Operator = administrator,
         };
         Network = new BridgeNetwork(Nodes);
+        View = new ClusterView(Nodes);
         clients = Nodes.Ids.ToDictionary(static id => id, id => new ServiceClient(Nodes, id, user));
     }
 
     public Nodes Nodes { get; }
 
     public BridgeNetwork Network { get; }
+
+    public ClusterView View { get; }
+
+    public virtual IEnumerable<int> Voters => Nodes.Ids;
 
     public ServiceClient Client => ClientOf(1);
 
@@ -62,7 +68,7 @@ internal class ProcessCluster : ISite
                 .All(partition => partition.Isr.Order().SequenceEqual(ids)));
     }
 
-    public async Task<int> FindControllerAsync()
+    public virtual async Task<int> FindControllerAsync()
     {
         await using var admin = Nodes.CreateAdmin();
         var controller = -1;
@@ -72,5 +78,24 @@ internal class ProcessCluster : ISite
             return controller > 0;
         });
         return controller;
+    }
+
+    /// <summary>Sends a signal to nodes within a moment of each other.</summary>
+    public virtual void Send(Signal signal, params int[] ids) => Signals.Send(signal, [.. ids.Select(Nodes.ProcessOf)]);
+
+    /// <summary>Is called after nodes have been cut off from the majority, and again before they are reconnected.</summary>
+    public virtual void OnCut(int[] ids, bool isCut)
+    {
+    }
+
+    /// <summary>Requires that nodes are still running, and that the cluster has never removed them.</summary>
+    /// <exception cref="TimeoutException">One was removed, which a slow machine can also cause.</exception>
+    public void RequireMembers(IEnumerable<int> ids)
+    {
+        List<int> lost = [.. ids.Where(id => Nodes.LogOf(id).Contains("the cluster removed this node") || !Nodes.ProcessOf(id).IsAlive)];
+        if (lost is not [])
+        {
+            throw new TimeoutException($"node {string.Join(", ", lost)} exited or was removed from the cluster");
+        }
     }
 }

@@ -9,6 +9,7 @@ internal abstract class Workload(string name)
     private readonly ConcurrentQueue<string> errors = new();
     private readonly Lock gate = new();
     private int audited;
+    private volatile bool hasFailed;
 
     public string Name => name;
 
@@ -29,6 +30,12 @@ internal abstract class Workload(string name)
     /// <summary>Gets the number of messages that the audit has read so far.</summary>
     public int Audited => Volatile.Read(ref audited);
 
+    /// <summary>Gets whether the workload has reported an anomaly. Its clients may have ended, so no step waits for them.</summary>
+    public bool HasFailed => hasFailed;
+
+    /// <summary>Gets what the workload has measured or checked beyond its history, for the report.</summary>
+    public virtual string? Summary => null;
+
     protected virtual Promise Promise => Promise.AtLeastOnce;
 
     /// <summary>Returns the lanes that must make progress while these nodes are available.</summary>
@@ -45,6 +52,28 @@ internal abstract class Workload(string name)
     /// <summary>Returns the messages for which the service has lost state that deliveries do not show, such as an aggregate.</summary>
     public virtual Task<List<string>> FindLostStateAsync() => Task.FromResult<List<string>>([]);
 
+    /// <summary>Prepares the clients for a step that is about to start.</summary>
+    public virtual Task BeforeStepAsync() => Task.CompletedTask;
+
+    /// <summary>Runs the workload's own checks on a healthy cluster. They pass their anomalies to <see cref="Fail"/>.</summary>
+    /// <param name="isFinal">Whether the audit calls it. Otherwise the load continues afterwards.</param>
+    /// <exception cref="TimeoutException">A check could not finish.</exception>
+    public virtual Task CheckAsync(bool isFinal) => Task.CompletedTask;
+
+    /// <summary>Records an anomaly that the history's checker cannot see, and ends the row after its current step.</summary>
+    public void Fail(string anomaly)
+    {
+        History.Add(new(EntryKind.Reported, anomaly));
+        hasFailed = true;
+    }
+
+    /// <summary>Records an error that a fault may have caused.</summary>
+    public void LogError(string client, Exception error)
+    {
+        var reason = error.GetBaseException().Message.ReplaceLineEndings(" ");
+        errors.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} {name} {client}: {error.GetType().Name}: {reason}");
+    }
+
     protected void OnAudited() => Interlocked.Increment(ref audited);
 
     /// <summary>Runs a client again whenever it returns or fails.</summary>
@@ -58,8 +87,7 @@ internal abstract class Workload(string name)
             }
             catch (Exception error)
             {
-                var reason = error.GetBaseException().Message.ReplaceLineEndings(" ");
-                errors.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} {name} {client}: {error.GetType().Name}: {reason}");
+                LogError(client, error);
             }
 
             await Task.Delay(backoff, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -2,7 +2,7 @@ using ActorBroker.FaultHarness;
 
 namespace ActorBroker.Faults.Tests;
 
-/// <summary>Plants each anomaly in a short history. A word is an entry: sa sends a, ka acknowledges it, da delivers it, and so on.</summary>
+/// <summary>Plants each anomaly in a short history. A word is an entry: sa sends a, ka acknowledges it, da delivers it, etc.</summary>
 public sealed class CheckerTests
 {
     private const string TwoMessages = "sa ka sb kb";

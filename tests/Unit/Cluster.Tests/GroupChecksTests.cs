@@ -1,4 +1,4 @@
-using ActorBroker.Faults.Histories;
+using ActorBroker.FaultHarness.Checkers;
 
 namespace ActorBroker.Faults.Tests;
 
@@ -25,7 +25,7 @@ public sealed class GroupChecksTests
         var group = Group(transforms: false, final: 2);
         group.Join(made.Reader(true, (0, 0)));
 
-        made.Expect(AnomalyKind.SkippedRecord);
+        made.Expect(ViolationKind.SkippedRecord);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class GroupChecksTests
         var group = Group(transforms: false, final: 1);
         group.Join(made.Reader(true, (0, 0)));
 
-        made.Expect(AnomalyKind.UnseenRecord);
+        made.Expect(ViolationKind.UnseenRecord);
     }
 
     [Theory]
@@ -55,7 +55,7 @@ public sealed class GroupChecksTests
             group.Answer(later);
         }
 
-        made.Expect(AnomalyKind.OffsetWentBack);
+        made.Expect(ViolationKind.OffsetWentBack);
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class GroupChecksTests
         Transform(group, 0, 1);
         Transform(group, 1);
 
-        made.Expect(AnomalyKind.TransformMismatch);
+        made.Expect(ViolationKind.TransformMismatch);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class GroupChecksTests
     {
         Transform(Group(transforms: true, final: 2), 1);
 
-        made.Expect(AnomalyKind.TransformMismatch);
+        made.Expect(ViolationKind.TransformMismatch);
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class GroupChecksTests
     {
         Transform(Group(transforms: true, final: 1), 0, 1);
 
-        Assert.Equal([AnomalyKind.UnseenRecord, AnomalyKind.TransformMismatch], made.Check().Select(static anomaly => anomaly.Kind));
+        Assert.Equal([ViolationKind.UnseenRecord, ViolationKind.TransformMismatch], made.Check().Select(static anomaly => anomaly.Kind));
     }
 
     private GroupHistory Group(bool transforms, long final)

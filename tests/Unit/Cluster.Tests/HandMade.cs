@@ -1,4 +1,4 @@
-using ActorBroker.Faults.Histories;
+using ActorBroker.FaultHarness.Checkers;
 
 namespace ActorBroker.Faults.Tests;
 
@@ -9,7 +9,7 @@ internal sealed class HandMade
     private readonly List<StoredRecord>[] stored = [[], []];
     private long nowUs;
 
-    public History History { get; } = new(["left", "right"]);
+    public TransactionTrace History { get; } = new(["left", "right"]);
 
     public long Now => ++nowUs;
 
@@ -78,14 +78,14 @@ internal sealed class HandMade
         return reader;
     }
 
-    public IReadOnlyList<Anomaly> Check()
+    public IReadOnlyList<Violation> Check()
     {
         History.Stored = [.. stored.Select(static records => records.ToArray())];
-        return HistoryChecker.Check(History);
+        return TransactionChecker.Check(History);
     }
 
     /// <summary>Fails unless there is exactly one anomaly, and of this kind.</summary>
-    public void Expect(AnomalyKind kind) => Assert.Equal(kind, Assert.Single(Check()).Kind);
+    public void Expect(ViolationKind kind) => Assert.Equal(kind, Assert.Single(Check()).Kind);
 
     public void ExpectNone() => Assert.Empty(Check());
 }

@@ -1,4 +1,4 @@
-using ActorBroker.Faults.Histories;
+using ActorBroker.FaultHarness.Checkers;
 
 namespace ActorBroker.Faults.Tests;
 
@@ -36,7 +36,7 @@ public sealed class ReaderChecksTests
     {
         made.Reader(true, (0, 0), (0, 1));
 
-        made.Expect(AnomalyKind.AbortedRead);
+        made.Expect(ViolationKind.AbortedRead);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class ReaderChecksTests
         made.Reader(true, (0, 0));
         committed.CommitAskedUs = made.Now;
 
-        made.Expect(AnomalyKind.EarlyRead);
+        made.Expect(ViolationKind.EarlyRead);
     }
 
     [Theory]
@@ -55,7 +55,7 @@ public sealed class ReaderChecksTests
     {
         made.Reader(readsCommitted, (0, 0), (0, 4));
 
-        made.Expect(AnomalyKind.SkippedRecord);
+        made.Expect(ViolationKind.SkippedRecord);
         Assert.Contains($"at offset {skipped}", made.Check()[0].What, StringComparison.Ordinal);
     }
 
@@ -64,7 +64,7 @@ public sealed class ReaderChecksTests
     {
         made.Reader(true, (0, 0), (0, 3), (0, 3));
 
-        made.Expect(AnomalyKind.ReaderWentBack);
+        made.Expect(ViolationKind.ReaderWentBack);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class ReaderChecksTests
     {
         made.Reader(true).Record(made.Now, 0, 0, committed.Writes[1].Id);
 
-        made.Expect(AnomalyKind.DivergentRecord);
+        made.Expect(ViolationKind.DivergentRecord);
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class ReaderChecksTests
     {
         made.Reader(false, (0, 0), (0, 1), (0, 3), (0, 4)).Record(made.Now, 0, 5, committed.Writes[1].Id);
 
-        made.Expect(AnomalyKind.DivergentRecord);
+        made.Expect(ViolationKind.DivergentRecord);
     }
 
     [Fact]
@@ -110,6 +110,6 @@ public sealed class ReaderChecksTests
     {
         made.Reader(true, (0, 0), (0, 3)).ReadToEnd = true;
 
-        made.Expect(AnomalyKind.UnseenRecord);
+        made.Expect(ViolationKind.UnseenRecord);
     }
 }

@@ -1,4 +1,4 @@
-using ActorBroker.Faults.Registry;
+using ActorBroker.FaultHarness.Checkers;
 
 namespace ActorBroker.Faults.Tests;
 

@@ -1,4 +1,4 @@
-using ActorBroker.Faults.Histories;
+using ActorBroker.FaultHarness.Checkers;
 
 namespace ActorBroker.Faults.Tests;
 
@@ -18,8 +18,8 @@ public sealed class ShareChecksTests
     [Fact]
     public void A_record_may_be_given_back_and_then_accepted()
     {
-        Deliver(1, 0, 10).Confirm(new(Verdict.Released, 20, 30));
-        Deliver(2, 31, 40).Confirm(new(Verdict.Accepted, 50, 60));
+        Deliver(1, 0, 10).Confirm(new(Decision.Released, 20, 30));
+        Deliver(2, 31, 40).Confirm(new(Decision.Accepted, 50, 60));
 
         Expect();
     }
@@ -27,17 +27,17 @@ public sealed class ShareChecksTests
     [Fact]
     public void A_record_that_is_done_is_not_delivered_again()
     {
-        Deliver(1, 0, 10).Confirm(new(Verdict.Accepted, 20, 30));
+        Deliver(1, 0, 10).Confirm(new(Decision.Accepted, 20, 30));
         Deliver(2, 31, 40);
 
-        Expect(AnomalyKind.DeliveredAgain);
+        Expect(ViolationKind.DeliveredAgain);
     }
 
     [Fact]
     public void What_was_on_its_way_while_a_record_was_accepted_may_come_late()
     {
         Deliver(1, 5, 40);
-        Deliver(2, 6, 10).Confirm(new(Verdict.Accepted, 20, 30));
+        Deliver(2, 6, 10).Confirm(new(Decision.Accepted, 20, 30));
 
         Expect();
     }
@@ -45,8 +45,8 @@ public sealed class ShareChecksTests
     [Fact]
     public void Whoever_lost_a_record_that_is_done_may_be_told_so()
     {
-        Deliver(1, 0, 10).Confirm(new(Verdict.Accepted, 50, 55));
-        Deliver(2, 15, 25).Confirm(new(Verdict.Rejected, 35, 40));
+        Deliver(1, 0, 10).Confirm(new(Decision.Accepted, 50, 55));
+        Deliver(2, 15, 25).Confirm(new(Decision.Rejected, 35, 40));
 
         Expect();
     }
@@ -54,10 +54,10 @@ public sealed class ShareChecksTests
     [Fact]
     public void One_member_has_a_record_at_a_time()
     {
-        Deliver(1, 0, 10).Confirm(new(Verdict.Renewed, 30, 35));
-        Deliver(2, 5, 20).Confirm(new(Verdict.Accepted, 40, 50));
+        Deliver(1, 0, 10).Confirm(new(Decision.Renewed, 30, 35));
+        Deliver(2, 5, 20).Confirm(new(Decision.Accepted, 40, 50));
 
-        Expect(AnomalyKind.HeldByTwo);
+        Expect(ViolationKind.HeldByTwo);
     }
 
     [Theory]
@@ -65,14 +65,14 @@ public sealed class ShareChecksTests
     [InlineData(4)]
     public void Deliveries_are_counted_up_to_the_limit(int second)
     {
-        Deliver(1, 0, 10).Confirm(new(Verdict.Released, 20, 30));
+        Deliver(1, 0, 10).Confirm(new(Decision.Released, 20, 30));
         Deliver(second, 31, 40);
 
-        Expect(AnomalyKind.WrongDeliveryCount);
+        Expect(ViolationKind.WrongDeliveryCount);
     }
 
     [Fact]
-    public void Each_record_is_delivered() => Expect(AnomalyKind.UnseenRecord);
+    public void Each_record_is_delivered() => Expect(ViolationKind.UnseenRecord);
 
     [Theory]
     [InlineData(1L)]
@@ -86,7 +86,7 @@ public sealed class ShareChecksTests
             group.Lags[0] = left;
         }
 
-        Expect(AnomalyKind.StuckRecord);
+        Expect(ViolationKind.StuckRecord);
     }
 
     [Fact]
@@ -94,10 +94,10 @@ public sealed class ShareChecksTests
     {
         group.Add(new Delivery("a", 0, 0, new WriteId(1, 1), 1, 0, 10));
 
-        Expect(AnomalyKind.DivergentRecord);
+        Expect(ViolationKind.DivergentRecord);
     }
 
     private Delivery Deliver(int count, long acquiredAfterUs, long handedUs) => group.Add(new Delivery("member", 0, 0, Written, count, acquiredAfterUs, handedUs));
 
-    private void Expect(params AnomalyKind[] kinds) => Assert.Equal(kinds, ShareChecks.Check(history).Select(static anomaly => anomaly.Kind));
+    private void Expect(params ViolationKind[] kinds) => Assert.Equal(kinds, ShareChecks.Check(history).Select(static anomaly => anomaly.Kind));
 }

@@ -1,4 +1,4 @@
-using ActorBroker.Faults.Histories;
+using ActorBroker.FaultHarness.Checkers;
 
 namespace ActorBroker.Faults.Tests;
 
@@ -33,7 +33,7 @@ public sealed class TransactionChecksTests
         var transaction = made.Transaction(isOutcomeKnown ? Outcome.Committed : Outcome.Unknown, 0, 1);
         made.Store(Fate.Committed, transaction.Writes[0]).Store(Fate.Aborted, transaction.Writes[1]);
 
-        made.Expect(AnomalyKind.TornTransaction);
+        made.Expect(ViolationKind.TornTransaction);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class TransactionChecksTests
     {
         made.Store(Fate.Committed, made.Transaction(Outcome.Committed, 0, 1).Writes[0]);
 
-        made.Expect(AnomalyKind.TornTransaction);
+        made.Expect(ViolationKind.TornTransaction);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class TransactionChecksTests
     {
         made.Store(made.Transaction(Outcome.Aborted, 0), Fate.Committed);
 
-        made.Expect(AnomalyKind.AbortedRead);
+        made.Expect(ViolationKind.AbortedRead);
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class TransactionChecksTests
         transaction.CommitAskedUs = long.MaxValue;
         made.Store(transaction, Fate.Committed);
 
-        made.Expect(AnomalyKind.AbortedRead);
+        made.Expect(ViolationKind.AbortedRead);
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class TransactionChecksTests
     {
         made.Store(made.Transaction(Outcome.Committed, 0, 1), Fate.Aborted);
 
-        made.Expect(AnomalyKind.LostWrite);
+        made.Expect(ViolationKind.LostWrite);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class TransactionChecksTests
     {
         made.Transaction(Outcome.Aborted, 0).Writes[0].Acknowledge(0);
 
-        made.Expect(AnomalyKind.LostWrite);
+        made.Expect(ViolationKind.LostWrite);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class TransactionChecksTests
         transaction.Writes[0].Acknowledge(7);
         made.Store(transaction, Fate.Committed);
 
-        made.Expect(AnomalyKind.DivergentRecord);
+        made.Expect(ViolationKind.DivergentRecord);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class TransactionChecksTests
         var transaction = made.Transaction(Outcome.Committed, 0);
         made.Store(transaction, Fate.Committed).Store(transaction, Fate.Committed);
 
-        made.Expect(AnomalyKind.DoubledWrite);
+        made.Expect(ViolationKind.DoubledWrite);
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class TransactionChecksTests
     {
         made.Store(Fate.Committed, new WriteHistory(new WriteId(3, 0), 0, 0, null));
 
-        made.Expect(AnomalyKind.DivergentRecord);
+        made.Expect(ViolationKind.DivergentRecord);
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class TransactionChecksTests
         var transaction = made.Transaction(Outcome.Committed, 0, 0);
         made.Store(Fate.Committed, transaction.Writes[1], transaction.Writes[0]);
 
-        made.Expect(AnomalyKind.Disorder);
+        made.Expect(ViolationKind.Disorder);
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class TransactionChecksTests
     {
         made.Store(made.Transaction(Outcome.Aborted, 0), Fate.Open);
 
-        made.Expect(AnomalyKind.OpenTransaction);
+        made.Expect(ViolationKind.OpenTransaction);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class TransactionChecksTests
         producer.Fence(made.Now);
         made.Store(made.Transaction(producer, Outcome.Unknown, 0), Fate.Committed);
 
-        made.Expect(AnomalyKind.ZombieWrite);
+        made.Expect(ViolationKind.ZombieWrite);
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public sealed class TransactionChecksTests
         transaction.Writes[0].Acknowledge(0);
         made.Store(transaction, Fate.Aborted);
 
-        made.Expect(AnomalyKind.ZombieWrite);
+        made.Expect(ViolationKind.ZombieWrite);
     }
 
     [Fact]
@@ -164,7 +164,7 @@ public sealed class TransactionChecksTests
         one.CommitAskedUs = other.CommitAskedUs = made.Now;
         made.Store(one, Fate.Committed).Store(other, Fate.Committed);
 
-        made.Expect(AnomalyKind.CircularFlow);
+        made.Expect(ViolationKind.CircularFlow);
     }
 
     [Fact]

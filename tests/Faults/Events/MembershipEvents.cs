@@ -1,0 +1,86 @@
+namespace ActorBroker.FaultHarness;
+
+/// <summary>Faults that must cost the cluster only the members that they affect.</summary>
+internal static class MembershipEvents
+{
+    /// <summary>Outlasts the delayed reactions to a fault.</summary>
+    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(5);
+
+    /// <summary>Kills all but one of the nodes that are not voters, although they are half of the cluster.</summary>
+    /// <param name="inTurn">Whether the cluster recovers between the kills.</param>
+    [Event("lose-brokers")]
+    public static async Task LoseBrokersAsync(Run run, BrokerCluster cluster, bool inTurn = false)
+    {
+        int[] lost = [.. cluster.Nodes.Ids.Except(cluster.Voters).SkipLast(1)];
+        await KillAsync(run, cluster, lost, inTurn);
+        await run.Steps.AwaitWithoutAsync("continue without them", () => Task.Delay(Aftermath), lost);
+        cluster.RequireMembers(cluster.Nodes.Ids.Except(lost));
+        await run.Steps.RunAsync("restart them", () => cluster.Nodes.Restart(lost));
+    }
+
+    /// <summary>Kills two of three voters. The third must keep responding, and the return of one voter must suffice.</summary>
+    [Event("lose-majority")]
+    public static async Task LoseMajorityAsync(Run run, BrokerCluster cluster, bool inTurn = false)
+    {
+        await KillAsync(run, cluster, inTurn ? [1] : [], inTurn: true);
+        await run.Steps.DisturbAsync(2, "lose the majority, and continue without", _ =>
+        {
+            cluster.Send(Signal.Kill, inTurn ? [2] : [1, 2]);
+            Thread.Sleep(TimeSpan.FromSeconds(8));
+            var responds = cluster.View.TryDescribe(3).Brokers is not [];
+            cluster.Nodes.Restart(1);
+            if (!responds)
+            {
+                throw new TimeoutException("node 3 stopped responding without a majority of the voters");
+            }
+        }, "restart", id => cluster.Nodes.Restart(id));
+        cluster.RequireMembers([3]);
+    }
+
+    /// <summary>A pause and a cut that end before the failure detector reacts must change nothing.</summary>
+    [Event("brief-faults")]
+    public static async Task BriefFaultsAsync(Run run, BrokerCluster cluster)
+    {
+        var controller = await cluster.FindControllerAsync();
+        await TimedEvents.FreezeAsync(run, cluster, "controller", 300, 300);
+        await TimedEvents.CutBrieflyAsync(run, cluster, "1+2", 300, 300);
+        await run.Steps.AwaitAsync("continue", () => Task.Delay(Aftermath));
+        cluster.RequireMembers(cluster.Nodes.Ids);
+        if (await cluster.FindControllerAsync() != controller)
+        {
+            throw new TimeoutException($"node {controller} is no longer the controller after faults of 300 ms");
+        }
+    }
+
+    /// <summary>Cuts the link between two voters, which must cost exactly one of them.</summary>
+    [Event("cut-pair")]
+    public static async Task CutPairAsync(Run run, BrokerCluster cluster)
+    {
+        var pair = await Roles.ChooseAsync(run, cluster, "voter+voter");
+        var cut = new Cut(cluster.Network, [pair[0]], [pair[1]]);
+        var outcomes = pair.Select(id => cluster.FindDefects([.. cluster.Nodes.Ids.Except([id])]).ToList());
+        await run.Steps.AwaitAsync($"cut node {pair[0]} from node {pair[1]}", async () =>
+        {
+            cut.Start();
+            try
+            {
+                await Steps.RequireAsync("exactly one of the two is removed", () => outcomes.MinBy(Enumerable.Count)!, run.Timeout);
+            }
+            finally
+            {
+                cut.Heal();
+            }
+        });
+    }
+
+    private static async Task KillAsync(Run run, BrokerCluster cluster, int[] ids, bool inTurn)
+    {
+        List<int> down = [];
+        foreach (var batch in ids.Chunk(inTurn ? 1 : ids.Length))
+        {
+            down.AddRange(batch);
+            await run.Steps.AwaitWithoutAsync(
+                $"kill node {string.Join(", ", batch)}", () => Task.Run(() => cluster.Send(Signal.Kill, batch)), [.. down]);
+        }
+    }
+}
