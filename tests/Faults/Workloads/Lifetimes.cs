@@ -1,22 +1,21 @@
-namespace ActorBroker.Faults.Runtime;
+namespace ActorBroker.FaultHarness;
 
 /// <summary>
 /// The laws of what may exist once only, judged by the events of all nodes: instances of the singleton, and of each entity, are never active at
 /// the same time. An instance is active from its start to its stop or the end of its process, except while the process is paused.
 /// A minority keeps running behind a partition, where epochs fence it, so its instances count only until the partition starts.
 /// </summary>
-/// <param name="log">What happened.</param>
+/// <param name="events">What happened.</param>
 /// <param name="graceAfterPause">How long an instance may go on existing in a process that was paused until others replaced it: it has to find out first.</param>
-internal sealed class Lifetimes(EventLog log, TimeSpan graceAfterPause)
+internal sealed class Lifetimes(List<ClusterEvent> events, TimeSpan graceAfterPause)
 {
-    private readonly List<ClusterEvent> events = log.Snapshot();
-
     /// <summary>Everything that breaks a law; empty if nothing does.</summary>
     public List<string> Problems() => [.. Overlaps("singleton"), .. Overlaps("entity"), .. LateAnswers()];
 
-    /// <summary>How many instances of a kind, "singleton" or "entity", are active now, by name.</summary>
-    public Dictionary<string, int> Alive(string kind) =>
-        Lives(kind).Where(static life => life.EndUs == long.MaxValue).GroupBy(static life => life.Name).ToDictionary(static group => group.Key, static group => group.Count());
+    /// <summary>Returns whether another node started the singleton during the pause that an event ends.</summary>
+    public bool WasReplacedDuringPause(ClusterEvent resumed) =>
+        events.FindLast(e => e.TimeUs < resumed.TimeUs && (e.Kind == "singleton-start" || (e.Kind == "pause" && e.Node == resumed.Node)))
+            is { Kind: "singleton-start" };
 
     private IEnumerable<string> Overlaps(string kind)
     {
@@ -45,18 +44,18 @@ internal sealed class Lifetimes(EventLog log, TimeSpan graceAfterPause)
     private IEnumerable<string> LateAnswers()
     {
         var lives = Lives("singleton").ToDictionary(static life => life.Instance);
-        var isolated = events.Where(static e => e.Kind == "isolated").Select(static e => e.ProcessId).ToHashSet();
+        var isolated = events.Where(static e => e.Kind == "isolated").Select(static e => e.Incarnation).ToHashSet();
         foreach (var answer in events.Where(static e => e.Kind == "answer"))
         {
             var by = lives.GetValueOrDefault(answer.Words[1]);
-            if (by is null || RuntimeCluster.NodeOf(by.Instance) == answer.Node || isolated.Contains(answer.ProcessId))
+            if (by is null || ActorCluster.NodeOf(by.Instance) == answer.Node || isolated.Contains(answer.Incarnation))
             {
                 continue;
             }
 
-            if (lives.Values.FirstOrDefault(other => other.StartUs > by.StartUs && other.StartUs < RuntimeCluster.AskedUs(answer)) is { } newer)
+            if (lives.Values.FirstOrDefault(other => other.StartUs > by.StartUs && other.StartUs < answer.AskedUs) is { } newer)
             {
-                yield return $"node {answer.Node} was answered by {by.Instance} to a question asked {(RuntimeCluster.AskedUs(answer) - newer.StartUs) / 1000.0:0.0} ms after {newer.Instance} had started";
+                yield return $"node {answer.Node} was answered by {by.Instance} to a question asked {(answer.AskedUs - newer.StartUs) / 1000.0:0.0} ms after {newer.Instance} had started";
             }
         }
     }
@@ -65,8 +64,8 @@ internal sealed class Lifetimes(EventLog log, TimeSpan graceAfterPause)
     {
         foreach (var start in events.Where(e => e.Kind == kind + "-start"))
         {
-            var end = events.Find(e => (e.Kind == kind + "-stop" && e.Words[1] == start.Words[1]) || (e.Kind is "kill" or "ended" or "isolated" && e.ProcessId == start.ProcessId));
-            yield return new Life(start.Words[0], start.Words[1], start.ProcessId, start.TimeUs, end?.TimeUs ?? long.MaxValue);
+            var end = events.Find(e => (e.Kind == kind + "-stop" && e.Words[1] == start.Words[1]) || (e.Kind is "kill" or "terminated" or "isolated" && e.Incarnation == start.Incarnation));
+            yield return new Life(start.Words[0], start.Words[1], start.Incarnation, start.TimeUs, end?.TimeUs ?? long.MaxValue);
         }
     }
 
@@ -75,7 +74,7 @@ internal sealed class Lifetimes(EventLog log, TimeSpan graceAfterPause)
     {
         var fromUs = life.StartUs;
         var afterPause = false;
-        foreach (var e in events.Where(e => e.ProcessId == life.ProcessId && e.Kind is ("pause" or "resume") && e.TimeUs > life.StartUs && e.TimeUs < life.EndUs))
+        foreach (var e in events.Where(e => e.Incarnation == life.Incarnation && e.Kind is ("pause" or "resume") && e.TimeUs > life.StartUs && e.TimeUs < life.EndUs))
         {
             if (e.Kind == "pause")
             {
@@ -95,7 +94,7 @@ internal sealed class Lifetimes(EventLog log, TimeSpan graceAfterPause)
         }
     }
 
-    private sealed record Life(string Name, string Instance, int ProcessId, long StartUs, long EndUs);
+    private sealed record Life(string Name, string Instance, int Incarnation, long StartUs, long EndUs);
 
     private sealed record Span(Life Life, long FromUs, long ToUs, bool AfterPause);
 }

@@ -1,7 +1,6 @@
-using ActorBroker.Faults.Machine;
 using Akka.Actor;
 
-namespace ActorBroker.Faults.Runtime;
+namespace ActorBroker.FaultHarness;
 
 /// <summary>Asks somebody all the time, without waiting for the last answer, and tells each answer with the time of its question.</summary>
 internal static class Probe
@@ -10,14 +9,15 @@ internal static class Probe
 
     /// <summary>Starts to ask, until the actor system ends.</summary>
     public static void Start(
-        IActorRef target, string kind, TimeSpan interval, Func<int, string> question, Action? onResponse = null) => Task.Run(async () =>
-    {
-        using var timer = new PeriodicTimer(interval);
-        for (var turn = 0; await timer.WaitForNextTickAsync().ConfigureAwait(false); turn++)
+        ActorSystem system, IActorRef target, string kind, TimeSpan interval, Func<int, string> question, Action? onResponse = null) =>
+        Task.Run(async () =>
         {
-            _ = Ask(target, kind, question(turn), onResponse);
-        }
-    });
+            using var timer = new PeriodicTimer(interval);
+            for (var turn = 0; await timer.WaitForNextTickAsync().ConfigureAwait(false) && !system.WhenTerminated.IsCompleted; turn++)
+            {
+                _ = Ask(target, kind, question(turn), onResponse);
+            }
+        });
 
     private static async Task Ask(IActorRef target, string kind, string question, Action? onResponse)
     {
@@ -28,13 +28,9 @@ internal static class Probe
             onResponse?.Invoke();
             Events.Emit(kind, askedUs.ToString(), answer);
         }
-        catch (AskTimeoutException)
+        catch (Exception error) when (error is AskTimeoutException or TaskCanceledException)
         {
-            Events.Emit(kind + "-missing", askedUs.ToString(), question);
-        }
-        catch (TaskCanceledException)
-        {
-            // The actor system has ended.
+            // The harness notices that responses are missing.
         }
     }
 }

@@ -3,7 +3,7 @@ using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using static Akka.Cluster.ClusterEvent;
 
-namespace ActorBroker.Faults.Runtime;
+namespace ActorBroker.FaultHarness;
 
 /// <summary>Tells what this node believes about the members, after each change.</summary>
 internal sealed class MembershipReporter : ReceiveActor
