@@ -62,6 +62,15 @@ internal sealed class History(Promise promise)
         }
     }
 
+    /// <summary>Counts a message as the progress of a lane that only receives.</summary>
+    public void Advance(int lane, string id)
+    {
+        lock (gate)
+        {
+            progress[lane] = Math.Max(progress.GetValueOrDefault(lane, -1), messages.GetValueOrDefault(id)?.SentAt ?? -1);
+        }
+    }
+
     public int DeliveriesOf(string id) => Read(() => messages[id].Deliveries);
 
     /// <summary>Returns whether a message that a lane sent at or after a position was acknowledged and delivered.</summary>
