@@ -6,6 +6,7 @@ namespace ActorBroker.FaultHarness;
 internal sealed class RegistryWorkload(SecuredCluster cluster) : NodeWorkload(cluster, "registry")
 {
     private readonly ConcurrentDictionary<string, int> schemaIds = [];
+    private readonly ConcurrentDictionary<string, bool> listed = [];
 
     protected override Promise Promise => new() { Rereads = true };
 
@@ -36,7 +37,10 @@ internal sealed class RegistryWorkload(SecuredCluster cluster) : NodeWorkload(cl
     {
         foreach (var subject in await ListAsync(node).WaitAsync(RequestTimeout, stop))
         {
-            History.Deliver(subject);
+            if (listed.TryAdd(subject, true))
+            {
+                History.Deliver(subject);
+            }
         }
     }
 
@@ -47,6 +51,8 @@ internal sealed class RegistryWorkload(SecuredCluster cluster) : NodeWorkload(cl
         schemaIds[id] = (int)response["id"]!;
     }
 
+    /// <summary>Leaves out the subjects of topics, which the converters of other workloads register.</summary>
     private async Task<IEnumerable<string>> ListAsync(int node) =>
-        (await Cluster.ClientOf(node).GetAsync("/registry/subjects")).AsArray().GetValues<string>();
+        (await Cluster.ClientOf(node).GetAsync("/registry/subjects")).AsArray().GetValues<string>()
+            .Where(static subject => !subject.EndsWith("-value", StringComparison.Ordinal));
 }

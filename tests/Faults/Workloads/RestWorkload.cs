@@ -1,10 +1,15 @@
+using System.Collections.Concurrent;
 using ActorBroker.Client;
 
 namespace ActorBroker.FaultHarness;
 
-/// <summary>Produces JSON strings and fetches them through the REST API.</summary>
+/// <summary>
+/// Produces JSON strings and fetches them through the REST API. Every second request has an idempotency key.
+/// </summary>
 internal sealed class RestWorkload(SecuredCluster cluster) : TopicWorkload(cluster, "rest")
 {
+    private readonly ConcurrentDictionary<string, bool> fetched = [];
+
     protected override Promise Promise => new() { Order = Order.Acknowledged };
 
     protected override string IdOf(ConsumeResult record) => record.ValueText!.Trim('"');
@@ -17,12 +22,20 @@ internal sealed class RestWorkload(SecuredCluster cluster) : TopicWorkload(clust
         var page = await Cluster.ClientOf(node).GetAsync(route).WaitAsync(RequestTimeout, stop);
         foreach (var record in page["records"]!.AsArray())
         {
-            History.Deliver((string)record!["value"]!);
+            var id = (string)record!["value"]!;
+            History.Deliver(id);
+            History.Expect(!HasKey(id) || fetched.TryAdd(id, true), $"{id} is stored twice despite its idempotency key");
         }
 
         NextOffsets[node - 1] = (long)page["next_offset"]!;
     }
 
-    private async Task ProduceAsync(int node, string id) =>
-        await Cluster.ClientOf(node).SendAsync(HttpMethod.Post, $"/rest/topics/{Name}/records", id, ("Kafka-Partition", $"{node - 1}"));
+    private static bool HasKey(string id) => NumberOf(id) % 2 == 0;
+
+    private async Task ProduceAsync(int node, string id)
+    {
+        (string, string)[] key = HasKey(id) ? [("Idempotency-Key", id)] : [];
+        await Cluster.ClientOf(node).SendAsync(
+            HttpMethod.Post, $"/rest/topics/{Name}/records", id, [("Kafka-Partition", $"{node - 1}"), .. key]);
+    }
 }

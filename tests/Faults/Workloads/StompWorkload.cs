@@ -16,30 +16,33 @@ internal sealed class StompWorkload(SecuredCluster cluster) : NodeWorkload(clust
 
     protected override async Task SendAsync(int node, CancellationToken stop)
     {
-        using var client = await ConnectAsync(node, stop);
+        using var client = await ConnectAsync(Cluster, node, stop);
         await SendEachAsync(node, id => client.CallAsync($"SEND\ndestination:/queue/{Name}\npersistent:true", id, stop), stop);
     }
 
     protected override async Task ReceiveAsync(int node, CancellationToken stop)
     {
-        using var client = await ConnectAsync(node, stop);
+        using var client = await ConnectAsync(Cluster, node, stop);
         await client.CallAsync($"SUBSCRIBE\nid:1\ndestination:/queue/{Name}\nack:client-individual\nprefetch-count:5", "", stop);
+        var checkOrder = CreateOrderCheck();
         while (true)
         {
             var message = await client.ReceiveAsync(stop);
-            History.Deliver(message.Body, message["redelivered"] == "true");
+            var isFlagged = message["redelivered"] == "true";
+            History.Deliver(message.Body, isFlagged);
+            checkOrder(message.Body, isFlagged);
             await client.SendAsync($"ACK\nid:{message["ack"]}", "", stop);
         }
     }
 
-    private async Task<StompClient> ConnectAsync(int node, CancellationToken stop)
+    public static async Task<StompClient> ConnectAsync(ProcessCluster cluster, int node, CancellationToken stop)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(Cluster.Nodes.HostOf(node), Port, stop);
+            await socket.ConnectAsync(cluster.Nodes.HostOf(node), Port, stop);
             var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
-            await stream.AuthenticateAsClientAsync(Cluster.Nodes.HostOf(node)).WaitAsync(RequestTimeout, stop);
+            await stream.AuthenticateAsClientAsync(cluster.Nodes.HostOf(node)).WaitAsync(RequestTimeout, stop);
             var client = new StompClient(stream);
             await client.ConnectAsync($"login:{SecuredCluster.User}\npasscode:{SecuredCluster.Password}\n", stop);
             return client;

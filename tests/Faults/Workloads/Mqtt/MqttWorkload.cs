@@ -11,7 +11,7 @@ internal sealed class MqttWorkload(SecuredCluster cluster) : NodeWorkload(cluste
 
     private readonly MqttClientFactory factory = new();
 
-    protected override Promise Promise => new() { Order = Order.Acknowledged };
+    protected override Promise Promise => new() { Order = Order.Acknowledged, FlagsRepeats = true };
 
     public override async Task CreateAsync()
     {
@@ -45,7 +45,7 @@ internal sealed class MqttWorkload(SecuredCluster cluster) : NodeWorkload(cluste
         using var client = factory.CreateMqttClient();
         client.ApplicationMessageReceivedAsync += delivery =>
         {
-            History.Deliver(delivery.ApplicationMessage.ConvertPayloadToString());
+            History.Deliver(delivery.ApplicationMessage.ConvertPayloadToString(), delivery.ApplicationMessage.Dup);
             return Task.CompletedTask;
         };
         await ConnectAsync(client, "subscriber", node, stop);
