@@ -4,7 +4,7 @@ import os
 import subprocess
 from pathlib import Path
 
-import outages
+import pika
 from celery import Celery
 from protocol import Partition
 from trial import Scenario
@@ -12,12 +12,14 @@ from waiting import expect, require, retry
 
 QUEUES = ["mail", "reports"]
 HOME = 1
+AMQP_PORT_DISTANCE = 50
 COUNTDOWNS = [2, 5, 10, 20]
 
 
 def run(trial):
     cluster = trial.cluster
-    url = f"amqp://guest:guest@127.0.0.1:{cluster.http_address(HOME)[1] + outages.AMQP_PORT_DISTANCE}//"
+    port = cluster.http_address(HOME)[1] + AMQP_PORT_DISTANCE
+    url = f"amqp://guest:guest@127.0.0.1:{port}//"
     runs, sent = cluster.directory / "runs", []
     runs.touch()
     client = Celery(broker=url, broker_transport_options={"confirm_publish": True})
@@ -55,11 +57,11 @@ def run(trial):
         client.close()
     repeated = {name: count for name, count in collections.Counter(runs.read_text().split()).items() if count > 1}
     expect(not repeated, f"tasks ran more than once: {repeated}")
-    with outages.connect(cluster, HOME) as connection:
+    with pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port)) as connection:
         left = sum(connection.channel().queue_declare(queue, passive=True).method.message_count for queue in QUEUES)
     expect(left == 0, f"{left} finished tasks are still in their queues")
     print(f"{len(sent)} tasks ran once each")
 
 
-def scenario():
-    return Scenario("celery", run, outages.scenario(0).settings)
+SCENARIO = Scenario(
+    "celery", run, {"amqp.listener": f"127.0.0.1:{{port+{300 + AMQP_PORT_DISTANCE}}}", "share.coordinator.state.topic.num.partitions": 3})
