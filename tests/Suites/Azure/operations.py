@@ -1,6 +1,7 @@
 """Runs the JavaScript scenarios against a new cluster."""
 import os
 import re
+import secrets
 import shutil
 import subprocess
 import tempfile
@@ -8,12 +9,15 @@ from pathlib import Path
 
 from free_port import free_port
 from launcher import Launcher
-from nodes import AMQP_DISTANCE, KEY, SETTINGS
 from protocol import Broker
 from waiting import require, retry
 
 HERE = Path(__file__).resolve().parent
 HUBS, PARTITIONS = 12, 4
+KEY = secrets.token_urlsafe(24)
+AMQP_DISTANCE = 350  # From a node's Kafka port.
+SETTINGS = {"amqp.listener": f"127.0.0.1:{{port+{AMQP_DISTANCE}}}", "azure.keys.suite": KEY, "console.enabled": "false",
+            "share.coordinator.state.topic.num.partitions": 3}
 
 
 def create_hubs(launcher):
@@ -30,7 +34,7 @@ def run(nodes, pattern, evidence):
     """Returns the numbers of passed and failed scenarios. After a failure, `evidence` has the nodes' logs."""
     with tempfile.TemporaryDirectory(prefix="azure.") as directory:
         port = free_port(*(distance + index for distance in (0, 101, 201, AMQP_DISTANCE) for index in range(nodes)))
-        launcher, counts = Launcher(directory, port, nodes, {**SETTINGS, "console.enabled": "false"}), {}
+        launcher, counts = Launcher(directory, port, nodes, SETTINGS), {}
         ports = ",".join(str(port + AMQP_DISTANCE + index) for index in range(nodes))
         selection = [f"--test-name-pattern={pattern}"] if pattern else []
         command = ["node", "--test-force-exit", "--test-reporter=spec", *selection, "scenarios/all.mjs"]
