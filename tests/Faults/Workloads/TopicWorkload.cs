@@ -21,6 +21,11 @@ internal abstract class TopicWorkload(ProcessCluster cluster, string name) : Nod
 
     protected virtual string IdOf(ConsumeResult record) => record.ValueText!;
 
+    /// <summary>Checks a record's content beyond its id.</summary>
+    protected virtual void OnDelivered(ConsumeResult record)
+    {
+    }
+
     protected virtual KafkaProducer CreateProducer() => new(ProducerOptions.FromProperties(Cluster.ClientProperties));
 
     protected ProducerRecord RecordOf(int node, string id) => new(InputTopic, id, id) { Partition = node - 1 };
@@ -48,6 +53,7 @@ internal abstract class TopicWorkload(ProcessCluster cluster, string name) : Nod
         {
             var record = await consumer.ConsumeAsync(stop);
             History.Deliver(IdOf(record));
+            OnDelivered(record);
             NextOffsets[index] = record.Offset + 1;
         }
     }

@@ -1,4 +1,4 @@
-"""Nodes that serve SQL, for the fault run and benchmarks/services/sql."""
+"""Nodes that serve SQL, for this suite and benchmarks/services/sql."""
 import json
 import subprocess
 import sys
