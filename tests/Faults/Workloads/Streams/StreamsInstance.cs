@@ -1,19 +1,22 @@
 using System.Diagnostics;
 using ActorBroker.Harness;
 
-namespace StreamsSuite;
+namespace ActorBroker.FaultHarness;
 
-/// <summary>An instance of the application in a child process.</summary>
-internal sealed class InstanceProcess(string bootstrap, int number, string directory, string protocol)
+/// <summary>An instance of <see cref="ShopTopology"/> in a child process.</summary>
+internal sealed class StreamsInstance(string bootstrap, int number, string directory, string protocol)
     : WorkerProcess($"instance {number}", Path.Combine(directory, $"instance-{number}.log"))
 {
+    /// <summary>The first argument with which this program runs an instance instead of a row.</summary>
+    public const string Command = "streams-instance";
+
     private volatile bool hasRunTask;
 
     public string StateDirectory { get; } = Path.Combine(directory, $"state-{number}");
 
     public bool HasRunTask => hasRunTask;
 
-    public void Start() => Launch(["fault-instance", bootstrap, $"{number}", StateDirectory, protocol]);
+    public void Start() => Launch([Command, bootstrap, $"{number}", StateDirectory, protocol]);
 
     protected override void RequestStop(Process running) => running.StandardInput.Close();
 

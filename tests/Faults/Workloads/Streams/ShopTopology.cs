@@ -1,10 +1,10 @@
 using ActorBroker.Streams;
 using Microsoft.Extensions.Logging;
 
-namespace StreamsSuite;
+namespace ActorBroker.FaultHarness;
 
 /// <summary>The application under test. Its results do not depend on how the inputs of a task interleave.</summary>
-internal static class FaultTopology
+internal static class ShopTopology
 {
     public const string ApplicationId = "shop";
     public const int JoinMs = 2500;
@@ -12,29 +12,31 @@ internal static class FaultTopology
     public const int Regions = 7;
 
     /// <summary>Runs until standard input closes, so that an instance never outlives the run.</summary>
-    public static async Task RunAsync(string bootstrap, int number, string directory, bool isClassic)
+    /// <param name="arguments">The bootstrap servers, the instance's number, its state directory and the group protocol.</param>
+    public static async Task<int> RunAsync(string[] arguments)
     {
+        var number = int.Parse(arguments[1]);
         using var loggers = new LineLogger();
         var options = new StreamsOptions
         {
             ApplicationId = ApplicationId,
-            BootstrapServers = bootstrap,
+            BootstrapServers = arguments[0],
             Guarantee = ProcessingGuarantee.ExactlyOnce,
             CommitInterval = TimeSpan.FromMilliseconds(300),
             Stores = number == 1 ? StoreEngine.InMemory : new RocksDbStoreEngine(),
             Threads = number == 3 ? 2 : 1,
-            StateDirectory = directory,
+            StateDirectory = arguments[2],
             LoggerFactory = loggers,
 
             // Without lingering, a killed instance usually leaves records in an open transaction.
             ClientProperties = { ["linger.ms"] = "20", ["request.timeout.ms"] = "5000", ["transaction.timeout.ms"] = "6000" },
         };
-        if (isClassic)
+        if (arguments[3] == "classic")
         {
             // The instance still chooses the protocol itself. A streams group has these settings on the brokers.
             options.StandbyReplicas = 1;
             options.AcceptableRecoveryLag = 100;
-            options.ClientProperties["session.timeout.ms"] = $"{FaultInjector.SessionTimeoutMs}";
+            options.ClientProperties["session.timeout.ms"] = $"{StreamsCluster.SessionTimeoutMs}";
             options.ClientProperties["heartbeat.interval.ms"] = "500";
         }
 
@@ -43,6 +45,7 @@ internal static class FaultTopology
         await Task.WhenAny(application.Completion, Task.Run(Console.In.ReadToEnd));
         await application.StopAsync();
         await application.Completion;
+        return 0;
     }
 
     private static StreamTopology Build()

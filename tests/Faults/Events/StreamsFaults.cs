@@ -1,25 +1,40 @@
+using System.Diagnostics;
 using ActorBroker.Harness;
 
-namespace StreamsSuite;
+namespace ActorBroker.FaultHarness;
 
-/// <summary>Causes faults. Each method returns when its processes are running again.</summary>
-internal sealed class FaultInjector(Launcher cluster, List<InstanceProcess> instances, Random random)
+/// <summary>
+/// Disturbs the instances of <see cref="ShopWorkload"/> and their brokers. A fault ends when its processes run again.
+/// </summary>
+internal sealed class StreamsFaults(Launcher cluster, List<StreamsInstance> instances, Random random)
 {
-    public const int SessionTimeoutMs = 4000;
+    private const int SessionTimeoutMs = StreamsCluster.SessionTimeoutMs;
 
-    public int Count { get; private set; }
-
-    /// <summary>Returns one fault of each kind, with a pause that turns an instance into a zombie.</summary>
-    public Func<Task>[] ShortPlan() =>
-    [
-        () => KillAsync(instances[1], 0, wipes: false),
-        () => PauseAsync(instances[0], SessionTimeoutMs + 1500),
-        () => KillBrokerAsync(1, 0),
-        () => PauseBrokerAsync(1, 2000),
-    ];
+    /// <summary>
+    /// Injects one fault of each kind, with a pause that turns an instance into a zombie, and then random faults.
+    /// </summary>
+    [Event("streams-faults")]
+    public static async Task InjectAsync(Run run, StreamsCluster site, int minutes = 0)
+    {
+        var shop = run.Workloads.OfType<ShopWorkload>().Single();
+        var faults = new StreamsFaults(site.Launcher, shop.Instances, run.Random);
+        Queue<Func<Task>> plan = new(
+        [
+            () => KillAsync(shop.Instances[1], 0, wipes: false), () => PauseAsync(shop.Instances[0], SessionTimeoutMs + 1500),
+            () => faults.KillBrokerAsync(1, 0), () => faults.PauseBrokerAsync(1, 2000),
+        ]);
+        var clock = Stopwatch.StartNew();
+        for (var number = 1; plan.Count > 0 || clock.Elapsed.TotalMinutes < minutes; number++)
+        {
+            // The delay spreads the faults over all phases of a transaction and of a rebalance.
+            await Task.Delay(run.Random.Next(plan.Count > 0 ? 300 : 8000));
+            shop.CheckInstances();
+            await run.Steps.AwaitAsync($"fault {number}", plan.TryDequeue(out var fault) ? fault : faults.InjectRandomAsync);
+        }
+    }
 
     /// <summary>Disturbs an instance, a broker, or both at the same time.</summary>
-    public Task InjectRandomAsync() => random.Next(4) switch
+    private Task InjectRandomAsync() => random.Next(4) switch
     {
         0 => DisturbBrokerAsync(),
         1 => Task.WhenAll(DisturbBrokerAsync(), DisturbInstanceAsync()),
@@ -44,7 +59,7 @@ internal sealed class FaultInjector(Launcher cluster, List<InstanceProcess> inst
         return random.Next(2) == 0 ? KillBrokerAsync(node, durationMs) : PauseBrokerAsync(node, durationMs);
     }
 
-    private async Task KillAsync(InstanceProcess instance, int durationMs, bool wipes)
+    private static async Task KillAsync(StreamsInstance instance, int durationMs, bool wipes)
     {
         Announce($"kill {instance.Name} for {durationMs} ms{(wipes ? " and delete its state" : "")}");
         instance.Kill();
@@ -57,14 +72,14 @@ internal sealed class FaultInjector(Launcher cluster, List<InstanceProcess> inst
         instance.Start();
     }
 
-    private async Task RestartAsync(InstanceProcess instance)
+    private static async Task RestartAsync(StreamsInstance instance)
     {
         Announce($"restart {instance.Name} gracefully");
         await instance.StopAsync();
         instance.Start();
     }
 
-    private async Task PauseAsync(InstanceProcess instance, int durationMs)
+    private static async Task PauseAsync(StreamsInstance instance, int durationMs)
     {
         Announce($"pause {instance.Name} for {durationMs} ms");
         instance.Signal("STOP");
@@ -89,5 +104,5 @@ internal sealed class FaultInjector(Launcher cluster, List<InstanceProcess> inst
         cluster.Signal(node, "CONT");
     }
 
-    private void Announce(string fault) => Console.WriteLine($"{DateTime.Now:HH:mm:ss} fault {++Count}: {fault}");
+    private static void Announce(string fault) => Console.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {fault}");
 }
