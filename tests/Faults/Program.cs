@@ -1,5 +1,10 @@
 using ActorBroker.FaultHarness;
 
+if (args is [StreamsInstance.Command, .. var instanceArguments])
+{
+    return await ShopTopology.RunAsync(instanceArguments);
+}
+
 // Runs one row. The script `run` builds the programs, and gives this process its own network and process table.
 var run = new Run(args);
 var (workloads, report) = (run.Workloads, run.Report);
