@@ -4,7 +4,8 @@ namespace ActorBroker.FaultHarness;
 
 /// <summary>Three nodes with TLS, SCRAM, ACLs, a cookie and every listener, and a single node that is the source of their link.</summary>
 /// <param name="config">The release's <c>secure.conf</c>, which the nodes retain through an upgrade.</param>
-internal sealed class SecuredCluster(string work, string config)
+/// <param name="settings">Further settings of the three nodes.</param>
+internal sealed class SecuredCluster(string work, string config, params string[] settings)
     : ProcessCluster(work, config, Credentials.Scram(work, "admin", Password), Credentials.Scram(work, User, Password))
 {
     /// <summary>The workloads' user, whose permissions come from ACLs.</summary>
@@ -97,7 +98,7 @@ internal sealed class SecuredCluster(string work, string config)
             $"tiering.store={Folder("remote")}", "tiering.task-interval=500ms", "log.retention.check.interval.ms=500",
             $"connect.allowed-paths={Files}", "connect.offset-partitions=1", "connect.status-partitions=1",
             .. SessionSettingsOf("groups.consumer"), .. SessionSettingsOf("groups.streams"), .. SessionSettingsOf("share-groups"),
-            "groups.streams.initial-rebalance-delay=0", "share-groups.record-lock-duration=15s",
+            "groups.streams.initial-rebalance-delay=0", "share-groups.record-lock-duration=15s", .. settings,
         ];
     }
 
