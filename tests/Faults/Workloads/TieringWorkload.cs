@@ -4,7 +4,7 @@ using ActorBroker.Model;
 namespace ActorBroker.FaultHarness;
 
 /// <summary>A tiered topic. The receivers fetch a record only after its leader has deleted the local copy.</summary>
-internal sealed class TieringWorkload(SecuredCluster cluster) : TopicWorkload(cluster, "tiering")
+internal class TieringWorkload(ProcessCluster cluster, int segmentBytes = 300) : TopicWorkload(cluster, "tiering")
 {
     private static readonly OffsetSpec EarliestLocal = new(-4);
 
@@ -12,8 +12,8 @@ internal sealed class TieringWorkload(SecuredCluster cluster) : TopicWorkload(cl
 
     protected override Promise Promise => Promise.ExactlyOnce with { Order = Order.Acknowledged };
 
-    public override Task CreateAsync() =>
-        CreateTopicAsync(Name, new() { ["remote.storage.enable"] = "true", ["segment.bytes"] = "300", ["local.retention.bytes"] = "1" });
+    public override Task CreateAsync() => CreateTopicAsync(
+        Name, new() { ["remote.storage.enable"] = "true", ["segment.bytes"] = $"{segmentBytes}", ["local.retention.bytes"] = "1" });
 
     protected override async Task ReceiveAsync(int node, CancellationToken stop)
     {
