@@ -1,4 +1,4 @@
-"""A socket that sends and receives single MQTT packets. A client library would hide the steps between which these tests kill a node."""
+"""A socket that sends and receives single MQTT packets. A client library would hide the packets that the comparison records."""
 import select
 import socket
 import struct
@@ -10,7 +10,7 @@ from waiting import NotYet, require
 
 CONNECT_TIMEOUT_SECONDS = 8
 KEEP_ALIVE_SECONDS = 600
-SUBSCRIPTION_ID, SESSION_EXPIRY, WILL_DELAY = 0x0B, 0x11, 0x18
+SUBSCRIPTION_ID, SESSION_EXPIRY = 0x0B, 0x11
 
 
 class Kind(IntEnum):
@@ -82,12 +82,12 @@ class Connection:
     def close(self):
         self._socket.close()
 
-    def connect(self, client_id, is_persistent=False, will=None, will_delay=0):
+    def connect(self, client_id, is_persistent=False, will=None):
         """Returns sessionPresent."""
         flags, payload = 0 if is_persistent else 2, text(client_id)
         if will:
             flags |= 4 | will.qos << 3 | will.retain << 5
-            payload += self._properties(struct.pack(">BI", WILL_DELAY, will_delay)) + text(will.topic) + text(will.payload)
+            payload += self._properties() + text(will.topic) + text(will.payload)
         properties = self._properties(struct.pack(">BI", SESSION_EXPIRY, 86_400 if is_persistent else 0))
         name = text("MQIsdp" if self.version == 3 else "MQTT")
         self._send(Kind.CONNECT, 0, name + struct.pack(">BBH", self.version, flags, KEEP_ALIVE_SECONDS) + properties + payload)
@@ -100,9 +100,9 @@ class Connection:
     def unsubscribe(self, topic_filter):
         self._send(Kind.UNSUBSCRIBE, 2, struct.pack(">H", 0xFFFF) + self._properties() + text(topic_filter))
 
-    def publish(self, message, packet_id, is_repeated=False):
+    def publish(self, message, packet_id):
         body = text(message.topic) + (struct.pack(">H", packet_id) if message.qos else b"") + self._properties() + message.payload.encode()
-        self._send(Kind.PUBLISH, is_repeated << 3 | message.qos << 1 | message.retain, body)
+        self._send(Kind.PUBLISH, message.qos << 1 | message.retain, body)
 
     def send(self, kind, packet_id=None):
         self._send(kind, 2 if kind == Kind.PUBREL else 0, b"" if packet_id is None else struct.pack(">H", packet_id))

@@ -8,7 +8,7 @@ public sealed class ContinuousIntegrationTests
     /// <summary>Scripts that prepare a suite, or that the <c>run</c> script in their folder calls.</summary>
     private static readonly string[] Parts =
     [
-        "Packages/tutorial", "Platforms/prepare", "Platforms/smoke", "Recovery/drill", "Tiering/faults", "Upgrade/common", "Upgrade/keep",
+        "Packages/tutorial", "Platforms/prepare", "Platforms/smoke", "Recovery/drill", "Upgrade/common", "Upgrade/keep",
         "Upgrade/program-of", "Packages/samples-of", "Packages/aspire",
     ];
 
