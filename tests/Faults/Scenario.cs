@@ -8,7 +8,7 @@ namespace ActorBroker.FaultHarness;
 internal sealed record Scenario(string Name, string Site, IReadOnlyList<string> Workloads, IReadOnlyList<string> Events)
 {
     public static IEnumerable<Scenario> All =>
-        from line in Directory.GetFiles(Path.Combine(Checkout.Root, "tests/Faults"), "scenarios*").SelectMany(File.ReadLines)
+        from line in File.ReadLines(Path.Combine(Checkout.Root, "tests/Faults/scenarios"))
         where line is not ("" or ['#', ..])
         let words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
         select new Scenario(words[0], words[1], words[2].Split(','), [.. words[3..].SelectMany(Expand)]);

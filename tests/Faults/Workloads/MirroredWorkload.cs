@@ -8,9 +8,6 @@ namespace ActorBroker.FaultHarness;
 /// </summary>
 internal sealed class MirroredWorkload(LinkedClusters clusters) : TopicWorkload(clusters, LinkEnd.Topic)
 {
-    /// <summary>Short enough for a reversal to meet records that have not been mirrored yet.</summary>
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(10);
-
     private readonly LinkedClusters clusters = clusters;
     private volatile bool isAudited;
 
@@ -18,8 +15,9 @@ internal sealed class MirroredWorkload(LinkedClusters clusters) : TopicWorkload(
 
     protected override Promise Promise => Promise.ExactlyOnce with { Order = Order.Acknowledged };
 
+    /// <summary>Sends fast enough for a reversal to meet records that have not been mirrored yet.</summary>
     [Workloads("mirrored")]
-    public static Workload[] Create(LinkedClusters clusters) => [new MirroredWorkload(clusters)];
+    public static Workload[] Create(LinkedClusters clusters) => [new MirroredWorkload(clusters) { Pace = TimeSpan.FromMilliseconds(10) }];
 
     /// <summary>Reverses the healthy link, as for a planned switch.</summary>
     [Event("reverse-link")]
