@@ -5,6 +5,12 @@ if (args is [StreamsInstance.Command, .. var instanceArguments])
     return await ShopTopology.RunAsync(instanceArguments);
 }
 
+if (args is [HostProcess.Command, var group, var journal, var kind, .. var properties])
+{
+    await WorkerHost.RunAsync(group, journal, isBatch: kind == "batch", properties);
+    return 0;
+}
+
 // Runs one row. The script `run` builds the programs, and gives this process its own network and process table.
 var run = new Run(args);
 var (workloads, report) = (run.Workloads, run.Report);

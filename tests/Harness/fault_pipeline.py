@@ -1,15 +1,16 @@
-"""What a pipeline of tests/Suites/Connectors/faults implements, and the cluster that it runs on."""
+"""What a pipeline in tests/Suites/Connectors/pipelines implements, and the cluster that it runs on."""
 import json
+import socket
 import subprocess
 import time
 from abc import ABC, abstractmethod
-from collections import Counter
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Any
 
-from fault_servers import PROGRAM, S3, TIMEOUT_SECONDS, Node, Process, new_port, request, wait_for
+from fault_servers import PROGRAM, S3, TIMEOUT_SECONDS, Node, Process, request, wait_for
 
 STARTED = time.monotonic()
 
@@ -29,19 +30,30 @@ def restart(*servers: Process | Node) -> None:
         wait_for(f"{server.name} to start", server.is_ready)
 
 
-class Cluster:
-    """Three brokers, the workers and the object store. Sources are exactly-once, and new topics have two partitions."""
+class Anomaly(Exception):
+    """The product has broken a promise, as opposed to taking too long."""
 
-    def __init__(self, directory: Path, rate: int, is_short: bool) -> None:
-        self.directory, self.rate, self.is_short = directory, rate, is_short
-        voters = {node: new_port() for node in (1, 2, 3)}
-        self.brokers = [Node(directory, node, voters) for node in voters]
-        self.workers = [Node(directory, node, voters) for node in ((4, 5) if is_short else (4, 5, 6))]
-        self.s3: S3 | None = None
+
+@dataclass
+class Broker:
+    port: int
+    http: int
 
     @property
-    def servers(self) -> list[Process | Node]:
-        return [*self.brokers, *self.workers, *([self.s3] if self.s3 else [])]
+    def is_running(self) -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", self.http)) == 0
+
+
+class Cluster:
+    """The fault harness's brokers, and the object store."""
+
+    #: The transactions per second in each pipeline, each with several changes.
+    rate = 20
+
+    def __init__(self, directory: Path, brokers: list[Broker], is_short: bool) -> None:
+        self.directory, self.brokers, self.is_short = directory, brokers, is_short
+        self.s3: S3 | None = None
 
     @property
     def bootstrap(self) -> str:
@@ -51,16 +63,6 @@ class Cluster:
         """Returns the object store, which has the bucket S3.BUCKET once it runs. Call this in a pipeline's constructor."""
         self.s3 = self.s3 or S3(self.directory)
         return self.s3
-
-    def start(self) -> None:
-        if self.s3:
-            self.s3.start()
-        # The first worker joins before the others, so that the order of the starts shows which one hosts the shard coordinator.
-        restart(*self.brokers, self.workers[0])
-        for server in self.servers:
-            restart(server)
-        if self.s3:
-            self.s3.call("PUT", f"/{S3.BUCKET}")
 
     def connect(self, method: str, path: str, body: Any = None) -> Any:
         """Calls Connect's REST API, and returns the parsed response."""
@@ -77,9 +79,6 @@ class Cluster:
                                "--connect-url", url, "-b", self.bootstrap], capture_output=True, text=True, check=False)
         return done.returncode, json.loads(done.stdout or "null") or {"error": done.stderr}
 
-    def statuses(self) -> Any:
-        return self.connect("GET", "/connectors?expand=status")
-
     def tasks_of(self, name: str) -> Any:
         return self.connect("GET", f"/connectors/{name}/status")["tasks"]
 
@@ -87,12 +86,6 @@ class Cluster:
         """Returns the status of a connector's task, once it has failed with a trace that contains a text."""
         return wait_for(f"{name} to fail with '{text}'", lambda: next(
             (task for task in self.tasks_of(name) if task["state"] == "FAILED" and text in task["trace"]), None))
-
-    def running_tasks(self, without: Node | None = None) -> list[int]:
-        """Returns the number of running tasks on each live worker."""
-        tasks = [task for connector in self.statuses().values() for task in connector["status"]["tasks"]]
-        counts = Counter(task["worker_id"] for task in tasks if task["state"] == "RUNNING")
-        return [counts[worker.worker_id] for worker in self.workers if worker.is_running and worker is not without]
 
 
 class Pipeline(ABC):
@@ -110,7 +103,7 @@ class Pipeline(ABC):
 
     @abstractmethod
     def prepare(self) -> None:
-        """Creates the tables, and starts the load. The nodes may not run yet."""
+        """Creates the tables, and starts the load."""
 
     @abstractmethod
     def connectors(self) -> dict[str, dict[str, str]]:
@@ -121,7 +114,7 @@ class Pipeline(ABC):
         """Waits until a new change has passed through the whole pipeline."""
 
     def faults(self) -> dict[str, Callable[[], None]]:
-        """Returns its own faults by name. Each one also removes its cause. A short run injects each once."""
+        """Returns its own faults by name. Each one also removes its cause."""
         return {}
 
     def verifications(self) -> list[list[str]]:

@@ -29,18 +29,9 @@ internal static class TopologyEvents
         {
             await using var admin = nodes.CreateAdmin();
             cluster.Network.AddHost(id);
-            string[] shared = ["controller.quorum.voters=", "cluster.cookie="];
-            string[] settings =
-            [
-                "process.roles=broker", $"cluster.listener={nodes.HostOf(id)}:9093",
-                $"node.cluster-id={(await admin.DescribeClusterAsync()).ClusterId}",
-                .. File.ReadLines(Path.Combine(nodes.Directory, "1.settings")).Where(line => shared.Any(line.StartsWith)),
-            ];
-            CommandLine.Execute("env",
-            [
-                $"ACTORBROKER={run.Program}", run.Launcher, "add", "--dir", nodes.Directory, "--node", $"{id}", "--port", "9092",
-                .. settings.SelectMany(static setting => new[] { "--set", setting }),
-            ]);
+            var clusterId = (await admin.DescribeClusterAsync()).ClusterId;
+            nodes.Add(
+                id, run.Program, ["process.roles=broker", $"cluster.listener={nodes.HostOf(id)}:9093", $"node.cluster-id={clusterId}"]);
             await Nodes.Await($"node {id} has joined", async () => (await admin.DescribeClusterAsync()).Brokers.Count == id);
 
             cluster.Client.Run(run.Program, "cluster", "rebalance", "--yes");

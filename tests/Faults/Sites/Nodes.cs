@@ -104,6 +104,16 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
         }
     }
 
+    /// <summary>Starts one more node in the cluster. It does not become one of <see cref="Ids"/>.</summary>
+    public void Add(int id, string program, IEnumerable<string> settings)
+    {
+        string[] shared = ["controller.quorum.voters=", "cluster.cookie="];
+        var sets = File.ReadLines(Path.Combine(directory, "1.settings")).Where(line => shared.Any(line.StartsWith)).Concat(settings)
+            .SelectMany(static setting => new[] { "--set", setting });
+        programs[id] = program;
+        Run(program, Script, ["add", "--dir", directory, "--node", $"{id}", "--port", $"{port + id - 1}", .. sets]);
+    }
+
     /// <summary>Restarts a node with a program, by the operators' script, which waits for a healthy cluster before and after.</summary>
     public void Roll(int id, string program)
     {

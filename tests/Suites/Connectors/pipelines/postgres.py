@@ -12,7 +12,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from fault_pipeline import Cluster, Pipeline, Report, restart
+from fault_pipeline import Anomaly, Cluster, Pipeline, Report, restart
 from fault_servers import S3, TIMEOUT_SECONDS, Postgres, Process, new_port, wait_for
 
 # pgbench's TPC-B transaction, with deletes added. A row counts its updates, so the database shows which changes it has committed.
@@ -183,7 +183,7 @@ class PostgresPipeline(Pipeline):
     def wait_for_halt(self, connector: str, record: str) -> None:
         trace = self.cluster.wait_for_failure(connector, record)["trace"]
         if "errors.tolerance=all" not in trace or "no automatic restart" not in trace:
-            raise RuntimeError(f"{connector} has not failed permanently: {trace}")
+            raise Anomaly(f"{connector} has not failed permanently: {trace}")
 
     def stop_load(self) -> None:
         self.load.kill()

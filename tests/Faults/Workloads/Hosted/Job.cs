@@ -1,4 +1,4 @@
-namespace HostedConsumersSuite;
+namespace ActorBroker.FaultHarness;
 
 internal enum JobKind
 {
@@ -30,10 +30,9 @@ internal sealed record Job(int Key, int Number, JobKind Kind)
 /// <summary>A job's successful or last attempt. The times are from the monotonic clock, which all processes share.</summary>
 internal sealed record JournalEntry(Job Job, long Start, long End)
 {
-    /// <summary>Reads a journal, without a last line that is still being written.</summary>
-    public static IEnumerable<JournalEntry> Read(string file) => File.ReadAllText(file).Split('\n')[..^1]
-        .Select(static line => line.Split(' '))
-        .Select(static words => new JournalEntry(Job.Parse(words[0]), long.Parse(words[1]), long.Parse(words[2])));
+    public static JournalEntry Parse(string line) => line.Split(' ') is [var job, var start, var end]
+        ? new JournalEntry(Job.Parse(job), long.Parse(start), long.Parse(end))
+        : throw new FormatException(line);
 
     public override string ToString() => $"{Job} {Start} {End}\n";
 }

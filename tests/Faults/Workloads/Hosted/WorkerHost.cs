@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace HostedConsumersSuite;
+namespace ActorBroker.FaultHarness;
 
 /// <summary>The application under test. It writes a journal without buffering, so that a kill loses no entry.</summary>
 internal sealed class WorkerHost(FileStream journal) : IRecordHandler<Job>, IBatchHandler<Job>
