@@ -19,7 +19,10 @@ internal sealed class Audit(Workload workload, IReadOnlyList<int> nodes, TimeSpa
                     history.Add(new(EntryKind.Stored, id) { Offset = offset });
                 }
 
-                history.Add(new(EntryKind.ReadBack));
+                if (stall is null || !history.Promise.IsStoredLater)
+                {
+                    history.Add(new(EntryKind.ReadBack));
+                }
             }
 
             foreach (var id in await AwaitAsync("checking the state", workload.FindLostStateAsync()))
@@ -30,7 +33,7 @@ internal sealed class Audit(Workload workload, IReadOnlyList<int> nodes, TimeSpa
             await workload.CheckAsync(isFinal: true);
             return stall;
         }
-        catch (AnomalyException error)
+        catch (Exception error) when (error is AnomalyException or InvalidDataException)
         {
             workload.Fail(error.Message);
             return null;

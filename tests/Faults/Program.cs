@@ -16,6 +16,8 @@ var run = new Run(args);
 var (workloads, report) = (run.Workloads, run.Report);
 var events = run.Row.Events.Select(word => (Name: word, RunAsync: Catalog.Bind<EventAttribute, Task>(word, run))).ToList();
 
+Nodes.Limit = run.Timeout;
+
 // Raw connections and commands block their threads, which must not delay the other clients.
 ThreadPool.SetMinThreads(32, 32);
 using var stop = new CancellationTokenSource();
@@ -39,7 +41,7 @@ async Task<(Verdict, string?)> RunEventsAsync()
     {
         await run.Site.StartAsync(run.FirstProgram);
         await Task.WhenAll(workloads.Select(static workload => Task.Run(workload.CreateAsync)));
-        await run.Steps.RunAsync("start the load", () => load = Task.WhenAll(workloads.Select(workload => workload.RunAsync(stop.Token))));
+        await run.Steps.RunAsync("start the load", () => load = Task.WhenAll(workloads.Select(RunLoadAsync)));
         foreach (var (name, runAsync) in events)
         {
             await runAsync();
@@ -58,6 +60,19 @@ async Task<(Verdict, string?)> RunEventsAsync()
     catch (Exception error)
     {
         return (Verdict.Stalled, error is TimeoutException ? error.Message : error.ToString());
+    }
+}
+
+// A client that has ended stalls its workload, whose last error then names the cause.
+async Task RunLoadAsync(Workload workload)
+{
+    try
+    {
+        await workload.RunAsync(stop.Token);
+    }
+    catch (Exception error)
+    {
+        workload.LogError("the load has ended", error);
     }
 }
 

@@ -131,7 +131,8 @@ public static class BrokerCalls
             var answer = Fetch(connection, topic, partition, offset, 4 << 20);
             if (answer.ErrorCode != ErrorCode.None)
             {
-                throw new InvalidDataException($"reading {topic}-{partition} from {offset}: {answer.ErrorCode}");
+                var failure = $"reading {topic}-{partition} from {offset}: {answer.ErrorCode}";
+                throw answer.ErrorCode == ErrorCode.OffsetOutOfRange ? new InvalidDataException(failure) : new IOException(failure);
             }
 
             if (offset >= answer.HighWatermark)

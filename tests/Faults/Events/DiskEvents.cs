@@ -42,27 +42,37 @@ internal static class DiskEvents
     /// <summary>All nodes lose power, and their file systems drop what was not synced.</summary>
     /// <param name="staysDown">A node that returns only after the cluster has continued without it; 0 for none.</param>
     [Event("power-failure")]
-    public static async Task PowerFailureAsync(Run run, BrokerCluster cluster, int staysDown = 0)
+    public static Task PowerFailureAsync(Run run, BrokerCluster cluster, int staysDown = 0) => staysDown == 0
+        ? PowerFailuresAsync(run, cluster, 1)
+        : run.Steps.DisturbAsync(
+            staysDown, "power failure; leave down", id => CutPower(run, cluster, id), "restart", id => cluster.Nodes.Restart(id));
+
+    /// <summary>Cuts the power again as soon as the workloads have resumed, while the replicas are still recovering.</summary>
+    [Event("power-failures")]
+    public static Task PowerFailuresAsync(Run run, BrokerCluster cluster, int count) => run.Steps.AwaitAsync("power failure", async () =>
+    {
+        for (var number = 1; number <= count; number++)
+        {
+            await Task.Run(() => CutPower(run, cluster, staysDown: 0));
+            await run.Steps.AwaitProgressAsync($"power failure {number}");
+        }
+    });
+
+    private static void CutPower(Run run, BrokerCluster cluster, int staysDown)
     {
         int[] ids = cluster.Disks is not []
             ? [.. cluster.Nodes.Ids]
-            : throw new ArgumentException("'power-failure' needs the site 'ext4-disks'.");
-        await Task.Delay(run.Random.Next(100, 700));
-        await (staysDown == 0
-            ? run.Steps.RunAsync("power failure", Fail)
-            : run.Steps.DisturbAsync(staysDown, "power failure; leave down", _ => Fail(), "restart", id => cluster.Nodes.Restart(id)));
+            : throw new ArgumentException("A power failure needs the site 'ext4-disks'.");
+        Thread.Sleep(run.Random.Next(100, 700));
 
-        void Fail()
-        {
-            // The nodes are paused first, so that none reacts to the loss of its disk or of another node.
-            cluster.Send(Signal.Pause, ids);
-            cluster.Disks.ForEach(static disk => disk.CutPower());
-            cluster.Send(Signal.Kill, ids);
-            cluster.Disks.ForEach(static disk => disk.PowerOn());
+        // The nodes are paused first, so that none reacts to the loss of its disk or of another node.
+        cluster.Send(Signal.Pause, ids);
+        cluster.Disks.ForEach(static disk => disk.CutPower());
+        cluster.Send(Signal.Kill, ids);
+        cluster.Disks.ForEach(static disk => disk.PowerOn());
 
-            // A machine that boots has a new boot id.
-            Array.ForEach(ids, id => File.Delete(Path.Combine(cluster.Nodes.DataOf(id), ".actorbroker_boot")));
-            cluster.Nodes.Restart(ids.Except([staysDown]));
-        }
+        // A machine that boots has a new boot id.
+        Array.ForEach(ids, id => File.Delete(Path.Combine(cluster.Nodes.DataOf(id), ".actorbroker_boot")));
+        cluster.Nodes.Restart(ids.Except([staysDown]));
     }
 }

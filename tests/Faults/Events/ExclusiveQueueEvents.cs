@@ -21,12 +21,13 @@ internal static class ExclusiveQueueEvents
         await using var owner = await AmqpWorkload.ConnectAsync(cluster, 1, CancellationToken.None);
         await using var publisher = await AmqpWorkload.ConnectAsync(cluster, 2, CancellationToken.None);
         var channel = await owner.CreateChannelAsync();
+        var publishing = await publisher.CreateChannelAsync();
         await channel.QueueDeclareAsync("patient");
         cluster.Nodes.Signal(1, "STOP");
         try
         {
             await cluster.AwaitHealthyAsync([2, 3]);
-            await (await publisher.CreateChannelAsync()).BasicPublishAsync("", "patient", Body);
+            await publishing.BasicPublishAsync("", "patient", Body);
             await Task.Delay(PauseDuration);
         }
         finally
@@ -35,7 +36,13 @@ internal static class ExclusiveQueueEvents
         }
 
         await cluster.AwaitHealthyAsync([1, 2, 3]);
-        await Nodes.Await("the queue has its message", async () => await channel.BasicGetAsync("patient", autoAck: true) is not null);
+        await publishing.BasicPublishAsync("", "patient", "later"u8.ToArray());
+        BasicGetResult? first = null;
+        await Nodes.Await("a message arrives", async () => (first = await channel.BasicGetAsync("patient", autoAck: true)) is not null);
+        if (!first!.Body.Span.SequenceEqual(Body))
+        {
+            throw new AnomalyException("the exclusive queue has lost the message that was published during the pause");
+        }
     });
 
     /// <summary>

@@ -128,6 +128,7 @@ internal sealed class FailoverDrill(Run run, LinkedClusters clusters)
             clusters.Nodes.Restart(offline);
         }
 
+        await clusters.AwaitHealthyAsync([.. clusters.Nodes.Ids]);
         await clusters.AwaitIdenticalAsync();
         await RequireExpectedRecordsAsync(primary);
 

@@ -15,7 +15,7 @@ internal static class FrameEvents
     public static async Task SendAsync(Run run, ActorCluster cluster, int connections)
     {
         var (target, process) = (cluster.Nodes.ClusterEndPointOf(Target), cluster.Nodes.ProcessOf(Target));
-        var controller = await cluster.FindControllerAsync();
+        var singleton = cluster.FindSingleton();
         var grownMiB = 0.0;
         await run.Steps.RunAsync($"send bad frames on {connections} connections", () =>
         {
@@ -26,7 +26,7 @@ internal static class FrameEvents
             grownMiB = process.ResidentMiB - residentMiB;
         });
         run.Report.Add($"the node grows by at most {MaxGrowthMiB} MiB", grownMiB <= MaxGrowthMiB, $"{grownMiB:+0;-0} MiB");
-        if (await cluster.FindControllerAsync() != controller
+        if (cluster.FindSingleton() != singleton
             || cluster.ReadEvents().Exists(static e => e is { Kind: "member", Words: ["unreachable", ..] }))
         {
             throw new TimeoutException("a node became unreachable");

@@ -9,11 +9,11 @@ internal static class IntruderEvents
 
     [Event("wrong-cookie")]
     public static Task WrongCookieAsync(Run run, BrokerCluster cluster) =>
-        JoinAsync(run, cluster, "cookie", [], "does not have the same cookie", "does not have the same cookie");
+        JoinAsync(run, cluster, "cookie", ["cluster.cookie=another"], "does not have the same cookie", "does not have the same cookie");
 
     [Event("wrong-cluster")]
     public static Task WrongClusterAsync(Run run, BrokerCluster cluster) => JoinAsync(
-        run, cluster, "cluster", ["node.cluster-id=another"],
+        run, cluster, "cluster", ["node.cluster-id=another", cluster.Nodes.SettingOf("cluster.cookie")],
         "this node has data from cluster another", "node 4 has data from cluster another");
 
     /// <summary>Opens a connection as Akka.NET does without the handshake: with its association as the first frame.</summary>
@@ -36,19 +36,22 @@ internal static class IntruderEvents
             var directory = Path.Combine(run.Work, $"other-{what}");
             string[] all =
             [
-                .. settings, "process.roles=broker", "cluster.cookie=another", $"cluster.listener={BridgeNetwork.ClientAddress}:9093",
+                .. settings, "process.roles=broker", $"cluster.listener={BridgeNetwork.ClientAddress}:9093",
                 $"controller.quorum.voters={string.Join(',', cluster.Voters.Select(id => $"{id}@{cluster.Nodes.ClusterEndPointOf(id)}"))}",
             ];
             string[] node = ["--dir", directory, "--node", $"{Intruder}"];
             var sets = all.SelectMany(static setting => new[] { "--set", setting });
             CommandLine.Execute("env", [$"ACTORBROKER={run.Program}", run.Launcher, "add", .. node, "--port", "9092", .. sets]);
-            await AwaitWarningAsync(run, () => File.ReadAllText(Path.Combine(directory, $"{Intruder}.log")), intruderLogs);
-            await AwaitWarningAsync(run, () => cluster.Nodes.LogOf(1), memberLogs);
+            var warnings = Task.WhenAll(
+                AwaitWarningAsync(run, () => File.ReadAllText(Path.Combine(directory, $"{Intruder}.log")), intruderLogs),
+                AwaitWarningAsync(run, () => cluster.Nodes.LogOf(1), memberLogs));
+            await warnings.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (cluster.Nodes.Ids.Any(id => cluster.View.Describe(id).Brokers.Exists(static broker => broker.NodeId == Intruder)))
             {
                 throw new AnomalyException($"the node with another {what} has joined the cluster");
             }
 
+            await warnings;
             CommandLine.Execute(run.Launcher, ["kill", .. node]);
         });
 

@@ -39,16 +39,16 @@ internal static class MembershipEvents
 
     /// <summary>A pause and a cut that end before the failure detector reacts must change nothing.</summary>
     [Event("brief-faults")]
-    public static async Task BriefFaultsAsync(Run run, BrokerCluster cluster)
+    public static async Task BriefFaultsAsync(Run run, ActorCluster cluster)
     {
-        var controller = await cluster.FindControllerAsync();
+        var singleton = cluster.FindSingleton();
         await TimedEvents.FreezeAsync(run, cluster, "controller", 300, 300);
         await TimedEvents.CutBrieflyAsync(run, cluster, "1+2", 300, 300);
         await run.Steps.AwaitAsync("continue", () => Task.Delay(Aftermath));
         cluster.RequireMembers(cluster.Nodes.Ids);
-        if (await cluster.FindControllerAsync() != controller)
+        if (cluster.FindSingleton() != singleton)
         {
-            throw new TimeoutException($"node {controller} is no longer the controller after faults of 300 ms");
+            throw new TimeoutException($"the singleton {singleton} was replaced after faults of 300 ms");
         }
     }
 

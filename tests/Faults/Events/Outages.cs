@@ -99,7 +99,22 @@ internal static class Outages
             inject(id);
             List<int> peers = [.. cluster.Nodes.Ids.Except([id])];
             var limit = TimeSpan.FromSeconds(maxSeconds);
-            lateLanes = maxSeconds == 0 ? [] : [.. run.Workloads.Select(workload => Steps.FindStalledLanesAsync(workload, peers, limit))];
+            var fenced = Task.Run(() => cluster.AwaitHealthyAsync(peers));
+            lateLanes = maxSeconds == 0 ? [] : [.. run.Workloads.Select(WatchAsync)];
+
+            async Task<List<int>> WatchAsync(Workload workload)
+            {
+                while (true)
+                {
+                    var isLast = fenced.IsCompleted;
+                    if (await Steps.FindStalledLanesAsync(workload, peers, limit) is var lanes && (isLast || lanes is not []))
+                    {
+                        return lanes;
+                    }
+
+                    await Task.Yield();
+                }
+            }
         }
     }
 }

@@ -8,13 +8,17 @@ internal static class RestartEvents
     [Event("bounce")]
     public static Task BounceAsync(Run run, ProcessCluster cluster, string nodes) => CrashAsync(run, cluster, nodes, "bounce", _ => { });
 
-    /// <summary>Deletes all files of a node that is not the controller.</summary>
+    /// <summary>Deletes all files of a node that is not the controller. It first compares the replicas that this replaces.</summary>
     [Event("wipe")]
-    public static Task WipeAsync(Run run, ProcessCluster cluster) => CrashAsync(run, cluster, "voter", "wipe", directory =>
+    public static async Task WipeAsync(Run run, ProcessCluster cluster)
     {
-        Directory.Delete(directory, recursive: true);
-        Thread.Sleep(run.Random.Next(200, 1_000));
-    });
+        await Task.WhenAll(run.Workloads.OfType<ReplicatedWorkload>().Select(static workload => workload.CheckAsync(isFinal: false)));
+        await CrashAsync(run, cluster, "voter", "wipe", directory =>
+        {
+            Directory.Delete(directory, recursive: true);
+            Thread.Sleep(run.Random.Next(200, 1_000));
+        });
+    }
 
     /// <summary>Removes a part of what a node had not flushed.</summary>
     [Event("lose-tail")]

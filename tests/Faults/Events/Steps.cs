@@ -74,7 +74,7 @@ internal sealed class Steps(ISite site, IReadOnlyList<Workload> workloads, TimeS
             await AwaitWithoutAsync($"{fault} {subject}", () => RunBlockingAsync(inject), ids);
             await Task.Delay(hold);
         }
-        catch (Exception error) when (error is TimeoutException or AnomalyException)
+        catch
         {
             recover();
             throw;
@@ -115,6 +115,12 @@ internal sealed class Steps(ISite site, IReadOnlyList<Workload> workloads, TimeS
         await cause();
         var slowest = await AwaitProgressAsync(name, absent, started);
         await site.AwaitHealthyAsync([.. site.Nodes.Ids.Except(absent)]);
+        if (absent is not [])
+        {
+            // A node that is shutting down may have served the first messages itself.
+            await AwaitProgressAsync(name, absent, started);
+        }
+
         report.Add(name, true, $"at {started:HH:mm:ss}, for {clock.Elapsed.TotalSeconds:0} s; slowest: {slowest}");
     }
 

@@ -52,8 +52,15 @@ internal static class StoreEvents
         var workload = run.Workloads.OfType<ObjectStoreWorkload>().Single();
         cluster.CallStore("delay", 0.2);
         var reading = workload.CheckLogAsync();
-        await workload.AwaitGrowthAsync(ObjectStoreWorkload.LatestTiered);
-        cluster.CallStore("delay", 0);
+        try
+        {
+            await workload.AwaitGrowthAsync(ObjectStoreWorkload.LatestTiered);
+        }
+        finally
+        {
+            cluster.CallStore("delay", 0);
+        }
+
         await reading.WaitAsync(run.Timeout);
     });
 }

@@ -34,6 +34,9 @@ internal sealed record Promise
     /// <summary>Gets whether the receivers read everything on each poll, instead of continuing from a position.</summary>
     public bool Rereads { get; init; }
 
+    /// <summary>Gets whether a service stores a message only some time after its acknowledgement, as a connector or a query does.</summary>
+    public bool IsStoredLater { get; init; }
+
     /// <summary>Gets whether the workload has receivers. Otherwise only its stored messages are checked.</summary>
     public bool HasReceivers { get; init; } = true;
 }

@@ -69,6 +69,9 @@ internal sealed class ActorCluster(Run run, int count, params string[] settings)
 
     public override Task<int> FindControllerAsync() => Task.FromResult(NodeOf(ReadEvents().Last(static e => e.Kind == "answer").Words[1]));
 
+    /// <summary>Returns the instance of the singleton that has started last.</summary>
+    public string FindSingleton() => ReadEvents().Last(static e => e.Kind == "singleton-start").Words[1];
+
     /// <summary>A pause is recorded after it has started, and any other signal before it takes effect.</summary>
     public override void Send(Signal signal, params int[] ids)
     {

@@ -41,7 +41,8 @@ internal sealed class ClusterView(Nodes nodes)
     }
 
     /// <summary>Waits until all replicas have as many batches, and returns those that differ from the first replica.</summary>
-    public static async Task<List<string>> CompareAsync(Func<IEnumerable<Replica>> readReplicas, TimeSpan timeout)
+    /// <param name="isGrowing">Whether the load continues, so that only the common prefixes can be compared.</param>
+    public static async Task<List<string>> CompareAsync(Func<IEnumerable<Replica>> readReplicas, TimeSpan timeout, bool isGrowing = false)
     {
         List<string> differences = [];
         await Steps.RequireAsync("all replicas have the same length", () =>
@@ -65,7 +66,7 @@ internal sealed class ClusterView(Nodes nodes)
                 }
             }
 
-            return differences is [] ? pending : [];
+            return differences is [] && !isGrowing ? pending : [];
         }, timeout);
         return differences;
     }

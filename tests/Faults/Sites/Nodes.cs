@@ -20,13 +20,13 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
 
     private const string LocalCluster = "deploy/local-cluster";
 
-    /// <summary>For a busy machine: nothing here says how fast anything is.</summary>
-    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-
     /// <summary>The program with which each node was started last.</summary>
     private readonly Dictionary<int, string> programs = [];
 
     private Launcher launcher = new(LocalCluster, directory, port, [], count);
+
+    /// <summary>Gets or sets the time after which a wait has stalled. It suits a busy machine, and measures nothing.</summary>
+    public static TimeSpan Limit { get; set; } = TimeSpan.FromMinutes(3);
 
     /// <summary>Gets the nodes' IP address, in which <c>{id}</c> is a node's id.</summary>
     public string Host { get; init; } = "127.0.0.1";
@@ -77,6 +77,10 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
 
     public string DataOf(int id) => launcher.DataDirectoryOf(id);
 
+    /// <summary>Returns one of the first node's settings as <c>key=value</c>.</summary>
+    public string SettingOf(string key) =>
+        File.ReadLines(Path.Combine(directory, "1.settings")).Last(line => line.StartsWith($"{key}=", StringComparison.Ordinal));
+
     public string LogOf(int id) => File.ReadAllText(launcher.LogFileOf(id));
 
     /// <summary>Starts all, and waits until they are a whole cluster.</summary>
@@ -107,9 +111,8 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
     /// <summary>Starts one more node in the cluster. It does not become one of <see cref="Ids"/>.</summary>
     public void Add(int id, string program, IEnumerable<string> settings)
     {
-        string[] shared = ["controller.quorum.voters=", "cluster.cookie="];
-        var sets = File.ReadLines(Path.Combine(directory, "1.settings")).Where(line => shared.Any(line.StartsWith)).Concat(settings)
-            .SelectMany(static setting => new[] { "--set", setting });
+        string[] shared = [SettingOf("controller.quorum.voters"), SettingOf("cluster.cookie")];
+        var sets = shared.Concat(settings).SelectMany(static setting => new[] { "--set", setting });
         programs[id] = program;
         Run(program, Script, ["add", "--dir", directory, "--node", $"{id}", "--port", $"{port + id - 1}", .. sets]);
     }

@@ -30,8 +30,10 @@ internal sealed class ServiceClient(Nodes nodes, int node = 1, Credentials? user
     public static IEnumerable<(string Key, string Value)> InputUpTo(int rounds) => Enumerable.Range(1, rounds).SelectMany(InputOf);
 
     /// <summary>Returns all committed records of a topic.</summary>
+    /// <param name="awaitsMarkers">Whether to wait for the transactions that are open now, which hide all later records.</param>
     public static async Task<List<ConsumeResult>> ConsumeAllAsync(
-        string bootstrap, string topic, CancellationToken cancellation, ClientSecurity? security = null, Action? onRecord = null)
+        string bootstrap, string topic, CancellationToken cancellation, ClientSecurity? security = null, Action? onRecord = null,
+        bool awaitsMarkers = false)
     {
         await using var consumer = new KafkaConsumer(new ConsumerOptions
         {
@@ -42,7 +44,8 @@ internal sealed class ServiceClient(Nodes nodes, int node = 1, Credentials? user
         });
         var described = await consumer.PartitionsOfAsync(topic, cancellation);
         TopicPartition[] partitions = [.. described.Select(partition => new TopicPartition(topic, partition.Partition))];
-        var ends = await consumer.EndOffsetsAsync(partitions, cancellation);
+        await using var uncommitted = new KafkaConsumer(new ConsumerOptions { BootstrapServers = bootstrap, Security = security });
+        var ends = await (awaitsMarkers ? uncommitted : consumer).EndOffsetsAsync(partitions, cancellation);
         consumer.Assign(partitions);
         var records = new List<ConsumeResult>();
         while (partitions.Any(partition => (consumer.PositionOf(partition) ?? 0) < ends[partition]))
@@ -84,8 +87,8 @@ internal sealed class ServiceClient(Nodes nodes, int node = 1, Credentials? user
         }
     }
 
-    public Task<List<ConsumeResult>> ConsumeAsync(string topic, Action? onRecord = null) =>
-        ConsumeAllAsync(Bootstrap, topic, CancellationToken.None, Security, onRecord);
+    public Task<List<ConsumeResult>> ConsumeAsync(string topic, Action? onRecord = null, bool awaitsMarkers = false) =>
+        ConsumeAllAsync(Bootstrap, topic, CancellationToken.None, Security, onRecord, awaitsMarkers);
 
     public Task<JsonNode> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null);
 

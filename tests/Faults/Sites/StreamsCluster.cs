@@ -4,17 +4,17 @@ using ActorBroker.Harness;
 namespace ActorBroker.FaultHarness;
 
 /// <summary>
-/// Three brokers on loopback with short sessions for Streams groups. The row's launcher may start Apache Kafka instead.
+/// Brokers on loopback with short sessions for Streams groups. The row's launcher may start Apache Kafka instead.
 /// </summary>
 /// <param name="protocol">"streams", or "classic" to disable streams groups on the brokers.</param>
 /// <param name="transactionVersion">The level to which that feature is lowered; -1 to leave it.</param>
-internal sealed class StreamsCluster(Run run, string protocol, int transactionVersion) : ISite
+internal sealed class StreamsCluster(Run run, string protocol, int transactionVersion, int count) : ISite
 {
     public const int SessionTimeoutMs = 4000;
 
     private const int Port = 9092;
 
-    public Nodes Nodes { get; } = new(Path.Combine(run.Work, "cluster"), 3, Port);
+    public Nodes Nodes { get; } = new(Path.Combine(run.Work, "cluster"), count, Port);
 
     public Launcher Launcher => field ??= new(run.Launcher, Nodes.Directory, Port, Settings, Nodes.Count) { Executable = run.Program };
 
@@ -22,7 +22,8 @@ internal sealed class StreamsCluster(Run run, string protocol, int transactionVe
 
     private string[] Settings =>
     [
-        "default.replication.factor=3", "min.insync.replicas=2", "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3",
+        $"default.replication.factor={count}", $"min.insync.replicas={Math.Min(2, count)}",
+        "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3",
         "auto.create.topics.enable=false", "transaction.abort.timed.out.transaction.cleanup.interval.ms=500",
         $"group.streams.session.timeout.ms={SessionTimeoutMs}", "group.streams.min.session.timeout.ms=1000",
         "group.streams.heartbeat.interval.ms=500", "group.streams.min.heartbeat.interval.ms=500",
@@ -32,7 +33,11 @@ internal sealed class StreamsCluster(Run run, string protocol, int transactionVe
 
     [Site("streams")]
     public static ISite Create(Run run, string protocol = "streams", int transactionVersion = -1) =>
-        new StreamsCluster(run, protocol, transactionVersion);
+        new StreamsCluster(run, protocol, transactionVersion, 3);
+
+    /// <summary>Has one broker, so that its faults take the whole cluster from the application.</summary>
+    [Site("streams-single")]
+    public static ISite CreateSingle(Run run) => new StreamsCluster(run, "streams", -1, 1);
 
     public async Task StartAsync(string program)
     {

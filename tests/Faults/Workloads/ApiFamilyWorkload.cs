@@ -103,7 +103,8 @@ internal abstract class ApiFamilyWorkload(ProcessCluster cluster, string name, T
         }
 
         public override async Task<IEnumerable<(string Id, long? Offset)>?> ReadStoredAsync() =>
-            (await Cluster.Client.ConsumeAsync(Name, OnAudited)).Select(static record => (record.KeyText!, (long?)record.Offset));
+            (await Cluster.Client.ConsumeAsync(Name, OnAudited, awaitsMarkers: true))
+                .Select(static record => (record.KeyText!, (long?)record.Offset));
 
         protected override async Task RunClientAsync(int lane, CancellationToken stop)
         {

@@ -55,18 +55,20 @@ internal abstract class CheckedLoad(LoadNotes notes, Random random)
     /// <exception cref="TimeoutException">The clients did not finish. What is certain nevertheless has been reported.</exception>
     public async Task CheckAsync(Action<string> report, string historyFile, TimeSpan timeout)
     {
-        await StopAsync("the writers", writing, writers, timeout);
-        notes.IsDraining = true;
-        var draining = Steps.RequireAsync("the readers catch up", FindUnread, timeout);
+        var draining = DrainAsync(timeout);
         await draining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await StopAsync("the readers", reading, readers, timeout);
+        var stopping = StopAsync("the readers", reading, readers, timeout);
+        await stopping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var ending = Task.WhenAll(draining, stopping);
         await Steps.RequireAsync("the leaders respond", () => ReadStored().Take(0), timeout);
         notes.History.Stored = [.. Stored.Select(static log => log.Records.ToArray())];
 
         var violations = Check();
-        ViolationKind[] uncertain = draining.IsCompletedSuccessfully ? []
-            : Stored.Any(static log => log.HasOpen) ? [.. Late, .. Unmarked] : Late;
-        foreach (var violation in violations.Where(violation => !uncertain.Contains(violation.Kind)))
+        ViolationKind[] uncertain = ending.IsCompletedSuccessfully ? []
+            : Stored.Any(static log => log.HasOpen) || !writers.Concat(readers).All(static client => client.IsCompleted)
+                ? [.. Late, .. Unmarked]
+                : Late;
+        foreach (var violation in violations.Where(violation => violation.IsCertain || !uncertain.Contains(violation.Kind)))
         {
             report($"{violation.Kind}: {violation.What}");
         }
@@ -77,8 +79,12 @@ internal abstract class CheckedLoad(LoadNotes notes, Random random)
             await JsonSerializer.SerializeAsync(file, new { violations, history = (object)notes.History }, History.Json);
         }
 
-        await draining;
+        await ending;
         (await ClusterView.CompareAsync(() => notes.Cluster.View.ReadReplicas(notes.Topics.All), timeout)).ForEach(report);
+        if (notes.TimedOut is { } error)
+        {
+            throw new TimeoutException($"a client has ended early: {error.Message}", error);
+        }
     }
 
     public async Task DeleteTopicsAsync()
@@ -117,6 +123,13 @@ internal abstract class CheckedLoad(LoadNotes notes, Random random)
     protected abstract IEnumerable<string> FindUnread();
 
     protected abstract IReadOnlyList<Violation> Check();
+
+    private async Task DrainAsync(TimeSpan timeout)
+    {
+        await StopAsync("the writers", writing, writers, timeout);
+        notes.IsDraining = true;
+        await Steps.RequireAsync("the readers catch up", FindUnread, timeout);
+    }
 
     private static async Task StopAsync(string clients, CancellationTokenSource stop, List<Task> tasks, TimeSpan timeout)
     {

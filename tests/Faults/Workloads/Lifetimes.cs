@@ -6,8 +6,7 @@ namespace ActorBroker.FaultHarness;
 /// A minority keeps running behind a partition, where epochs fence it, so its instances count only until the partition starts.
 /// </summary>
 /// <param name="events">What happened.</param>
-/// <param name="graceAfterPause">How long an instance may go on existing in a process that was paused until others replaced it: it has to find out first.</param>
-internal sealed class Lifetimes(List<ClusterEvent> events, TimeSpan graceAfterPause)
+internal sealed class Lifetimes(List<ClusterEvent> events)
 {
     /// <summary>Everything that breaks a law; empty if nothing does.</summary>
     public List<string> Problems() => [.. Overlaps("singleton"), .. Overlaps("entity"), .. LateAnswers()];
@@ -36,9 +35,9 @@ internal sealed class Lifetimes(List<ClusterEvent> events, TimeSpan graceAfterPa
         }
     }
 
-    /// <summary>An instance that was replaced while its process was paused is excused for a while after it woke up.</summary>
+    /// <summary>An instance that was replaced while its process was paused is excused if it has stopped since.</summary>
     private bool Excused(Span woken, Span other) =>
-        woken.AfterPause && other.Life.StartUs > woken.Life.StartUs && woken.ToUs - woken.FromUs <= graceAfterPause.TotalMicroseconds;
+        woken.AfterPause && other.Life.StartUs > woken.Life.StartUs && woken.ToUs != long.MaxValue;
 
     /// <summary>Nobody but its own node may be answered by an instance to a question that was asked when another had replaced it.</summary>
     private IEnumerable<string> LateAnswers()

@@ -9,7 +9,7 @@ internal sealed class LinkWorkload(SecuredCluster cluster, string program) : Top
 
     public override bool FollowsLeaders => true;
 
-    protected override Promise Promise => Promise.ExactlyOnce with { Order = Order.Acknowledged };
+    protected override Promise Promise => Promise.ExactlyOnce with { Order = Order.Acknowledged, IsStoredLater = true };
 
     public override async Task CreateAsync()
     {

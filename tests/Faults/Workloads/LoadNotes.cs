@@ -18,12 +18,22 @@ internal abstract class LoadNotes(Workload workload, ProcessCluster cluster)
         set => isDraining = value;
     }
 
+    /// <summary>Gets the error on which a client has given up; null if none has.</summary>
+    public Exception? TimedOut { get; private set; }
+
     public static long NowUs => SharedClock.NowUs;
 
     public ProcessCluster Cluster => cluster;
 
     /// <summary>Logs an error that a fault may have caused.</summary>
     public void Refused(string whom, KafkaException problem) => workload.LogError(whom, problem);
+
+    /// <summary>Records that a client has ended because the cluster was unavailable. The round then ends as stalled.</summary>
+    public void GiveUp(Exception error)
+    {
+        workload.LogError("a client that has ended", error);
+        TimedOut = error;
+    }
 
     /// <summary>Records that a lane has completed an operation.</summary>
     public void Progress(int lane) => workload.History.Acknowledge(workload.History.Send(lane));
@@ -38,7 +48,7 @@ internal abstract class LoadNotes(Workload workload, ProcessCluster cluster)
         }
         catch (Exception error) when (error is TimeoutException or KafkaException { IsRetriable: true })
         {
-            workload.LogError("a client that has ended", error);
+            GiveUp(error);
         }
         catch (Exception error)
         {

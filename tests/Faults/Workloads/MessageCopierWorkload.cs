@@ -5,7 +5,7 @@ internal sealed class MessageCopierWorkload(ProcessCluster cluster) : TopicWorkl
 {
     public override bool FollowsLeaders => true;
 
-    protected override Promise Promise => Promise.ExactlyOnce;
+    protected override Promise Promise => Promise.ExactlyOnce with { IsStoredLater = true };
 
     protected override string InputTopic => "message-copier-input";
 

@@ -123,6 +123,11 @@ internal sealed class ObjectStoreWorkload(Run run, TieredCluster cluster) : Tier
         var found = (await client.ConsumeAsync(Name, OnAudited)).ConvertAll(one => (one.Partition.Partition, one.Offset, IdOf(one)));
         History.Expect(found.Order().SequenceEqual(expected.Order()), $"the restored topic differs, with {found.Count} records");
         client.Run(run.Program, "topics", "--delete", "--topic", Name);
-        await Retry.UntilAsync("only the original objects remain", () => tiered.ListObjects().SequenceEqual(objects));
+        await Retry.UntilAsync("only the original objects remain", () =>
+        {
+            var remaining = tiered.ListObjects();
+            History.ExpectNone(objects.Except(remaining), "original objects were deleted");
+            return !remaining.Except(objects).Any();
+        });
     }
 }

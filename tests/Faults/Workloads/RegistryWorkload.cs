@@ -20,7 +20,8 @@ internal sealed class RegistryWorkload(SecuredCluster cluster) : NodeWorkload(cl
         List<string> changed = [];
         foreach (var (subject, schemaId) in schemaIds.ToArray())
         {
-            if ((int?)(await Cluster.Client.GetAsync($"/registry/subjects/{subject}/versions/1"))["id"] != schemaId)
+            if ((int?)(await Cluster.Client.GetAsync($"/registry/subjects/{subject}/versions/1"))["id"] != schemaId
+                || (string?)(await Cluster.Client.GetAsync($"/registry/schemas/ids/{schemaId}"))["schema"] != SchemaOf(subject))
             {
                 changed.Add(subject);
             }
@@ -44,9 +45,11 @@ internal sealed class RegistryWorkload(SecuredCluster cluster) : NodeWorkload(cl
         }
     }
 
+    private static string SchemaOf(string id) => $$"""{"type":"record","name":"{{id.Replace('-', '_')}}","fields":[]}""";
+
     private async Task RegisterAsync(int node, string id)
     {
-        var schema = $$"""{"type":"record","name":"{{id.Replace('-', '_')}}","fields":[]}""";
+        var schema = SchemaOf(id);
         var response = await Cluster.ClientOf(node).SendAsync(HttpMethod.Post, $"/registry/subjects/{id}/versions", new { schema });
         schemaIds[id] = (int)response["id"]!;
     }

@@ -66,13 +66,17 @@ internal sealed class ReplicatedWorkload(Run run, BrokerCluster cluster, string 
     public override async Task<IEnumerable<(string Id, long? Offset)>?> ReadStoredAsync()
     {
         isAudited = true;
-        await producers;
+        await producers.WaitAsync(run.Timeout / 2).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var shown = seen.ToArray();
         List<(string Id, long? Offset)> stored = [];
         foreach (var id in Partitions)
         {
-            using var connection = cluster.View.Connect(LeaderOf(id).Node, 60_000);
-            stored.AddRange(PipelinedWorkload.ReadBatches(BrokerCalls.ReadToEnd(connection, Name, id, 0), id, OnAudited));
+            await Steps.RequireAsync($"partition {id} is read", () =>
+            {
+                using var connection = cluster.View.Connect(LeaderOf(id).Node, 60_000);
+                stored.AddRange([.. PipelinedWorkload.ReadBatches(BrokerCalls.ReadToEnd(connection, Name, id, 0), id, OnAudited)]);
+                return [];
+            }, run.Timeout);
         }
 
         foreach (var (batch, offset) in shown.Except(stored))
@@ -85,8 +89,9 @@ internal sealed class ReplicatedWorkload(Run run, BrokerCluster cluster, string 
 
     public override async Task CheckAsync(bool isFinal)
     {
-        TopicPartition[] partitions = isFinal ? [.. Partitions.Select(id => new TopicPartition(Name, id))] : [];
-        (await ClusterView.CompareAsync(() => cluster.View.ReadReplicas(partitions), run.Timeout)).ForEach(Fail);
+        TopicPartition[] partitions = [.. Partitions.Select(id => new TopicPartition(Name, id))];
+        (await ClusterView.CompareAsync(() => cluster.View.ReadReplicas(partitions), run.Timeout, isGrowing: !isFinal)).ForEach(Fail);
+        await (isFinal ? producers.WaitAsync(run.Timeout) : Task.CompletedTask);
     }
 
     private static Task StartThread(Action action) => Task.Factory.StartNew(action, TaskCreationOptions.LongRunning);

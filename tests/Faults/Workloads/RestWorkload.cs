@@ -4,7 +4,7 @@ using ActorBroker.Client;
 namespace ActorBroker.FaultHarness;
 
 /// <summary>
-/// Produces JSON strings and fetches them through the REST API. Every second request has an idempotency key.
+/// Produces JSON strings and fetches them through the REST API. Every second request has an idempotency key, and is repeated.
 /// </summary>
 internal sealed class RestWorkload(SecuredCluster cluster) : TopicWorkload(cluster, "rest")
 {
@@ -34,8 +34,33 @@ internal sealed class RestWorkload(SecuredCluster cluster) : TopicWorkload(clust
 
     private async Task ProduceAsync(int node, string id)
     {
+        var offset = await PostAsync(node, node, id);
+        History.Acknowledge(id, offset);
+        if (HasKey(id))
+        {
+            _ = RepeatAsync(node, id, offset);
+        }
+    }
+
+    /// <summary>Repeats a request through the next node. That node may be unavailable, so the sender does not wait.</summary>
+    private async Task RepeatAsync(int lane, string id, long offset)
+    {
+        try
+        {
+            var repeated = await PostAsync((lane % Cluster.Nodes.Count) + 1, lane, id);
+            History.Expect(repeated == offset, $"{id} got offset {offset}, and {repeated} when it was repeated");
+        }
+        catch (Exception error)
+        {
+            LogError($"repeater {lane}", error);
+        }
+    }
+
+    private async Task<long> PostAsync(int node, int lane, string id)
+    {
         (string, string)[] key = HasKey(id) ? [("Idempotency-Key", id)] : [];
-        await Cluster.ClientOf(node).SendAsync(
-            HttpMethod.Post, $"/rest/topics/{Name}/records", id, [("Kafka-Partition", $"{node - 1}"), .. key]);
+        var response = await Cluster.ClientOf(node).SendAsync(
+            HttpMethod.Post, $"/rest/topics/{Name}/records", id, [("Kafka-Partition", $"{lane - 1}"), .. key]);
+        return (long)response["offsets"]![0]!["offset"]!;
     }
 }

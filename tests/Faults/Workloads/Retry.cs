@@ -16,7 +16,7 @@ internal static class Retry
                     return;
                 }
             }
-            catch (Exception error)
+            catch (Exception error) when (error is not AnomalyException)
             {
                 lastError = error.Message.Split('\n')[0];
             }

@@ -23,7 +23,7 @@ internal sealed class SingletonWorkload(ActorCluster cluster) : Workload("single
     public override Task CheckAsync(bool isFinal)
     {
         var events = cluster.ReadEvents();
-        var lifetimes = new Lifetimes(events, GraceAfterPause);
+        var lifetimes = new Lifetimes(events);
         lifetimes.Problems().ForEach(Fail);
         foreach (var isolated in events.Where(static e => e.Kind == "isolated"))
         {

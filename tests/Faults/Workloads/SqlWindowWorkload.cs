@@ -21,7 +21,7 @@ internal sealed class SqlWindowWorkload(SecuredCluster cluster) : TopicWorkload(
 
     public override bool FollowsLeaders => true;
 
-    protected override Promise Promise => Promise.ExactlyOnce;
+    protected override Promise Promise => Promise.ExactlyOnce with { IsStoredLater = true };
 
     protected override string InputTopic => "rides";
 
@@ -54,7 +54,15 @@ internal sealed class SqlWindowWorkload(SecuredCluster cluster) : TopicWorkload(
                 var query = new { ksql = "SELECT dock, WINDOWSTART, n, total FROM docks;" };
                 var response = await Cluster.ClientOf(node).SendAsync(HttpMethod.Post, "/sql/query", query);
                 var rows = response.AsArray().Select(static element => element!["row"]?["columns"]).OfType<JsonNode>()
-                    .Select(static row => KeyValuePair.Create(((string)row[0]!, (long)row[1]!), ((long)row[2]!, (long)row[3]!)));
+                    .Select(static row => KeyValuePair.Create(((string)row[0]!, (long)row[1]!), ((long)row[2]!, (long)row[3]!))).ToList();
+
+                // A row that is merely behind has a lower count.
+                var current = rows.FindAll(row => row.Value.Item1 >= table.GetValueOrDefault(row.Key).Count);
+                if (current.FindAll(row => row.Value != table.GetValueOrDefault(row.Key)) is [var first, ..])
+                {
+                    throw new AnomalyException($"node {node} returns {first} instead of {table.GetValueOrDefault(first.Key)}");
+                }
+
                 return rows.OrderBy(static row => row.Key).SequenceEqual(table.ToArray().OrderBy(static row => row.Key));
             });
         }

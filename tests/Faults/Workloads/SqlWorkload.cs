@@ -7,6 +7,8 @@ namespace ActorBroker.FaultHarness;
 /// <summary>Inserts rows into a stream, which a persistent query aggregates into a table.</summary>
 internal sealed class SqlWorkload(SecuredCluster cluster) : TopicWorkload(cluster, "sql")
 {
+    protected override Promise Promise => new() { IsStoredLater = true };
+
     protected override string InputTopic => "sql-input";
 
     public override async Task CreateAsync()

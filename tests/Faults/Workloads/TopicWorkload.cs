@@ -14,7 +14,7 @@ internal abstract class TopicWorkload(ProcessCluster cluster, string name) : Nod
     public override Task CreateAsync() => CreateTopicAsync(Name);
 
     public override async Task<IEnumerable<(string Id, long? Offset)>?> ReadStoredAsync() =>
-        (await Cluster.Client.ConsumeAsync(Name, OnAudited)).Select(record => (IdOf(record), (long?)record.Offset));
+        (await Cluster.Client.ConsumeAsync(Name, OnAudited, awaitsMarkers: true)).Select(record => (IdOf(record), (long?)record.Offset));
 
     protected Task CreateTopicAsync(string topic, Dictionary<string, string?>? configs = null) =>
         Cluster.Client.CreateTopicAsync(topic, configs, Cluster.Nodes.Count);
@@ -33,7 +33,13 @@ internal abstract class TopicWorkload(ProcessCluster cluster, string name) : Nod
     protected override async Task SendAsync(int node, CancellationToken stop)
     {
         await using var producer = CreateProducer();
-        await SendEachAsync(node, id => producer.ProduceAsync(RecordOf(node, id)), stop);
+        await SendEachAsync(node, ProduceAsync, stop);
+
+        async Task ProduceAsync(string id)
+        {
+            var result = await producer.ProduceAsync(RecordOf(node, id), CancellationToken.None);
+            History.Acknowledge(id, InputTopic == Name ? result.Offset : null);
+        }
     }
 
     protected override async Task ReceiveAsync(int node, CancellationToken stop)

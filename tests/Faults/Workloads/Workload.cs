@@ -85,6 +85,10 @@ internal abstract class Workload(string name)
             {
                 await Task.Run(run, stop);
             }
+            catch (AnomalyException anomaly)
+            {
+                Fail($"{client}: {anomaly.Message}");
+            }
             catch (Exception error)
             {
                 LogError(client, error);

@@ -69,10 +69,13 @@ internal static class GroupChecks
             var where = $"{group.Name}, {history.Partitions[source.Key.Partition]} offset {source.Key.Offset}";
             if (source.Count() > 1)
             {
-                yield return new(ViolationKind.TransformMismatch, $"{where}: was transformed {source.Count()} times, into {string.Join(" and ", source)}");
+                yield return new(ViolationKind.TransformMismatch, $"{where}: was transformed {source.Count()} times, into {string.Join(" and ", source)}")
+                {
+                    IsCertain = true,
+                };
             }
 
-            if (source.Key.Offset >= group.Final.GetValueOrDefault(source.Key.Partition))
+            if (group.Final.Count > 0 && source.Key.Offset >= group.Final.GetValueOrDefault(source.Key.Partition))
             {
                 yield return new(ViolationKind.TransformMismatch, $"{where}: was transformed into {source.First()}, but the committed offset is {group.Final.GetValueOrDefault(source.Key.Partition)}");
             }

@@ -23,7 +23,10 @@ internal static class TransactionChecks
         {
             if (stored.Find(write.Id) is not { } place)
             {
-                yield return new(ViolationKind.LostWrite, $"{transaction}: {write.Id} was acknowledged at offset {write.Offset} of {history.Partitions[write.Partition]} and is not there");
+                yield return new(ViolationKind.LostWrite, $"{transaction}: {write.Id} was acknowledged at offset {write.Offset} of {history.Partitions[write.Partition]} and is not there")
+                {
+                    IsCertain = write.Offset >= 0 && write.Offset < history.Stored[write.Partition].Length,
+                };
             }
             else if (write.Offset >= 0 && write.Offset != place.Offset)
             {

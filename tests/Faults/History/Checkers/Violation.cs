@@ -65,4 +65,8 @@ internal enum ViolationKind
 }
 
 /// <summary>One thing that must not be, and where it is.</summary>
-internal sealed record Violation(ViolationKind Kind, string What);
+internal sealed record Violation(ViolationKind Kind, string What)
+{
+    /// <summary>Gets whether it holds even though the clients or the markers of a transaction were late.</summary>
+    public bool IsCertain { get; init; }
+}

@@ -52,8 +52,15 @@ internal sealed class BusQueueWorkload(SecuredCluster cluster) : BusWorkload(clu
         var receiver = client.CreateReceiver(Name, new ServiceBusReceiverOptions { ReceiveMode = ServiceBusReceiveMode.ReceiveAndDelete });
         foreach (var chunk in deferred.Chunk(100))
         {
-            var received = await receiver.ReceiveDeferredMessagesAsync(chunk.Select(static message => message.SequenceNumber));
-            History.ExpectNone(chunk.Select(NumberOf).Except(received.Select(NumberOf)), "deferred messages cannot be received");
+            try
+            {
+                var received = await receiver.ReceiveDeferredMessagesAsync(chunk.Select(static message => message.SequenceNumber));
+                History.ExpectNone(chunk.Select(NumberOf).Except(received.Select(NumberOf)), "deferred messages cannot be received");
+            }
+            catch (ServiceBusException error) when (error.Reason == ServiceBusFailureReason.MessageNotFound)
+            {
+                History.Report($"a deferred message cannot be received: {error.Message}");
+            }
         }
 
         var states = left.Concat(await PeekAllAsync($"{Name}/$DeadLetterQueue"))

@@ -34,17 +34,21 @@ internal sealed class BusTransactionWorkload(SecuredCluster cluster) : BusWorklo
         await StopSendersAsync();
         await Retry.UntilAsync("the input is processed", async () => await PeekAllAsync(Name) is []);
 
-        // A result reaches its destinations just after the commit.
-        List<Result>[] copies = [];
+        // A result reaches its destinations just after the commit. Results are forwarded in order, so the last one suffices.
         Result[] confirmed = [.. committed];
-        await Retry.UntilAsync("each destination has a result for each input", async () =>
+        var last = History.Send(lane: 0);
+        await using var client = Connect(1);
+        await SendMessageAsync(client.CreateSender(Name), last, CancellationToken.None);
+        List<Result>[] copies = [];
+        await Retry.UntilAsync("each destination has the last result", async () =>
         {
             copies = await Task.WhenAll(Destinations.Select(async path => (await PeekAllAsync(path)).ConvertAll(Result.Of)));
-            var inputs = History.Acknowledged.Union(copies.SelectMany(static copy => copy).Select(static result => result.Id)).ToList();
-            return Array.TrueForAll(copies, copy => !inputs.Except(copy.Select(static result => result.Id)).Any());
+            return Array.TrueForAll(copies, copy => copy.Exists(result => result.Id == last));
         });
+        var inputs = History.Acknowledged.Union(copies.SelectMany(static copy => copy).Select(static result => result.Id)).ToList();
         foreach (var (path, copy) in Destinations.Zip(copies))
         {
+            History.ExpectNone(inputs.Except(copy.Select(static result => result.Id)), $"inputs have no result in {path}");
             History.ExpectNone(copy.Select(static result => result.Id).Repeats(), $"inputs have several results in {path}");
             History.ExpectNone(copy.Where(static result => result.IsRolledBack), $"rolled-back results are in {path}");
             History.ExpectNone(confirmed.Union(copies[0]).Except(copy), $"committed results are missing from {path}");

@@ -25,7 +25,7 @@ internal abstract class BusWorkload(SecuredCluster cluster, string name) : NodeW
             new BusQueueWorkload(cluster) { Pace = pace }, new BusTransactionWorkload(cluster) { Pace = 3 * pace },
             new BusSessionWorkload(cluster, isAtomic: true) { Pace = 2 * pace },
             new BusSessionWorkload(cluster, isAtomic: false) { Pace = 2 * pace },
-            new EventHubsWorkload(cluster, batchSize: 3) { Pace = pace },
+            .. cluster.Nodes.Ids.Select(reader => new EventHubsWorkload(cluster, batchSize: 3, reader) { Pace = 3 * pace }),
         ];
     }
 

@@ -8,7 +8,9 @@ namespace ActorBroker.FaultHarness;
 /// <summary>
 /// Event Hubs producers, and readers that own their partitions. A batch must be stored whole or not at all.
 /// </summary>
-internal sealed class EventHubsWorkload(SecuredCluster cluster, int batchSize = 1) : TopicWorkload(cluster, "event-hubs")
+/// <param name="readerNode">The node through which all producers' one shared partition is read; 0 for a partition for each node.</param>
+internal sealed class EventHubsWorkload(SecuredCluster cluster, int batchSize = 1, int readerNode = 0)
+    : TopicWorkload(cluster, readerNode == 0 ? "event-hubs" : $"event-hubs-{readerNode}")
 {
     private static readonly EventHubsRetryOptions NoRetries = new() { MaximumRetries = 0, TryTimeout = RequestTimeout };
 
@@ -16,6 +18,9 @@ internal sealed class EventHubsWorkload(SecuredCluster cluster, int batchSize = 
     private readonly ConcurrentQueue<string[]> batches = [];
 
     protected override Promise Promise => Promise.ExactlyOnce with { Order = Order.Acknowledged };
+
+    public override IEnumerable<int> LanesOf(IReadOnlyList<int> available) =>
+        readerNode == 0 || available.Contains(readerNode) ? base.LanesOf(available) : [];
 
     public override async Task<IEnumerable<(string Id, long? Offset)>?> ReadStoredAsync()
     {
@@ -32,7 +37,7 @@ internal sealed class EventHubsWorkload(SecuredCluster cluster, int batchSize = 
     {
         await using var producer = new EventHubProducerClient(
             secured.AzureConnectionOf(node), Name, new EventHubProducerClientOptions { RetryOptions = NoRetries });
-        var options = new SendEventOptions { PartitionId = $"{node - 1}" };
+        var options = new SendEventOptions { PartitionId = $"{(readerNode == 0 ? node : readerNode) - 1}" };
         await SendBatchesAsync(node, batchSize, SendBatchAsync, stop);
 
         Task SendBatchAsync(string[] ids)

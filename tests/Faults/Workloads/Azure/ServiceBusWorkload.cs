@@ -20,9 +20,11 @@ internal sealed class ServiceBusWorkload(SecuredCluster cluster) : BusWorkload(c
     {
         await using var client = Connect(node);
         var receiver = client.CreateReceiver(Name, Subscription);
+        var checkOrder = CreateOrderCheck();
         await foreach (var message in receiver.ReceiveMessagesAsync(stop))
         {
             History.Deliver(message.Body.ToString(), IsFlagged(message));
+            checkOrder(message.Body.ToString(), IsFlagged(message));
             await receiver.CompleteMessageAsync(message, stop);
         }
     }

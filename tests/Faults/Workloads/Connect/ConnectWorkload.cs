@@ -7,6 +7,8 @@ internal sealed class ConnectWorkload(SecuredCluster cluster) : TopicWorkload(cl
 
     private readonly Lock gate = new();
 
+    protected override Promise Promise => new() { IsStoredLater = true };
+
     public override async Task CreateAsync()
     {
         await base.CreateAsync();

@@ -75,8 +75,9 @@ internal sealed class MqttFleet : Workload
 
     public override async Task<IEnumerable<(string Id, long? Offset)>?> ReadStoredAsync()
     {
-        var ids = (await Cluster.Client.ConsumeAsync(Topic, OnAudited))
-            .Where(static record => !RetainedMessages.Has(record.KeyText!)).Select(static record => record.ValueText!).ToList();
+        var records = (await Cluster.Client.ConsumeAsync(Topic, OnAudited)).FindAll(static one => !RetainedMessages.Has(one.KeyText!));
+        var ids = records.ConvertAll(static record => record.ValueText!);
+        History.ExpectNone(ids.Where((id, index) => !HasTopic(id, records[index].KeyText)), "messages are stored with another topic");
         History.ExpectNone(ids.Where(static id => QosOf(id) == 2).Repeats(), "messages at QoS 2 are stored more than once");
         return ids.Select(static id => (id, (long?)null));
     }
@@ -118,6 +119,7 @@ internal sealed class MqttFleet : Workload
         var receiver = Members.Contains(device) ? Shared : device.Name;
         var history = audiences.First(audience => audience.Receiver == receiver && audience.Qos == QosOf(id)).History;
         history.Deliver(id);
+        history.Expect(HasTopic(id, message.Topic), $"{id} has the topic {message.Topic}");
         history.Advance(LaneOf(device), id);
         if (wills.TryGetValue(id, out var earliest))
         {
@@ -149,6 +151,9 @@ internal sealed class MqttFleet : Workload
     }
 
     private static int QosOf(string id) => id.StartsWith('2') ? 2 : 1;
+
+    private static bool HasTopic(string id, string? topic) =>
+        id.Split('/') is [_, var sender, var number] && topic == (sender == "will" ? $"will/{number}" : $"data/{sender}");
 
     private int LaneOf(MqttDevice device) => device.Qos > 0 ? Publishers.IndexOf(device) : MemberLane + Members.IndexOf(device);
 

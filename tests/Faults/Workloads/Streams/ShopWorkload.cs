@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
@@ -19,6 +20,7 @@ internal sealed class ShopWorkload(Run run, StreamsCluster site) : Workload("str
     private static readonly string[] Inputs = ["orders", "payments"];
 
     private readonly ShopModel model = new();
+    private readonly ConcurrentQueue<string> aggregates = [];
     private readonly Random random = new(run.Random.Next());
     private Task producing = Task.CompletedTask;
     private volatile bool isProducing = true;
@@ -53,10 +55,13 @@ internal sealed class ShopWorkload(Run run, StreamsCluster site) : Workload("str
     }
 
     /// <summary>
-    /// Reports the instances that have exited by themselves. The caller must not be injecting a fault.
+    /// Reports the processes that have exited by themselves. The caller must not be injecting a fault.
     /// </summary>
-    public void CheckInstances() =>
+    public void CheckInstances()
+    {
         History.ExpectNone(Instances.Where(static one => one.HasCrashed).Select(static one => one.Name), "instances have exited");
+        History.ExpectNone(site.Launcher.Processes.Where(static one => !one.IsAlive).Select(static one => one.Id), "brokers have exited");
+    }
 
     /// <summary>Ends the input and the application, so that the output is final.</summary>
     public override async Task<IEnumerable<(string Id, long? Offset)>?> ReadStoredAsync()
@@ -70,12 +75,13 @@ internal sealed class ShopWorkload(Run run, StreamsCluster site) : Workload("str
         await AwaitCommittedAsync(admin, [topics.Single(static name => name.EndsWith("-repartition", StringComparison.Ordinal))]);
         await Task.WhenAll(Instances.Select(static instance => instance.StopAsync()));
 
-        var totals = (await ReadAsync(admin, "totals"))
-            .GroupBy(static one => one.KeyText, static one => long.Parse(one.ValueText!)).ToList();
+        var (counts, baskets) = (await ReadAsync(admin, "totals"), await ReadAsync(admin, "baskets"));
+        History.ExpectNone(aggregates.Except(counts.Concat(baskets).Select(ResultOf)), "results that were read are no longer stored");
+        var totals = counts.GroupBy(static one => one.KeyText, static one => long.Parse(one.ValueText!)).ToList();
         var regressed = totals.Where(static window => window.Zip(window.Skip(1)).Any(static step => step.Second <= step.First));
         History.ExpectNone(regressed.Select(static window => window.Key), "counts repeat or decrease");
         Compare("final counts", [.. model.Totals], totals.ConvertAll(static window => $"{window.Key}={window.Last()}"));
-        Compare("closed windows", [.. model.Baskets], (await ReadAsync(admin, "baskets")).ConvertAll(ResultOf));
+        Compare("closed windows", [.. model.Baskets], baskets.ConvertAll(ResultOf));
         var pairs = (await ReadAsync(admin, "pairs")).ConvertAll(ResultOf);
         History.ExpectNone(History.Acknowledged.Except(pairs), "pairs are missing from the final output");
         return pairs.Select(static pair => (pair, (long?)null));
@@ -169,12 +175,27 @@ internal sealed class ShopWorkload(Run run, StreamsCluster site) : Workload("str
             RequestTimeoutMs = 5000,
             AutoOffsetReset = AutoOffsetReset.None,
         });
-        consumer.Assign(PartitionsOf("pairs").Select(static partition => KeyValuePair.Create(partition, 0L)));
+        consumer.Assign(PartitionsOf("pairs", "totals", "baskets").Select(static partition => KeyValuePair.Create(partition, 0L)));
         await SuperviseAsync("reader", async () =>
         {
             while (true)
             {
-                History.Deliver(ResultOf(await consumer.ConsumeAsync(stop)));
+                try
+                {
+                    var record = await consumer.ConsumeAsync(stop);
+                    if (record.Partition.Topic == "pairs")
+                    {
+                        History.Deliver(ResultOf(record));
+                    }
+                    else
+                    {
+                        aggregates.Enqueue(ResultOf(record));
+                    }
+                }
+                catch (KafkaException error) when (!error.IsRetriable)
+                {
+                    throw new AnomalyException(error.Message);
+                }
             }
         }, TimeSpan.FromSeconds(1), stop);
     }

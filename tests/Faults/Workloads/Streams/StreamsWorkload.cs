@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using ActorBroker.Client;
 using ActorBroker.Streams;
 
@@ -8,7 +9,7 @@ internal sealed class StreamsWorkload(SecuredCluster cluster) : TopicWorkload(cl
 {
     public override bool FollowsLeaders => true;
 
-    protected override Promise Promise => Promise.ExactlyOnce;
+    protected override Promise Promise => Promise.ExactlyOnce with { IsStoredLater = true };
 
     protected override string InputTopic => "streams-input";
 
@@ -18,6 +19,9 @@ internal sealed class StreamsWorkload(SecuredCluster cluster) : TopicWorkload(cl
         Task.WhenAll(base.RunAsync(stop), SuperviseAsync("application", () => ProcessAsync(stop), Interval, stop));
 
     protected override string IdOf(ConsumeResult record) => record.KeyText!;
+
+    protected override void OnDelivered(ConsumeResult record) =>
+        History.Expect(BinaryPrimitives.ReadInt64BigEndian(record.Value!.Value.Span) == 1, $"{IdOf(record)} was counted more than once");
 
     private async Task ProcessAsync(CancellationToken stop)
     {

@@ -44,9 +44,16 @@ internal sealed class TransactionLoad(LoadContext context, Random random) : Chec
         readers.ForEach(static reader => reader.History.ReadToEnd = true);
         foreach (var group in History.Groups)
         {
-            foreach (var (partition, offset) in CommittedOffsetsOf(group))
+            try
             {
-                group.Final[partition] = offset;
+                foreach (var (partition, offset) in CommittedOffsetsOf(group))
+                {
+                    group.Final[partition] = offset;
+                }
+            }
+            catch (KafkaException error)
+            {
+                context.GiveUp(error);
             }
         }
 
