@@ -1,3 +1,5 @@
+using ActorBroker.Client;
+
 namespace ActorBroker.FaultHarness.Checkers;
 
 /// <summary>Transactional producers, readers and groups. All rounds use the same transactional ids and groups.</summary>
