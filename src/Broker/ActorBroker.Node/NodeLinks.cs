@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Engine.Remoting;
 using ActorBroker.Links;
 using ActorBroker.Model.Options;
 using ActorBroker.Network;
@@ -35,6 +36,7 @@ internal sealed record NodeLinks(LinkNetwork Network, LinkReceiver Receiver, int
             AlternateCookie = options.Cluster.AlternateCookie,
             Tls = tls?.Peers,
             Wires = wires,
+            Resolve = host => PeerNames.Shared.ResolveAsync(host, logger).GetAwaiter().GetResult(),
             AllowsUnauthenticatedTunnels = IsUnsecured(options),
             CreditBytes = links.CreditBytes,
             QueueBytes = links.QueueBytes,

@@ -321,9 +321,11 @@ public sealed partial class QuorumJournal
             replica.Replica.Node,
             replica.Replica.DirectoryId,
             replica.Replica.Node == setup.Node ? status.EndOffset : replica.EndOffset,
-            TimeOf(replica.LastReplyTick),
-            TimeOf(replica.LastCaughtUpTick));
+            TimeOf(replica.LastReplyTick, isKnown: replica.EndOffset != Offset.Unknown),
+            TimeOf(replica.LastCaughtUpTick, isKnown: replica.EndOffset >= status.EndOffset));
 
-        long TimeOf(long tick) => tick <= 0 ? -1 : now - (long)((status.Tick - tick) * setup.Tick.TotalMilliseconds);
+        // Tick 0 stands both for never and for the term's first moments.
+        long TimeOf(long tick, bool isKnown) =>
+            tick <= 0 && !isKnown ? -1 : now - (long)((status.Tick - tick) * setup.Tick.TotalMilliseconds);
     }
 }

@@ -20,4 +20,8 @@ internal static partial class EngineTrace
 
     [LoggerMessage(2101, LogLevel.Warning, "closing the connection with {Peer}: {Reason}")]
     public static partial void PeerCutOff(ILogger logger, Address peer, string reason);
+
+    [LoggerMessage(2102, LogLevel.Warning,
+        "The DNS lookup of {Host} {Result}. Connections to that node have {Fallback}. Check the name and the name servers")]
+    public static partial void DnsProblem(ILogger logger, string host, string result, string fallback);
 }

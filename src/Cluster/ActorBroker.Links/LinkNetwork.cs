@@ -66,6 +66,9 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
 
     internal MonotonicTime Now => MonotonicTime.Of(options.Time);
 
+    /// <inheritdoc cref="LinkOptions.Resolve"/>
+    internal Func<string, System.Net.IPAddress[]> Resolve => options.Resolve;
+
     /// <summary>Listens from here on. Nobody else of this machine can listen at the same address.</summary>
     /// <exception cref="SocketException">The address is taken, or not one of this machine.</exception>
     public static LinkNetwork Start(LinkOptions options, ILinkReceiver receiver)

@@ -1,3 +1,4 @@
+using System.Net;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 using ActorBroker.Network;
@@ -24,6 +25,9 @@ public sealed record LinkOptions(NodeId Node, string ClusterId, LinkIncarnation 
 
     /// <summary>Gets a second cookie that the other end may prove instead; empty for none.</summary>
     public string AlternateCookie { get; init; } = "";
+
+    /// <summary>Gets the function that resolves another node's host, and throws a SocketException if it cannot. It may block.</summary>
+    internal Func<string, IPAddress[]> Resolve { get; init; } = Dns.GetHostAddresses;
 
     /// <summary>What links are encrypted with; null for none. Not disposed here.</summary>
     public PeerTls? Tls { get; init; }

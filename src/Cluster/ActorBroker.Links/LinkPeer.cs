@@ -91,7 +91,7 @@ internal sealed class LinkPeer
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            Sockets.Connect(socket, address.Host, address.Port, ConnectLimit);
+            Sockets.Connect(socket, network.Resolve(address.Host), address.Port, ConnectLimit);
             return network.Open(network.Handshake.Greet(socket, node));
         }
         catch (LinkRefusedException e)
@@ -106,7 +106,7 @@ internal sealed class LinkPeer
         {
             isRefused = e is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
             OnFailed(e is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.NotSocket }
-                ? $"the connection attempt timed out after {ConnectLimit.TotalSeconds} s"
+                ? "the handshake timed out"
                 : e.Message);
         }
 

@@ -98,7 +98,7 @@ internal sealed class LinkTunnels(LinkOptions options, LinkNetwork network)
             socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             using var abort = cancellation.Register(socket.Dispose);
             Track(socket, node);
-            Sockets.Connect(socket, address.Host, address.Port, options.HandshakeLimit);
+            Sockets.Connect(socket, network.Resolve(address.Host), address.Port, options.HandshakeLimit);
             var (transport, _) = network.Handshake.Greet(socket, node, header);
             transport.EndHandshake();
             return transport.ToStream();
@@ -107,7 +107,9 @@ internal sealed class LinkTunnels(LinkOptions options, LinkNetwork network)
         {
             socket?.Dispose();
             cancellation.ThrowIfCancellationRequested();
-            var reason = error is ObjectDisposedException ? "timed out" : error.Message;
+            var reason = error is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.NotSocket }
+                ? "timed out"
+                : error.Message;
             throw new IOException($"failed to connect to the link port of node {node} at {address}: {reason}", error);
         }
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
@@ -20,12 +21,19 @@ internal static partial class Sockets
     /// <summary>
     /// Connects with the call that waits. ConnectAsync would leave the socket in the mode that does not wait, for good, and each later call that has to would wait for .NET's own thread.
     /// </summary>
-    /// <exception cref="SocketException">Nobody is there.</exception>
-    /// <exception cref="ObjectDisposedException">It took longer than <paramref name="limit"/>: the socket was closed.</exception>
-    public static void Connect(Socket socket, string host, int port, TimeSpan limit)
+    /// <exception cref="SocketException">Nobody is there, or it took longer than <paramref name="limit"/>.</exception>
+    public static void Connect(Socket socket, IPAddress[] addresses, int port, TimeSpan limit)
     {
-        using var timer = new Timer(static socket => ((Socket)socket!).Dispose(), socket, limit, Timeout.InfiniteTimeSpan);
-        socket.Connect(host, port);
+        using var timeout = new CancellationTokenSource(limit);
+        using var abort = timeout.Token.Register(socket.Dispose);
+        try
+        {
+            socket.Connect(addresses, port);
+        }
+        catch (Exception error) when (error is SocketException or ObjectDisposedException && timeout.IsCancellationRequested)
+        {
+            throw new SocketException((int)SocketError.TimedOut, $"the connection attempt timed out after {limit.TotalSeconds} s");
+        }
 
         // Where nobody listens at a port of this machine, a connection to it may be given that port for its own end, and meet itself.
         if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint))

@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Engine.Remoting;
 using Akka.Actor;
 
 namespace ActorBroker.Membership;
@@ -57,7 +59,9 @@ internal static class AddressProbe
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(host, port, deadline.Token).ConfigureAwait(false);
+            // A member runs at the address at which this node has reached it, so a slow name server need not delay the probe.
+            var addresses = PeerNames.Shared.FindKnown(host) ?? await Dns.GetHostAddressesAsync(host, deadline.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(addresses, port, deadline.Token).ConfigureAwait(false);
 
             // Where nobody listens at a port of this machine, its own connections may get that port and meet themselves.
             return Equals(socket.LocalEndPoint, socket.RemoteEndPoint) ? AddressState.Refuses : AddressState.Listens;

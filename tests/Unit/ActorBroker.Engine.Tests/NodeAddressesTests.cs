@@ -15,12 +15,7 @@ public sealed class NodeAddressesTests
 
     [Theory]
     [InlineData("::1", "[::1]")]
-    [InlineData("::1 127.0.0.1", "broker")]
-    public async Task Only_a_name_without_an_IPv4_address_is_resolved_for_the_transport(string addresses, string expected)
-    {
-        var resolved = await NodeAddresses.ResolveIPv6OnlyAsync(
-            NodeAddresses.Create("tcp", "s", "broker", 1), _ => Task.FromResult(addresses.Split(' ').Select(IPAddress.Parse).ToArray()));
-
-        Assert.Equal(expected, resolved.Host);
-    }
+    [InlineData("::1 127.0.0.1", "127.0.0.1")]
+    public void The_transport_prefers_an_IPv4_address(string addresses, string expected) => Assert.Equal(
+        expected, NodeAddresses.Create("tcp", "s", "broker", 1).WithResolvedHost([.. addresses.Split(' ').Select(IPAddress.Parse)]).Host);
 }

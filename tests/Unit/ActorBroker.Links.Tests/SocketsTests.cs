@@ -13,7 +13,7 @@ public sealed class SocketsTests
         using var listener = new RawListener();
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
 
-        Sockets.Connect(socket, listener.Address.Host, listener.Address.Port, Eventually.Deadline);
+        Sockets.Connect(socket, [IPAddress.Parse(listener.Address.Host)], listener.Address.Port, Eventually.Deadline);
 
         if (OperatingSystem.IsLinux())
         {
@@ -33,14 +33,15 @@ public sealed class SocketsTests
         try
         {
             // The system drops what comes when so many wait to be accepted.
-            Assert.ThrowsAny<Exception>(() =>
+            var error = Assert.Throws<SocketException>(() =>
             {
                 for (var i = 0; i < 8; i++)
                 {
                     waiting.Add(new Socket(SocketType.Stream, ProtocolType.Tcp));
-                    Sockets.Connect(waiting[^1], "127.0.0.1", port, TimeSpan.FromMilliseconds(300));
+                    Sockets.Connect(waiting[^1], [IPAddress.Loopback], port, TimeSpan.FromMilliseconds(300));
                 }
             });
+            Assert.Equal("the connection attempt timed out after 0.3 s", error.Message);
         }
         finally
         {

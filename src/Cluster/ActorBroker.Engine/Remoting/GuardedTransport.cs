@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using ActorBroker.Network;
 using ActorBroker.Network.Tls;
 using Akka.Actor;
@@ -110,7 +111,7 @@ internal sealed class GuardedTransport : Transport
     /// <summary>The transport below has one limit for connecting and for all that Akka.NET's protocol says first; connecting has a shorter one here.</summary>
     private async Task<AssociationHandle> Connect(Address remoteAddress, string name)
     {
-        var connecting = Dial(remoteAddress);
+        var connecting = wrapped.Associate(await Resolve(remoteAddress, name).ConfigureAwait(false));
         try
         {
             return await connecting.WaitAsync(ConnectLimit).ConfigureAwait(false);
@@ -122,10 +123,17 @@ internal sealed class GuardedTransport : Transport
         }
     }
 
-    private async Task<AssociationHandle> Dial(Address remoteAddress)
+    private async Task<Address> Resolve(Address remoteAddress, string name)
     {
-        var resolved = await NodeAddresses.ResolveIPv6OnlyAsync(remoteAddress, Dns.GetHostAddressesAsync).ConfigureAwait(false);
-        return await wrapped.Associate(resolved).ConfigureAwait(false);
+        try
+        {
+            var addresses = await PeerNames.Shared.ResolveAsync(remoteAddress.Host, new ActorLogger(log)).ConfigureAwait(false);
+            return remoteAddress.WithResolvedHost(addresses);
+        }
+        catch (SocketException error)
+        {
+            throw new InvalidAssociationException($"{name}: {error.Message}");
+        }
     }
 
     private async Task GiveUp(Task<AssociationHandle> connecting)
@@ -168,9 +176,13 @@ internal sealed class GuardedTransport : Transport
             return;
         }
 
+        var hasLeft = false;
         try
         {
             var connection = await Prepare(below, isDialler: false).ConfigureAwait(false);
+
+            // A busy thread pool can delay the rest of this method until the same peer has opened many more connections.
+            connection.OnGone = LeaveSeat;
             var end = await connection.Run().ConfigureAwait(false);
             if (end.Handle is { } handle)
             {
@@ -193,7 +205,15 @@ internal sealed class GuardedTransport : Transport
         }
         finally
         {
-            seats.Leave(address);
+            LeaveSeat();
+        }
+
+        void LeaveSeat()
+        {
+            if (!Interlocked.Exchange(ref hasLeft, true))
+            {
+                seats.Leave(address);
+            }
         }
     }
 

@@ -28,6 +28,9 @@ internal sealed class HandshakeConnection(
     /// <summary>The end of the socket of a handshake that failed.</summary>
     public Task Closed { get; private set; } = Task.CompletedTask;
 
+    /// <summary>Gets or sets what runs on the transport's thread if the connection closes before the handshake has succeeded.</summary>
+    public Action? OnGone { get; set; }
+
     /// <summary>Ends within the limit.</summary>
     public async Task<HandshakeEnd> Run()
     {
@@ -68,6 +71,7 @@ internal sealed class HandshakeConnection(
                 Take(payload.Payload);
                 break;
             case Disassociated:
+                OnGone?.Invoke();
                 gone.TrySetResult();
                 Fail("the connection closed during the handshake", isRefusal: false);
                 break;

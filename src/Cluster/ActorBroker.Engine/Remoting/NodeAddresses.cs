@@ -18,23 +18,9 @@ internal static class NodeAddresses
     /// <summary>Returns the address of another node of the same cluster.</summary>
     public static Address PeerAt(this Address self, HostPort peer) => Create(self.Protocol, self.System, peer.Host, peer.Port);
 
-    /// <summary>
-    /// Replaces a host name that has only IPv6 addresses with one of them. Akka.NET's transport resolves all names in
-    /// one address family, which is IPv4 by default.
-    /// </summary>
-    /// <exception cref="SocketException">The name cannot be resolved.</exception>
-    public static async Task<Address> ResolveIPv6OnlyAsync(Address address, Func<string, Task<IPAddress[]>> resolve)
-    {
-        if (address.Host is not { } host || IPAddress.TryParse(host, out _))
-        {
-            return address;
-        }
-
-        var found = await resolve(host).ConfigureAwait(false);
-        return found.Length > 0 && found.All(static ip => ip.AddressFamily == AddressFamily.InterNetworkV6)
-            ? address.WithHost(Format(found[0]))
-            : address;
-    }
+    /// <summary>Replaces a host name with its last IPv4 address, as Akka.NET's transport would, or else with its first address.</summary>
+    public static Address WithResolvedHost(this Address address, IPAddress[] addresses) =>
+        address.WithHost(Format(addresses.LastOrDefault(static ip => ip.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0]));
 
     private static string Format(IPAddress ip) => ip.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{ip}]" : ip.ToString();
 }
