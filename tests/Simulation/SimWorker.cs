@@ -72,7 +72,7 @@ internal sealed class SimWorker(int id, PlacementWorld world, SimStateNode topic
 
     private IEnumerable Run(int unit)
     {
-        var lease = Leases[unit] = new WorkLease(id, world.NextId());
+        var lease = Leases[unit] = new WorkLease(id, world.NextId()) { IsLong = static () => true };
         while (Hosted.Contains(unit) && lease.StateAt(NowMs) is var state and not LeaseState.Lost)
         {
             if (state == LeaseState.Valid)

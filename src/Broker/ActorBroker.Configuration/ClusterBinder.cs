@@ -106,7 +106,7 @@ internal static class ClusterBinder
         else if (cluster.IsClustered && isVoter && !isController)
         {
             read.Add(RolesKey,
-                $"node {options.Node.Id} is a voter and must be a controller; remove it from {VotersKey} on all nodes, or add the role.");
+                $"node {options.Node.Id} is a voter and must be a controller; remove it from {VotersKey}, or add the role.");
         }
 
         if (cluster.IsClustered && !isVoter && read.OptionalText(ListenerKey) is null)

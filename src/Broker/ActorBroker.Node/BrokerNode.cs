@@ -82,6 +82,9 @@ public sealed class BrokerNode : IAsyncDisposable
 
     internal NodeWorkers Workers { get; }
 
+    /// <summary>Gets the voters of the metadata quorum, as far as this node knows them.</summary>
+    internal IReadOnlyList<VoterOptions> Voters => current?.Voters ?? options.Cluster.Voters;
+
     /// <summary>Gets the options with the settings that were changed at run time; null while the node does not serve clients.</summary>
     internal BrokerOptions? CurrentOptions => current?.GatewayTarget?.Broker.Live.Current;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Controllers;
 using ActorBroker.Engine;
-using ActorBroker.Engine.Remoting;
 using ActorBroker.Membership.Bootstrap;
 using ActorBroker.Membership.Connectivity;
 using ActorBroker.Metadata;
@@ -10,6 +9,7 @@ using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Options;
+using ActorBroker.Node.Voters;
 using Akka.Actor;
 using Akka.Cluster.Tools.Singleton;
 
@@ -75,16 +75,18 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
     private static async Task<IActorRef> StartInCluster(NodeStart start, MetadataJournal? journal, ClusterState cluster, Func<ControllerCore> core)
     {
         var (system, options) = (start.System, start.Options);
+        var voters = new VoterTracker(start, journal);
         var bootstrap = system.ActorOf(ActorProps.Of(() => new BootstrapActor(options.Node.Id, options.Cluster.Voters, options.Cluster.Membership, start.Time)), BootstrapActor.Name);
         if (journal is not null)
         {
             var live = new LiveOptions(options, cluster);
-            var setup = WithLimits(new ControllerSetup(options.Node.Id, Journals(options), journal, cluster, core, start.Time), options.Cluster.Quorum) with
+            var setup = WithLimits(new ControllerSetup(options.Node.Id, voters.Paths.Voters, journal, cluster, core, start.Time), options.Cluster.Quorum) with
             {
                 Regularly = [.. Regularly(options.Cluster), .. TokenSweeps(start)],
                 Metrics = Metrics(start, cluster),
                 Balancing = () => live.Current.Balancing,
-                OtherNodes = () => MemberFeatures.Read(system, options.Cluster.Voters.Select(static voter => voter.Id)),
+                FindPaths = () => voters.Paths,
+                OtherNodes = () => MemberFeatures.Read(system, voters.Paths.Voters.Keys),
             };
             ControllerPersistence.Of(system).Provide(setup);
             var settings = ClusterSingletonManagerSettings.Create(system).WithRole(ControllerRole).WithRemovalMargin(RemovalMargin);
@@ -93,6 +95,7 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
 
         var proxy = system.ActorOf(
             ClusterSingletonProxy.Props($"/user/{SingletonManager}", ClusterSingletonProxySettings.Create(system).WithRole(ControllerRole)), SingletonManager + "-proxy");
+        await start.StartPart(ActorProps.Of(() => new VoterWatchActor(voters, proxy)), "voters").ConfigureAwait(false);
         if (journal is not null)
         {
             var absence = TimeSpan.FromMilliseconds(options.Cluster.Membership.AbsenceTimeoutMs);
@@ -140,12 +143,6 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
         MaxEventsOfBatch = quorum.MaxEventsOfBatch,
         RestartMaxPause = TimeSpan.FromMilliseconds(quorum.RestartMaxPauseMs),
     };
-
-    private static ImmutableDictionary<NodeId, string> Journals(BrokerOptions options) => options.Cluster.Voters.ToImmutableDictionary(
-        voter => voter.Id,
-        voter => voter.Id == options.Node.Id
-            ? ControllerSetup.JournalPath
-            : NodeAddresses.Create("akka.tcp", ClusterHocon.SystemName, voter.Address.Host, voter.Address.Port) + ControllerSetup.JournalPath);
 
     private static ImmutableArray<(Func<ControllerCommand> Command, TimeSpan Interval)> Regularly(ClusterOptions cluster) =>
     [

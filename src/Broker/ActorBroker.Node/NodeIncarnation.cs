@@ -115,6 +115,9 @@ internal sealed class NodeIncarnation : IDisposable
     /// <summary>The addresses that are open; empty until the node serves.</summary>
     public IReadOnlyList<BoundListener> Listeners { get; private set; } = [];
 
+    /// <summary>Gets the voters of the metadata quorum; null until the node has read them.</summary>
+    public IReadOnlyList<VoterOptions>? Voters => actors is { } system ? ClusterVoters.Of(system).Current : null;
+
     /// <summary>Where metrics are answered; null for nowhere.</summary>
     public int? MetricsPort => monitoring?.Port;
 
@@ -383,7 +386,7 @@ internal sealed class NodeIncarnation : IDisposable
         node.Shares.Groups.Queues!.Finder = environment.FindQueue;
         if (options.Cluster.IsClustered)
         {
-            ConfirmLeadersOf(node, start, metadata.Cluster);
+            FollowVoters(node, start, metadata.Cluster);
         }
 
         await using var tiering = new NodeTiering(node, environment);
@@ -495,12 +498,27 @@ internal sealed class NodeIncarnation : IDisposable
         await host.StopAsync(isGraceful ? TimeSpan.FromMilliseconds(drainMs) : TimeSpan.Zero).ConfigureAwait(false);
     }
 
+    private static void FollowVoters(NodeParts node, NodeStart start, ClusterState cluster)
+    {
+        ClusterVoters.Of(start.System).Changed += Renew;
+        Renew();
+
+        void Renew()
+        {
+            lock (start)
+            {
+                ConfirmLeadersOf(node, start, cluster);
+            }
+        }
+    }
+
     private static void ConfirmLeadersOf(NodeParts node, NodeStart start, ClusterState cluster)
     {
         var peers = new ImagePeers(cluster);
-        var voters = start.Options.Cluster.Voters
-            .Select(voter => NodeAddresses.Create("akka.tcp", ClusterHocon.SystemName, voter.Address.Host, voter.Address.Port))
-            .Select(Func<Task<long?>> (address) => () => ImageVersionQuery.AskAsync(start.System, address));
+        var voters = start.Voters.Select(Func<Task<long?>> (voter) => () => !ClusterVoters.HasAddress(voter)
+            ? Task.FromResult<long?>(null)
+            : ImageVersionQuery.AskAsync(
+                start.System, NodeAddresses.Create("akka.tcp", ClusterHocon.SystemName, voter.Address.Host, voter.Address.Port)));
         node.Broker.Leaders = node.Groups.Leaders = node.Shares.States.Coordinators.Leaders = new LeaderConfirmation(
             node.Broker.NodeId, cluster, peer => ImageVersionQuery.AskAsync(start.System, peers.AddressOf(peer)), voters, start.Time);
     }

@@ -273,12 +273,13 @@ internal sealed class NodeParts
     {
         // A lambda would be kept in a field of its type, with which every node would load the clustering.
         var present = 0;
+        var voters = start.Voters.Select(static voter => voter.Id).ToList();
         foreach (var member in Cluster.Get(start.System).State.Members)
         {
-            present += member.HasRole(MetadataParts.ControllerRole) && member.Status is not (MemberStatus.Exiting or MemberStatus.Down or MemberStatus.Removed) ? 1 : 0;
+            present += voters.Contains(MemberNode.NodeOf(member)) && member.Status is not (MemberStatus.Exiting or MemberStatus.Down or MemberStatus.Removed) ? 1 : 0;
         }
 
-        return present > start.Options.Cluster.Voters.Count / 2;
+        return present > voters.Count / 2;
     }
 
     private static ReplicationSettings Replication(NodeStart start, MetadataParts metadata)

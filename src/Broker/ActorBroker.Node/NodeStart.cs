@@ -20,6 +20,9 @@ internal sealed record NodeStart(
     /// <summary>For what somebody waits for.</summary>
     public TimeProvider Time => Clocks.Waits;
 
+    /// <summary>Gets the voters of the metadata quorum, as far as this node knows them.</summary>
+    public IReadOnlyList<VoterOptions> Voters => ClusterVoters.Of(System).Current ?? Options.Cluster.Voters;
+
     /// <summary>Of the node's loggers; null where they are fixed.</summary>
     public LogLevels? LogLevels { get; init; }
 

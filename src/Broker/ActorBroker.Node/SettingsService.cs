@@ -36,6 +36,8 @@ internal sealed class SettingsService
 
     public NodePeers Peers { get; }
 
+    private IReadOnlyList<VoterOptions> Voters => ClusterVoters.Of(system).Current ?? options.Cluster.Voters;
+
     /// <summary>Returns the value of an entry that starts with <see cref="NodeSettingsReport.EntryName"/>.</summary>
     public async Task<string> DescribeAsync(string entry)
     {
@@ -49,7 +51,7 @@ internal sealed class SettingsService
 
     private IEnumerable<NodeId> Nodes() => Members().Select(static member => member.Node)
         .Concat(cluster.Image.Brokers.Keys)
-        .Concat(options.Node.UsesBootstrapServers ? [] : options.Cluster.Voters.Select(static voter => voter.Id))
+        .Concat(options.Node.UsesBootstrapServers ? [] : Voters.Select(static voter => voter.Id))
         .Append(options.Node.Id).Where(static node => node != NodeId.None).Distinct().Order();
 
     private Address? AddressOf(NodeId node) => Members().LastOrDefault(member => member.Node == node).Address;

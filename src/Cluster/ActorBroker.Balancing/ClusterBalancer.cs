@@ -271,7 +271,8 @@ internal sealed class ClusterBalancer(KafkaAdmin admin)
         return
         [
             .. brokers.Intersect(live).Select(static id => $"Stop node {id}. Until then, it is listed as draining and stays empty."),
-            .. brokers.Intersect(voters).Select(static id => $"Remove node {id} from cluster.voters on the other nodes."),
+            .. brokers.Intersect(voters)
+                .Select(static id => $"Remove node {id} from cluster.voters when convenient. No node needs a restart."),
         ];
     }
 

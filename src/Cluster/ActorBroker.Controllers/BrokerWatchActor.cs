@@ -12,7 +12,7 @@ namespace ActorBroker.Controllers;
 /// <summary>
 /// Has brokers fenced before their sessions expire. It runs on each controller node, but acts only on the node that
 /// hosts the controller, and never on another node's suspicion. A broker is fenced when this node sees its process end,
-/// when the voters have downed it and this node misses it too, or when it is no longer a member. The actor compares
+/// when the voters suspect or have downed it and this node misses it too, or when it is no longer a member. The actor compares
 /// membership with the image at each change and each tick, so a lost message does no harm.
 /// Supervision: restarted; it has no state that it cannot find again.
 /// </summary>
@@ -46,6 +46,7 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
         this.absenceLimit = absenceLimit;
         this.time = time;
         Receive<PeerEnded>(OnPeerEnded);
+        Receive<MemberSuspected>(OnSuspected);
         Receive<ClusterEvent.IClusterDomainEvent>(_ => Compare(controller));
         Receive<ClusterEvent.CurrentClusterState>(_ => Compare(controller));
         Receive<ControllerSupervisor.Began>(OnNewController);
@@ -66,6 +67,7 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
     {
         members.Subscribe(Self, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));
         Context.System.EventStream.Subscribe(Self, typeof(PeerEnded));
+        Context.System.EventStream.Subscribe(Self, typeof(MemberSuspected));
         Context.System.EventStream.Subscribe(Self, typeof(ControllerSupervisor.Began));
         ticks = TimeProvider.System.TellEvery(Context, TickInterval, Tick.Instance);
     }
@@ -84,6 +86,16 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
         if (members.IsUp && node != self && cluster.Image.Brokers.TryGetValue(node, out var broker) && !broker.Fenced)
         {
             Tell(controller, broker, $"its process has exited: {ended.Reason}");
+        }
+    }
+
+    private void OnSuspected(MemberSuspected suspected)
+    {
+        if (members.IsUp && !members.FailureDetector.IsAvailable(suspected.Address)
+            && members.State.Members.FirstOrDefault(member => member.Address == suspected.Address) is { } silent
+            && cluster.Image.Brokers.GetValueOrDefault(MemberNode.NodeOf(silent)) is { Fenced: false } broker)
+        {
+            Tell(controller, broker, "its node cannot be reached");
         }
     }
 

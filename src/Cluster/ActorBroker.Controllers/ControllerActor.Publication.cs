@@ -32,9 +32,10 @@ public sealed partial class ControllerActor
     private void Announce()
     {
         var news = new MetadataDelta(epoch, committed.Version, committed.Version, default);
-        var endpoints = committed.Brokers.Values.Where(broker => !setup.Journals.ContainsKey(broker.Id))
+        var journals = setup.Paths.All;
+        var endpoints = committed.Brokers.Values.Where(broker => !journals.ContainsKey(broker.Id))
             .Select(broker => broker.EndpointOf(InternalListeners.Cluster)).OfType<BrokerEndpoint>();
-        foreach (var path in setup.Journals.Values.Select(path => path.Replace(ControllerSetup.JournalPath, MetadataSubscriberActor.Path, StringComparison.Ordinal))
+        foreach (var path in journals.Values.Select(path => path.Replace(ControllerSetup.JournalPath, MetadataSubscriberActor.Path, StringComparison.Ordinal))
             .Concat(endpoints.Select(endpoint => NodeAddresses.Create("akka.tcp", Context.System.Name, endpoint.Host, endpoint.Port) + MetadataSubscriberActor.Path)))
         {
             Context.ActorSelection(path).Tell(news, Self);

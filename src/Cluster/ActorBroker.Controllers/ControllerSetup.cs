@@ -54,6 +54,11 @@ public sealed record ControllerSetup(
     /// <summary>Gets the source of <see cref="UpdateFeatures.OtherNodes"/>; null on a standalone node.</summary>
     internal Func<IReadOnlyDictionary<NodeId, ImmutableArray<FeatureRange>>>? OtherNodes { get; init; }
 
+    /// <summary>Gets the source of the current replicas. Without one, they stay those of <see cref="Journals"/>.</summary>
+    internal Func<JournalPaths>? FindPaths { get; init; }
+
+    internal JournalPaths Paths => FindPaths?.Invoke() ?? new(Journals, Journals);
+
     /// <summary>The setup of a quorum of one.</summary>
     public static ControllerSetup Alone(NodeId node, MetadataJournal journal, ClusterState cluster, Func<ControllerCore> core, TimeProvider time) =>
         new(node, ImmutableDictionary<NodeId, string>.Empty.Add(node, JournalPath), journal, cluster, core, time)

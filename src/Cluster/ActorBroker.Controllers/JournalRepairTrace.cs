@@ -32,4 +32,10 @@ internal static partial class JournalRepairTrace
         "Metadata cannot be changed: the journals of controllers {Nodes} were damaged, and too few intact ones remain. Stop all "
         + "nodes, and run \"actorbroker storage recover-metadata --force\" on the one with the most complete journal")]
     public static partial void NoIntactMajority(ILogger logger, string nodes);
+
+    [LoggerMessage(4407, LogLevel.Error,
+        "Metadata cannot be changed: controllers {Nodes} have returned with other disks, and too few journals remain for a majority. "
+        + "Mount their earlier disks. If those are lost, stop all nodes, and run \"actorbroker storage recover-metadata --force\" on the "
+        + "one with the most complete journal (docs/operations/damage.md)")]
+    public static partial void MajorityLost(ILogger logger, string nodes);
 }

@@ -165,7 +165,13 @@ public sealed class JournalReplicaActor : HandlerActor, IWithTimers
 
     private void Run(ImmutableArray<AcceptorEffect> effects, IActorRef replyTo, ReadOnlyMemory<byte> bytes)
     {
+        var voters = journal.Outline.Voters;
         journal.Outline = acceptor.Outline;
+        if (!ReferenceEquals(voters, acceptor.Outline.Voters))
+        {
+            Context.System.EventStream.Publish(new VotersChanged());
+        }
+
         foreach (var effect in effects)
         {
             pending.Enqueue((effect, replyTo, bytes));

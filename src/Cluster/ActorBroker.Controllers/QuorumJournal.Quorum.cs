@@ -50,7 +50,7 @@ public sealed partial class QuorumJournal
         backoffs.Clear();
         replyTicks.Clear();
         lease.Reset();
-        var options = new ProposerOptions(setup.Node, [.. setup.Journals.Keys.Order()])
+        var options = new ProposerOptions(setup.Node, [.. setup.Paths.Voters.Keys.Order()])
         {
             RestartGraceTicks = (int)Math.Ceiling(RestartGrace / setup.Tick),
         };
@@ -65,6 +65,7 @@ public sealed partial class QuorumJournal
         }
 
         proposer.IsQuiet = Context.System.IsQuiet();
+        proposer.Observers = setup.Paths.All.Keys;
         Run(proposer.Tick());
         if (proposer is { Phase: ProposerPhase.Serving, Journal.Voters: { Majority: > 1 and var majority } })
         {
@@ -75,7 +76,11 @@ public sealed partial class QuorumJournal
             lease.Reset();
         }
 
-        if (Tick % AwaitingAgainTicks == AwaitingTicks && proposer.Awaited is { Missing.IsEmpty: false } awaited)
+        if (Tick % AwaitingAgainTicks == AwaitingTicks && !proposer.BlockingReplacements.Any() && proposer.LostMajority is [_, ..] lost)
+        {
+            JournalRepairTrace.MajorityLost(log, string.Join(", ", lost));
+        }
+        else if (Tick % AwaitingAgainTicks == AwaitingTicks && proposer.Awaited is { Missing.IsEmpty: false } awaited)
         {
             ControllerTrace.AwaitsControllers(log, Text(awaited));
         }
@@ -151,7 +156,7 @@ public sealed partial class QuorumJournal
 
     private void Tell(NodeId node, object message)
     {
-        if (setup.Journals.TryGetValue(node, out var path))
+        if (setup.Paths.All.TryGetValue(node, out var path))
         {
             Context.ActorSelection(path).Tell(message, Self);
         }

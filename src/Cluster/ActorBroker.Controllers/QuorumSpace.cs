@@ -13,9 +13,8 @@ internal sealed class QuorumSpace(ControllerSetup setup, ActorSystem system)
     private bool isHandingOver;
 
     /// <summary>Gets whether the other voters that are up and have not reported a full disk form a majority.</summary>
-    public bool CanOthersCommit =>
-        setup.Journals.Count(voter => voter.Key != setup.Node && !fullBrokers.Contains(voter.Key) && IsUp(voter.Value))
-        > setup.Journals.Count / 2;
+    public bool CanOthersCommit => setup.Paths.Voters is var voters
+        && voters.Count(voter => voter.Key != setup.Node && !fullBrokers.Contains(voter.Key) && IsUp(voter.Value)) > voters.Count / 2;
 
     /// <summary>
     /// Moves the controller to another node. The singleton runs on the oldest member, so this node leaves the cluster and

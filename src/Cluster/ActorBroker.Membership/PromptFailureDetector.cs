@@ -105,6 +105,18 @@ public sealed class PromptFailureDetector : FailureDetector
         }
     }
 
+    /// <summary>Gets the time since the member's last sign of life.</summary>
+    internal TimeSpan Silence
+    {
+        get
+        {
+            lock (gate)
+            {
+                return hasEnded ? TimeSpan.MaxValue : time.GetElapsedTime(AliveAt);
+            }
+        }
+    }
+
     private long AliveAt => Math.Max(heardAt, contactAt);
 
     private TimeSpan AcceptedPause

@@ -31,7 +31,11 @@ public sealed class BrokerSteadiness
 
     /// <param name="Breaks">In a row.</param>
     /// <param name="BackSince">Since when the broker is unfenced again; null while it is not.</param>
-    private sealed record Past(int Breaks, MonotonicTime LastBreakAt, MonotonicTime? BackSince);
+    private sealed record Past(int Breaks, MonotonicTime LastBreakAt, MonotonicTime? BackSince)
+    {
+        /// <summary>Gets the metadata version that has the fencing, while the broker still has the registration that was fenced.</summary>
+        public long? FencedAtVersion { get; init; }
+    }
 
     /// <summary>An unfenced broker was lost.</summary>
     public BrokerSteadiness NoteBreak(NodeId id, MonotonicTime now)
@@ -63,6 +67,17 @@ public sealed class BrokerSteadiness
 
     /// <summary>Times in a row that the broker was lost, 0 for one that never was.</summary>
     public int Breaks(NodeId id) => brokers.GetValueOrDefault(id)?.Breaks ?? 0;
+
+    /// <summary>Notes that membership has had a broker fenced, or with null that the broker has registered again.</summary>
+    internal BrokerSteadiness NoteFencing(NodeId id, long? version) =>
+        brokers.GetValueOrDefault(id) is { } past ? With(id, past with { FencedAtVersion = version }) : this;
+
+    /// <summary>Returns whether a broker knows of its fencing. One that sends heartbeats but hears nothing would come and go.</summary>
+    internal bool KnowsOfFencing(NodeId id, long version) => !(version < brokers.GetValueOrDefault(id)?.FencedAtVersion);
+
+    /// <summary>Returns when a broker was unfenced after a silence that its process has outlasted; otherwise null.</summary>
+    internal MonotonicTime? ResumedAt(NodeId id) =>
+        brokers.GetValueOrDefault(id) is { FencedAtVersion: not null } past ? past.BackSince : null;
 
     private BrokerSteadiness With(NodeId id, Past past) => new(rule, brokers.SetItem(id, past));
 }

@@ -35,8 +35,11 @@ public sealed record Feature(string Name, short MinLevel, short MaxLevel, short 
     /// <summary>Gets the feature that allows tiered storage. Earlier versions cannot read its catalog or its logs.</summary>
     internal static Feature TieringVersion { get; } = new("tiering.version", 0, 1, 0);
 
-    /// <summary>Gets the feature that allows the services' stored formats and messages that release 0.5.0 cannot read.</summary>
-    internal static Feature ServicesVersion { get; } = new("services.version", 0, 1, 0);
+    /// <summary>
+    /// Gets the feature whose level 1 allows the services' stored formats and messages that release 0.5.0 cannot read. Level 2 allows
+    /// longer leases than the workers of 1.0.0 wait for.
+    /// </summary>
+    internal static Feature ServicesVersion { get; } = new("services.version", 0, 2, 0);
 
     /// <summary>What every cluster of this program has, and what cannot be taken away: voters that change at run time (KIP-853), eligible leader replicas (KIP-966).</summary>
     private static ImmutableArray<Feature> Constant { get; } = [new("kraft.version", 1, 1, 1), new("eligible.leader.replicas.version", 1, 1, 1)];

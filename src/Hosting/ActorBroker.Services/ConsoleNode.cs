@@ -40,8 +40,8 @@ internal sealed class ConsoleNode(BrokerOptions options, Func<BrokerNode?> find)
 
     public string? AuditTopic => options.Audit.Topic;
 
-    public IReadOnlyList<KnownNode> Nodes => Started?.Image is { } image
-        ? [.. ConsoleNodes.Of(image, options.Cluster.Voters).Where(known => KnowsVoterIds || image.Brokers.ContainsKey(new(known.Id)))]
+    public IReadOnlyList<KnownNode> Nodes => Started is { Image: { } image, Voters: var voters }
+        ? [.. ConsoleNodes.Of(image, voters).Where(known => KnowsVoterIds || image.Brokers.ContainsKey(new(known.Id)))]
         : [];
 
     private bool KnowsVoterIds => !options.Node.UsesBootstrapServers || options.Node.Roles.HasFlag(NodeRoles.Controller);

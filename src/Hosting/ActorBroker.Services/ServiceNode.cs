@@ -74,6 +74,8 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
 
     public bool IsLive(int nodeId) => LiveBrokers.Contains(nodeId) || find()?.Workers.TunnelAddressOf(new(nodeId)) is not null;
 
+    public bool IsMember(int nodeId) => IsLive(nodeId) || find()?.Workers.IsMember(new(nodeId)) == true;
+
     public IReadOnlyDictionary<string, string> TopicOverridesOf(string topic) =>
         find()?.Image?.ConfigOf(ConfigResource.Topic(topic)) ?? ImmutableSortedDictionary<string, string>.Empty;
 

@@ -62,6 +62,9 @@ internal interface IServiceNode
     /// <summary>Returns whether a broker or worker can respond to a forwarded request.</summary>
     bool IsLive(int nodeId) => LiveBrokers.Contains(nodeId);
 
+    /// <summary>Returns whether a node is live, or has been silent so briefly that it may return with all its clients.</summary>
+    bool IsMember(int nodeId) => IsLive(nodeId);
+
     /// <summary>Returns the settings that a topic overrides, without I/O; empty if this node does not know the topic.</summary>
     IReadOnlyDictionary<string, string> TopicOverridesOf(string topic) => ReadOnlyDictionary<string, string>.Empty;
 

@@ -36,7 +36,7 @@ var config = ConfigurationFactory.ParseString($$"""
     }
     actorbroker.membership.voters = ["{{string.Join("\", \"", addresses)}}"]
     faults.probe-interval = 20ms
-    {{string.Join('\n', options["--set"].Where(static setting => setting.Split('.')[0] is "akka" or "faults"))}}
+    {{string.Join('\n', options["--set"].Where(static setting => setting.Split('.')[0] is "akka" or "actorbroker" or "faults"))}}
     """).WithFallback(ConfigurationFactory.ParseString(File.ReadAllText(options["--config"].Single())));
 
 // Akka.NET's own handler shuts the system down. The process must not exit before it has logged that.

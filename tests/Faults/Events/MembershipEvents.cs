@@ -73,6 +73,18 @@ internal static class MembershipEvents
         });
     }
 
+    /// <summary>Cuts a node off from several others. It must be the only one that is removed, whatever its rank.</summary>
+    [Event("bad-host")]
+    public static async Task BadHostAsync(Run run, BrokerCluster cluster, string node, string peers, string direction = "both")
+    {
+        var id = (await Roles.ChooseAsync(run, cluster, node))[0];
+        var cut = new Cut(cluster.Network, [id], await Roles.ChooseAsync(run, cluster, peers, id), direction);
+        var others = cluster.Nodes.Ids.Except([id]).ToDictionary(static other => other, other => cluster.CountRemovals(other));
+        await run.Steps.DisturbAsync([id], $"cut {peers} ({direction}) from", cut.Start, "reconnect", cut.Heal, Aftermath);
+        List<int> removed = [.. others.Keys.Where(other => cluster.CountRemovals(other) > others[other])];
+        run.Report.Add("no other node is removed", removed is [], string.Join(", ", removed));
+    }
+
     private static async Task KillAsync(Run run, BrokerCluster cluster, int[] ids, bool inTurn)
     {
         List<int> down = [];

@@ -8,16 +8,47 @@ internal static class TopologyEvents
     public static async Task ChangeVotersAsync(Run run, ProcessCluster cluster)
     {
         var id = await cluster.FindControllerAsync();
-        await run.Steps.AwaitAsync($"remove voter {id}", () => ChangeAsync("remove", isVoter: false));
-        await run.Steps.AwaitAsync($"add voter {id}", () => ChangeAsync("add", isVoter: true));
+        await RemoveVoterAsync(run, cluster, id);
+        await run.Steps.AwaitAsync($"add voter {id}", () => ChangeAsync(run, cluster, id, isVoter: true));
+    }
 
-        async Task ChangeAsync(string verb, bool isVoter)
+    [Event("remove-voter")]
+    public static Task RemoveVoterAsync(Run run, ProcessCluster cluster, int id) =>
+        run.Steps.AwaitAsync($"remove voter {id}", () => ChangeAsync(run, cluster, id, isVoter: false));
+
+    /// <summary>Makes a broker a voter. Only its own settings change, and no other node restarts.</summary>
+    [Event("add-voter")]
+    public static Task AddVoterAsync(Run run, ProcessCluster cluster, int id) => run.Steps.AwaitAsync($"add voter {id}", () =>
+    {
+        var (nodes, voters) = (cluster.Nodes, cluster.Nodes.SettingOf("controller.quorum.voters"));
+        var file = Path.Combine(nodes.Directory, $"{id}.settings");
+        var settings = File.ReadAllLines(file).Except([voters, "process.roles=broker"]);
+        File.WriteAllLines(file, [.. settings, $"{voters},{id}@{nodes.ClusterEndPointOf(id)}"]);
+        nodes.Replace(id, run.Program);
+        return ChangeAsync(run, cluster, id, isVoter: true);
+    });
+
+    /// <summary>Stops the last two of five voters for good, and then the controller. The settings still list all five.</summary>
+    [Event("shrink-voters")]
+    public static async Task ShrinkVotersAsync(Run run, ProcessCluster cluster)
+    {
+        int[] retired = [4, 5];
+        foreach (var id in retired)
         {
-            cluster.Client.Run(run.Program, "quorum", verb, $"{id}");
-            await using var admin = cluster.Nodes.CreateAdmin();
-            await Nodes.Await($"the quorum reflects '{verb} {id}'", async () =>
-                (await admin.DescribeQuorumAsync()).Voters.Any(voter => voter.NodeId == id) == isVoter);
+            await RemoveVoterAsync(run, cluster, id);
         }
+
+        await run.Steps.AwaitWithoutAsync("stop nodes 4 and 5", () => Task.Run(() => cluster.Send(Signal.Kill, retired)), retired);
+        var controller = await cluster.FindControllerAsync();
+        int[] rest = [.. cluster.Nodes.Ids.Except([controller, .. retired])];
+        await run.Steps.AwaitWithoutAsync(
+            $"kill node {controller}", () => Task.Run(() => cluster.Send(Signal.Kill, controller)), [controller, .. retired]);
+        await run.Steps.AwaitWithoutAsync("restart the other two voters together", () => Task.Run(() =>
+        {
+            cluster.Send(Signal.Kill, rest);
+            cluster.Nodes.Restart(rest);
+        }), [controller, .. retired]);
+        await run.Steps.RunAsync("start the other nodes", () => cluster.Nodes.Restart([controller, .. retired]));
     }
 
     /// <summary>Adds a broker to a plain cluster, gives it its share of the replicas, and decommissions it.</summary>
@@ -42,4 +73,18 @@ internal static class TopologyEvents
             nodes.Signal(id, "TERM");
         });
     }
+
+    /// <summary>Repeats the command, which fails until a new voter has copied the journal.</summary>
+    private static Task ChangeAsync(Run run, ProcessCluster cluster, int id, bool isVoter) =>
+        Retry.UntilAsync($"the quorum reflects the change of node {id}", async () =>
+        {
+            await using var admin = cluster.Nodes.CreateAdmin();
+            if ((await admin.DescribeQuorumAsync()).Voters.Any(voter => voter.NodeId == id) == isVoter)
+            {
+                return true;
+            }
+
+            cluster.Client.Run(run.Program, "quorum", isVoter ? "add" : "remove", $"{id}");
+            return false;
+        });
 }

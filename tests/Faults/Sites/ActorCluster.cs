@@ -27,9 +27,10 @@ internal sealed class ActorCluster(Run run, int count, params string[] settings)
     [Site("actors")]
     public static ISite Create(Run run, int count = 5) => new ActorCluster(run, count);
 
-    /// <summary>Has no margin after a removal, like the controller, which is fenced by its epoch.</summary>
+    /// <summary>Removes a silent node at once, with no margin afterwards, like the controller, which is fenced by its epoch.</summary>
     [Site("actors-fenced")]
-    public static ISite Fenced(Run run) => new ActorCluster(run, 5, "akka.cluster.down-removal-margin=1ms");
+    public static ISite Fenced(Run run) =>
+        new ActorCluster(run, 5, "akka.cluster.down-removal-margin=1ms", "actorbroker.membership.removal-timeout-ms=0");
 
     /// <summary>Has twenty nodes, or six for each core if that is fewer.</summary>
     [Site("actors-many")]

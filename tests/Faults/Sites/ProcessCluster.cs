@@ -88,11 +88,13 @@ internal class ProcessCluster : ISite
     {
     }
 
+    public int CountRemovals(int id) => Nodes.LogOf(id).AsSpan().Count("the cluster removed this node");
+
     /// <summary>Requires that nodes are still running, and that the cluster has never removed them.</summary>
     /// <exception cref="TimeoutException">One was removed, which a slow machine can also cause.</exception>
     public void RequireMembers(IEnumerable<int> ids)
     {
-        List<int> lost = [.. ids.Where(id => Nodes.LogOf(id).Contains("the cluster removed this node") || !Nodes.ProcessOf(id).IsAlive)];
+        List<int> lost = [.. ids.Where(id => CountRemovals(id) > 0 || !Nodes.ProcessOf(id).IsAlive)];
         if (lost is not [])
         {
             throw new TimeoutException($"node {string.Join(", ", lost)} exited or was removed from the cluster");

@@ -12,9 +12,8 @@ internal sealed class QuorumCommand(CommandContext context)
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<int?> add = CommonOptions.Number(
-        "--add", "Add this controller as a voter. It must already be listed in actorbroker.cluster.voters on every node.");
-    private readonly Option<int?> remove = CommonOptions.Number(
-        "--remove", "Remove this controller from the voters. Afterwards, remove it from actorbroker.cluster.voters on every node.");
+        "--add", "Add this controller as a voter. It must be running, with itself in its own actorbroker.cluster.voters.");
+    private readonly Option<int?> remove = CommonOptions.Number("--remove", "Remove this controller from the voters.");
 
     private readonly Option<bool> removeController = CommonOptions.Flag(
         "--remove-controller", "Kafka's form of --remove, with --controller-id.");
@@ -57,8 +56,8 @@ internal sealed class QuorumCommand(CommandContext context)
                     quorum.Observers, newcomer,
                     quorum.Voters.Any(one => one.NodeId == newcomer)
                         ? "is already a voter."
-                        : "does not replicate the metadata journal. Add it to actorbroker.cluster.voters on every node and start "
-                            + "it as a controller."),
+                        : "does not replicate the metadata journal. Start it as a controller, with itself in its own "
+                            + "actorbroker.cluster.voters."),
                 cancellation);
         }
 

@@ -24,6 +24,9 @@ internal sealed class NodeWorkers(BrokerOptions options, IReadOnlyDictionary<str
     /// <inheritdoc cref="WorkerRoles.TunnelAddressOf"/>
     public HostPort? TunnelAddressOf(NodeId node) => clustered is { } system ? WorkerRoles.TunnelAddressOf(system, node) : null;
 
+    /// <summary>Returns whether a node is still a member of the cluster, although it may be silent and fenced.</summary>
+    public bool IsMember(NodeId node) => clustered is { } system && WorkerRoles.IsMember(system, node);
+
     public IWorkGroup Join(WorkKind kind) =>
         !topics.ContainsKey(kind.Name) ? throw new ArgumentException($"No service named {kind.Name} has an activation topic.", nameof(kind))
         : options.Cluster.IsClustered ? WorkOf(kind.Name).Join(kind)

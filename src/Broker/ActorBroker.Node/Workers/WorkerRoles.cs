@@ -31,6 +31,9 @@ internal static class WorkerRoles
         .Where(static role => role.StartsWith(TunnelPrefix, StringComparison.Ordinal))
         .Select(static role => HostPort.TryParse(role[TunnelPrefix.Length..])).FirstOrDefault();
 
+    public static bool IsMember(ActorSystem system, NodeId node) =>
+        Cluster.Get(system).State.Members.Any(member => member.Status == MemberStatus.Up && MemberNode.NodeOf(member) == node);
+
     private static IEnumerable<Member> Members(ActorSystem system) => Cluster.Get(system).State.Members
         .Where(static member => member.HasRole(Worker) && member.Status is not (MemberStatus.Down or MemberStatus.Exiting));
 }

@@ -43,7 +43,8 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private readonly AkkaCluster cluster = AkkaCluster.Get(Context.System);
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly NodeId self;
-    private readonly IReadOnlyList<VoterOptions> voters;
+    private readonly IReadOnlyList<VoterOptions> configured;
+    private readonly ClusterVoters known = ClusterVoters.Of(Context.System);
     private readonly IActorRef joinGate;
     private readonly List<IActorRef> awaitingJoin = [];
 
@@ -51,12 +52,13 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private readonly TimeSpan silenceLimit;
     private readonly TimeProvider time;
     private readonly long startedAt;
-    private readonly BootstrapBallot ballot;
     private readonly Dictionary<Address, (TimeSpan First, TimeSpan Last)> splitEvidence = [];
     private readonly Dictionary<Address, TimeSpan> refused = [];
 
     /// <summary>The nodes that have responded since a voter quarantined this node; null while no check is in progress.</summary>
     private (TimeSpan Since, HashSet<Address> Responders)? majorityCheck;
+    private IReadOnlyList<VoterOptions> voters;
+    private BootstrapBallot ballot;
     private TimeSpan? joiningSince;
     private TimeSpan? earlierSince;
     private TimeSpan? memberAnsweredAt;
@@ -65,11 +67,11 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     public BootstrapActor(NodeId self, IReadOnlyList<VoterOptions> voters, MembershipOptions membership, TimeProvider time)
     {
         this.self = self;
-        this.voters = voters;
+        (configured, this.voters) = (voters, known.Current ?? voters);
         silenceLimit = TimeSpan.FromMilliseconds(membership.AnswerTimeoutMs);
         this.time = time;
         startedAt = time.GetTimestamp();
-        ballot = new BootstrapBallot(self, voters.Select(voter => voter.Id), TimeSpan.Zero);
+        ballot = new BootstrapBallot(self, this.voters.Select(static voter => voter.Id), TimeSpan.Zero);
         var (incarnation, timeout) = (cluster.SelfUniqueAddress, silenceLimit);
         joinGate = Context.ActorOf(ActorProps.Of(() => new JoinGateActor(self, incarnation, timeout, time)), "gate");
         var downingVoter = Context.ActorOf(ActorProps.Of(() => new DowningVoterActor(self, time)), "voter");
@@ -80,6 +82,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
         Receive<AssociationErrorEvent>(OnAssociationError);
         Receive<DowningRequest>(downingVoter.Forward);
+        Receive<LinkQuery>(_ => Sender.Tell(new LinkReport([.. DowningVoterActor.FindMissed(cluster)]), Self));
         Receive<MemberListRequest>(_ => OnMemberListRequest());
         Receive<JoinGateActor.Passed>(passed => JoinAt(passed.Contact, passed.Address));
         Receive<JoinBlocked>(OnJoinBlocked);
@@ -151,7 +154,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         }
 
         var supported = IsOutside && !IsJoining ? ballot.CastVote(Now) : NodeId.None;
-        Sender.Tell(new BootstrapAnswer(self, IsMember, hasEarlier, supported) { SupportsMembershipMessages = true }, Self);
+        Sender.Tell(new BootstrapAnswer(self, IsMember, hasEarlier, supported) { SupportsMembershipMessages = true, ReportsLinks = true }, Self);
     }
 
     /// <summary>Does not respond while a member is unreachable, because this node may be the one that is removed.</summary>
@@ -323,6 +326,11 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private void OnTick()
     {
         Timers.StartSingleTimer(nameof(Tick), Tick.Instance, TickInterval);
+        if (known.Current is { } current && !ReferenceEquals(current, voters))
+        {
+            (voters, ballot) = (current, new BootstrapBallot(self, current.Select(static voter => voter.Id), Now));
+        }
+
         if (IsMember)
         {
             Watch();
@@ -338,7 +346,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         if (!BeginIfSupported() && !hasSaidWaiting && !HasFoundMember && Now > WaitingLimit)
         {
             hasSaidWaiting = true;
-            MembershipTrace.StillLooking(log, string.Join(", ", voters.Select(voter => voter.Address)), cluster.SelfAddress.Host, cluster.SelfAddress.Port);
+            MembershipTrace.StillLooking(log, string.Join(", ", Contacts().Select(static voter => voter.Address)), cluster.SelfAddress.Host, cluster.SelfAddress.Port);
         }
     }
 
@@ -362,7 +370,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private void TellOthers()
     {
         var answer = new BootstrapAnswer(self, IsMember: true, HasEarlier: false, NodeId.None) { SupportsMembershipMessages = true };
-        foreach (var voter in voters.Where(voter => voter.Id != self))
+        foreach (var voter in Contacts().Where(voter => AddressOf(voter) != cluster.SelfAddress))
         {
             Select(voter).Tell(answer, Self);
         }
@@ -395,11 +403,15 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
     private void AskVoters()
     {
-        foreach (var voter in voters.Where(voter => voter.Id != self))
+        foreach (var voter in Contacts().Where(voter => AddressOf(voter) != cluster.SelfAddress))
         {
             Select(voter).Tell(new BootstrapQuestion(self, cluster.SelfUniqueAddress.Uid), Self);
         }
     }
+
+    /// <summary>A node that was away may know outdated voters, so it also looks for the cluster at the configured addresses.</summary>
+    private IEnumerable<VoterOptions> Contacts() =>
+        (IsMember ? voters : voters.Concat(configured)).Where(ClusterVoters.HasAddress).DistinctBy(static voter => voter.Address);
 
     private ActorSelection Select(VoterOptions voter) => At(Context, AddressOf(voter));
 

@@ -18,6 +18,9 @@ public sealed record BootstrapAnswer(NodeId From, bool IsMember, bool HasEarlier
 {
     /// <summary>Gets whether the node reads a <see cref="MembershipMessage"/>. Releases before 0.3.0 ignore this flag.</summary>
     internal bool SupportsMembershipMessages { get; init; }
+
+    /// <summary>Gets whether the node responds to a <see cref="LinkQuery"/>. Releases up to 1.0.0 ignore this flag.</summary>
+    internal bool ReportsLinks { get; init; }
 }
 
 /// <summary>The wire form of the messages above: their fields in network byte order.</summary>
@@ -41,6 +44,7 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
     private const int MemberFlag = 1;
     private const int EarlierFlag = 2;
     private const int MembershipMessagesFlag = 4;
+    private const int LinksFlag = 8;
 
     public override int Identifier => SerializerNumbers.Of<BootstrapSerializer>(() => base.Identifier);
 
@@ -72,7 +76,7 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
         BinaryPrimitives.WriteInt32BigEndian(written, answer.From.Value);
         BinaryPrimitives.WriteInt32BigEndian(written.AsSpan(4), answer.Supports.Value);
         written[8] = (byte)((answer.IsMember ? MemberFlag : 0) | (answer.HasEarlier ? EarlierFlag : 0)
-            | (answer.SupportsMembershipMessages ? MembershipMessagesFlag : 0));
+            | (answer.SupportsMembershipMessages ? MembershipMessagesFlag : 0) | (answer.ReportsLinks ? LinksFlag : 0));
         return written;
     }
 
@@ -86,6 +90,7 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
             new NodeId(BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(4))))
         {
             SupportsMembershipMessages = (bytes[8] & MembershipMessagesFlag) != 0,
+            ReportsLinks = (bytes[8] & LinksFlag) != 0,
         },
         ("M", _) => MembershipCodec.Decode(bytes),
         _ => throw new SerializationException($"not a bootstrap message: manifest '{manifest}', {bytes.Length} bytes"),

@@ -17,6 +17,8 @@ internal static class MembershipCodec
     private const byte MemberListRequestType = 3;
     private const byte UpMembersType = 4;
     private const byte JoinBlockedType = 5;
+    private const byte LinkQueryType = 6;
+    private const byte LinkReportType = 7;
 
     public static byte[] Encode(MembershipMessage message)
     {
@@ -48,6 +50,13 @@ internal static class MembershipCodec
                 writer.Write(blocked.From.Value);
                 WriteList(writer, blocked.Unreachable, node => writer.Write(node.Value));
                 break;
+            case LinkQuery:
+                writer.Write(LinkQueryType);
+                break;
+            case LinkReport report:
+                writer.Write(LinkReportType);
+                WriteList(writer, report.Missed, address => Write(writer, address));
+                break;
             default:
                 throw new ArgumentException($"{message.GetType().Name} has no wire format", nameof(message));
         }
@@ -68,6 +77,8 @@ internal static class MembershipCodec
                 MemberListRequestType => new MemberListRequest(),
                 UpMembersType => new UpMembers(ReadNode(reader), ReadList(reader, static item => (ReadNode(item), ReadAddress(item)))),
                 JoinBlockedType => new JoinBlocked(ReadNode(reader), ReadList(reader, ReadNode)),
+                LinkQueryType => new LinkQuery(),
+                LinkReportType => new LinkReport(ReadList(reader, ReadAddress)),
                 var type => throw new SerializationException($"Unknown membership message type {type}"),
             };
         }
@@ -80,6 +91,11 @@ internal static class MembershipCodec
     private static void Write(BinaryWriter writer, int id, Address address)
     {
         writer.Write(id);
+        Write(writer, address);
+    }
+
+    private static void Write(BinaryWriter writer, Address address)
+    {
         writer.Write(address.Protocol);
         writer.Write(address.System);
         writer.Write(address.Host!);

@@ -24,3 +24,9 @@ internal sealed record UpMembers(NodeId From, ImmutableArray<(NodeId Node, Addre
 
 /// <summary>Reports that a node stays outside the cluster because it cannot reach some members.</summary>
 internal sealed record JoinBlocked(NodeId From, ImmutableArray<NodeId> Unreachable) : MembershipMessage;
+
+/// <summary>Asks a member which other members it misses. It needs <see cref="BootstrapAnswer.ReportsLinks"/>.</summary>
+internal sealed record LinkQuery : MembershipMessage;
+
+/// <summary>The response to a <see cref="LinkQuery"/>.</summary>
+internal sealed record LinkReport(ImmutableArray<Address> Missed) : MembershipMessage;

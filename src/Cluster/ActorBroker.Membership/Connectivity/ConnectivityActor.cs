@@ -29,7 +29,7 @@ internal sealed class ConnectivityActor : HandlerActor
     private readonly AkkaCluster cluster = AkkaCluster.Get(Context.System);
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly Dictionary<NodeId, (ImmutableArray<NodeId> Unreachable, TimeSpan At)> blocked = [];
-    private readonly ImmutableArray<Address> voters;
+    private readonly VoterAddresses voters;
     private readonly IsolationDetector detector;
     private readonly ClusterOptions options;
     private readonly Action<ConnectivityReport> publish;
@@ -45,8 +45,8 @@ internal sealed class ConnectivityActor : HandlerActor
         this.publish = publish;
         this.time = time;
         startedAt = time.GetTimestamp();
-        voters = [.. options.Voters.Select(voter => cluster.SelfAddress.PeerAt(voter.Address))];
-        detector = new IsolationDetector(voters);
+        voters = new(cluster, options.Voters.Select(voter => cluster.SelfAddress.PeerAt(voter.Address)));
+        detector = new IsolationDetector(voters.All);
         Receive<Tick>(_ => OnTick());
         Receive<Probed>(OnProbed);
         Receive<BootstrapActor.JoinerSeen>(joiner => detector.OnStopped(joiner.Address, Now));
@@ -108,13 +108,18 @@ internal sealed class ConnectivityActor : HandlerActor
             return;
         }
 
+        if (voters.Refresh())
+        {
+            detector.Voters = voters.All;
+        }
+
         var reached = cluster.ReachedAddresses();
         var brokers = cluster.State.Members.Where(static member => member.HasRole(ClusterMembers.BrokerRole))
             .Select(static member => member.Address).ToList();
         var current = detector.Assess(reached, brokers, Now);
         if (current != QuorumContact.Reached && options.PromptDowning && Now >= probeAt)
         {
-            Probe(voters.Union(brokers).Except(reached));
+            Probe(voters.All.Where(VoterAddresses.IsKnown).Union(brokers).Except(reached));
         }
 
         LogChange(current);

@@ -32,6 +32,8 @@ internal sealed class IsolationDetector(IReadOnlyCollection<Address> voters)
     private readonly Dictionary<Address, TimeSpan> disconnectedAt = [];
     private TimeSpan? suspectedSince;
 
+    public IReadOnlyCollection<Address> Voters { get; set; } = voters;
+
     /// <summary>Records that a member's connections broke. A break long after it fell silent is only a timeout.</summary>
     public void OnDisconnected(Address member, TimeSpan now)
     {
@@ -78,5 +80,5 @@ internal sealed class IsolationDetector(IReadOnlyCollection<Address> voters)
 
     private bool IsNearLastContact(Address member, TimeSpan at) => (at - reachedAt.GetValueOrDefault(member, at)).Duration() < StoppedValidity;
 
-    private bool IsMajority(Func<Address, bool> counts) => 2 * voters.Count(counts) > voters.Count;
+    private bool IsMajority(Func<Address, bool> counts) => 2 * Voters.Count(counts) > Voters.Count;
 }

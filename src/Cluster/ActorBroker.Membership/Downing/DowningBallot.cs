@@ -14,6 +14,7 @@ internal sealed class DowningBallot(IReadOnlyCollection<Address> voters, Address
     private readonly Dictionary<Address, (bool IsGranted, TimeSpan At)> votes = [];
     private TimeSpan pollAt;
     private TimeSpan? deniedSince;
+    private TimeSpan? grantedSince;
 
     public void Record(Address voter, bool isGranted, TimeSpan now) => votes[voter] = (isGranted, now);
 
@@ -30,6 +31,9 @@ internal sealed class DowningBallot(IReadOnlyCollection<Address> voters, Address
     }
 
     public bool IsGranted(TimeSpan now) => IsMajority(voter => VoteOf(voter, now) == true);
+
+    /// <summary>Returns how long the request has been granted without a break; null if it is not. Must be called regularly.</summary>
+    public TimeSpan? GrantedFor(TimeSpan now) => now - (grantedSince = IsGranted(now) ? grantedSince ?? now : null);
 
     /// <summary>Returns how long a majority has been voting without granting the request. Must be called regularly.</summary>
     public TimeSpan DeniedFor(TimeSpan now)

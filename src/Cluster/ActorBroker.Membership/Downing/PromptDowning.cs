@@ -40,10 +40,10 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
     /// <summary>After a partition, connections recover at different times within the timeout of a connection attempt.</summary>
     private static readonly TimeSpan MaxRecoveryGrace = TimeSpan.FromSeconds(3);
 
-    private readonly ImmutableArray<Address> voters = [.. voters.Distinct().Order(Member.AddressOrdering)];
     private readonly HashSet<UniqueAddress> ended = [];
     private readonly Dictionary<Address, TimeSpan> answered = [];
     private readonly Dictionary<Address, TimeSpan> joiners = [];
+    private ImmutableArray<Address> voters = Sorted(voters);
     private ImmutableHashSet<UniqueAddress> silent = [];
     private TimeSpan silentSince;
     private TimeSpan askAgainAt;
@@ -53,7 +53,7 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
     /// <summary>Whether time alone may change the decision.</summary>
     public bool IsWaiting => ended.Count > 0 || !silent.IsEmpty;
 
-    internal ImmutableArray<Address> Voters => voters;
+    internal ImmutableArray<Address> Voters { get => voters; set => voters = Sorted(value); }
 
     /// <summary>Records that a node runs and waits to join. A voter then counts toward the majority.</summary>
     internal void OnJoinerSeen(Address node, TimeSpan now)
@@ -122,6 +122,8 @@ public sealed class PromptDowning(IEnumerable<Address> voters, TimeSpan stableAf
         askAgainAt = now + (stableAfter * Math.Clamp(sinceTurn / stableAfter, ShortestPause, LongestPause));
         return [.. voters.Where(voter => voter != view.Self && !HasAnsweredSince(voter) && missed.All(member => member.Address != voter))];
     }
+
+    private static ImmutableArray<Address> Sorted(IEnumerable<Address> nodes) => [.. nodes.Distinct().Order(Member.AddressOrdering)];
 
     private bool HasAnsweredSince(Address address) => answered.TryGetValue(address, out var at) && at >= silentSince;
 

@@ -12,7 +12,7 @@ namespace ActorBroker.Membership.Downing;
 
 /// <summary>
 /// Gathers what tells of the end of members' processes, looks for itself whether their addresses refuse connections, and asks the voters
-/// about the members that <see cref="PromptDowning"/> proposes. It downs a member when a majority of the voters agrees.
+/// about the members that <see cref="PromptDowning"/> proposes. It then follows the <see cref="RemovalRule"/>.
 /// Supervision: the cluster's own; it has no state that it does not find again with the next failed connection.
 /// </summary>
 internal sealed class PromptDowningActor : HandlerActor, IWithTimers
@@ -34,7 +34,8 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     private readonly PromptDowning downing;
     private readonly Dictionary<UniqueAddress, DowningBallot> ballots = [];
     private readonly TimeSpan? connectLimit;
-    private readonly TimeSpan denialTimeout;
+    private readonly RemovalRule rule;
+    private readonly VoterAddresses voters;
     private readonly TimeProvider time;
     private readonly long startedAt;
     private ICancelable? pulses;
@@ -42,12 +43,12 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     private TimeSpan? leaveBlockedSince;
 
     /// <param name="connectLimit">The timeout of a probe; null if a refused connection does not prove that a process has ended.</param>
-    /// <param name="denialTimeout">How long the voters may deny a request before this node leaves instead.</param>
-    public PromptDowningActor(PromptDowning downing, TimeSpan? connectLimit, TimeSpan denialTimeout, TimeProvider time)
+    public PromptDowningActor(PromptDowning downing, TimeSpan? connectLimit, RemovalRule rule, TimeProvider time)
     {
         this.downing = downing;
         this.connectLimit = connectLimit;
-        this.denialTimeout = denialTimeout;
+        this.rule = rule;
+        voters = new(cluster, downing.Voters);
         this.time = time;
         startedAt = time.GetTimestamp();
         Receive<DisassociatedEvent>(lost => Probe(lost.RemoteAddress));
@@ -182,10 +183,10 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         Decide();
     }
 
-    private void AskVoters(IEnumerable<Address> voters)
+    private void AskVoters(IEnumerable<Address> addresses)
     {
         var question = new BootstrapQuestion(MemberNode.NodeOf(cluster.SelfMember), cluster.SelfUniqueAddress.Uid);
-        foreach (var voter in voters)
+        foreach (var voter in addresses.Where(VoterAddresses.IsKnown))
         {
             BootstrapActor.At(Context, voter).Tell(question, Self);
         }
@@ -208,24 +209,28 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
                 ballots[member] = ballot = new DowningBallot(downing.Voters, cluster.SelfAddress, Now);
             }
 
-            if (ballot.IsGranted(Now))
+            switch (rule.Decide(ballot, SilenceOf(member), Now))
             {
-                Down(member);
+                case Reaction.Remove:
+                    Down(member);
+                    continue;
+                case Reaction.Leave:
+                    MembershipTrace.Outvoted(log, member.Address);
+                    Down(cluster.SelfUniqueAddress);
+                    continue;
+                case Reaction.Suspect:
+                    Context.System.EventStream.Publish(new MemberSuspected(member.Address));
+                    break;
             }
-            else if (ballot.DeniedFor(Now) >= denialTimeout)
-            {
-                // The senior end has not noticed the cut, and membership cannot change until one end is gone.
-                MembershipTrace.Outvoted(log, member.Address);
-                Down(cluster.SelfUniqueAddress);
-            }
-            else
-            {
-                isPollDue |= ballot.TryPoll(Now);
-            }
+
+            isPollDue |= ballot.TryPoll(Now);
         }
 
         return isPollDue;
     }
+
+    private TimeSpan? SilenceOf(UniqueAddress member) =>
+        downing.IsKnownToHaveEnded(member) ? null : PromptFailureDetector.Find(cluster, member.Address)?.Silence ?? TimeSpan.Zero;
 
     private void EndBlockedLeave()
     {
@@ -251,6 +256,12 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         if (cluster.IsTerminated || cluster.SelfMember.Status == MemberStatus.Down)
         {
             return;
+        }
+
+        if (voters.Refresh())
+        {
+            downing.Voters = voters.All;
+            ballots.Clear();
         }
 
         var state = cluster.State;

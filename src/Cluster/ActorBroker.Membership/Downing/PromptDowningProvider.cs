@@ -19,6 +19,7 @@ public sealed class PromptDowningProvider : IDowningProvider
     private const string VotersPath = "actorbroker.membership.voters";
     private const string ConnectTimeoutPath = "actorbroker.membership.connect-timeout-ms";
     private const string AnswerTimeoutPath = "actorbroker.membership.answer-timeout-ms";
+    private const string RemovalTimeoutPath = "actorbroker.membership.removal-timeout-ms";
     private const string TrustRefusalsPath = "actorbroker.membership.trust-refusals";
 
     /// <summary>The part of the resolver's stable-after that a side with the majority waits: it acts first, and needs no time for the others to see the same.</summary>
@@ -44,11 +45,12 @@ public sealed class PromptDowningProvider : IDowningProvider
             var config = system.Settings.Config;
             List<Address> voters = [.. config.GetStringList(VotersPath).Select(AddressOf)];
             var stableAfter = Earlier * config.GetTimeSpan("akka.cluster.split-brain-resolver.stable-after");
-            var connectLimit = TimeSpan.FromMilliseconds(config.GetInt(ConnectTimeoutPath, new MembershipOptions().ConnectTimeoutMs));
-            var probeLimit = config.GetBoolean(TrustRefusalsPath, true) ? connectLimit : (TimeSpan?)null;
-            var denialTimeout = TimeSpan.FromMilliseconds(config.GetInt(AnswerTimeoutPath, new MembershipOptions().AnswerTimeoutMs));
+            var rule = new RemovalRule(
+                TimeSpan.FromMilliseconds(config.GetInt(RemovalTimeoutPath, new MembershipOptions().RemovalTimeoutMs)),
+                TimeSpan.FromMilliseconds(config.GetInt(AnswerTimeoutPath, new MembershipOptions().AnswerTimeoutMs)));
+            var probeLimit = ProbeLimitOf(system);
             return ActorProps.Of(
-                () => new PromptDowningActor(new PromptDowning(voters, stableAfter), probeLimit, denialTimeout, TimeProvider.System));
+                () => new PromptDowningActor(new PromptDowning(voters, stableAfter), probeLimit, rule, TimeProvider.System));
         }
     }
 
@@ -59,12 +61,18 @@ public sealed class PromptDowningProvider : IDowningProvider
         akka.cluster.failure-detector.implementation-class = "{{NameOf(typeof(PromptFailureDetector))}}"
         {{ConnectTimeoutPath}} = {{membership.ConnectTimeoutMs}}
         {{AnswerTimeoutPath}} = {{membership.AnswerTimeoutMs}}
+        {{RemovalTimeoutPath}} = {{membership.RemovalTimeoutMs}}
         {{VotersPath}} = [{{string.Join(", ", voters.Select(voter => $"\"{voter}\""))}}]
         """);
 
     /// <summary>Returns the same settings for a node's options, including <c>cluster.prompt-downing</c>.</summary>
     internal static Config ConfigOf(ClusterOptions options) => ConfigOf(options.Voters.Select(voter => voter.Address), options.Membership)
         .WithFallback(ConfigurationFactory.ParseString($"{TrustRefusalsPath} = {(options.PromptDowning ? "on" : "off")}"));
+
+    /// <summary>Returns the timeout of a probe; null if a refused connection does not prove that a process has ended.</summary>
+    internal static TimeSpan? ProbeLimitOf(ActorSystem system) => system.Settings.Config.GetBoolean(TrustRefusalsPath, true)
+        ? TimeSpan.FromMilliseconds(system.Settings.Config.GetInt(ConnectTimeoutPath, new MembershipOptions().ConnectTimeoutMs))
+        : null;
 
     private static string NameOf(Type type) => $"{type.FullName}, {type.Assembly.GetName().Name}";
 

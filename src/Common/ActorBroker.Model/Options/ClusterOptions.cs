@@ -224,10 +224,18 @@ public sealed record MembershipOptions
 
     /// <summary>
     /// A node leaves and rejoins the cluster if either condition lasts this long: it has no majority while a controller is active without
-    /// it, or it cannot reach a member that the controllers can reach. A joining node reports a broken link after the same time.
+    /// it, or the controllers blame it for a broken link after removal-timeout. A joining node reports a broken link after the same time.
     /// </summary>
     [NodeSetting("answer-timeout", Min = 100)]
     public int AnswerTimeoutMs { get; init; } = 3_000;
+
+    /// <summary>
+    /// The silence after which a node is removed from the cluster. Its clients, tasks and logs outlast a shorter one, which only moves its
+    /// leaders. A silent controller or worker is replaced only after its removal. With 0, a node is removed as soon as its leaders move. A
+    /// node whose process has exited is always removed immediately.
+    /// </summary>
+    [NodeSetting("removal-timeout", Max = 3_600_000)]
+    public int RemovalTimeoutMs { get; init; } = 8_000;
 
     /// <summary>The time after which a registered broker is fenced if its node has not joined the cluster.</summary>
     [NodeSetting("absence-timeout", Min = 100)]

@@ -48,6 +48,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         {
             BrokerModeRules.OnRegistered(draft, command);
             NoteBreak(draft, existing);
+            draft.Steadiness = draft.Steadiness.NoteFencing(command.Id, null);
             draft.Sessions = draft.Sessions.Begin(command.Id, draft.Now);
             LossRules.RemoveOutdated(draft);
             LossRules.WithdrawMissing(draft, partitions, command.Id, command.Logs);
@@ -131,7 +132,8 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         {
             Fence(draft, command.Id);
         }
-        else if (broker is { Fenced: true, InControlledShutdown: false } && isCaughtUp)
+        else if (broker is { Fenced: true, InControlledShutdown: false } && isCaughtUp
+            && draft.Steadiness.KnowsOfFencing(command.Id, command.MetadataVersion))
         {
             draft.Add(new BrokerChanged(command.Id, command.Epoch, Fenced: false));
             draft.Steadiness = draft.Steadiness.NoteBack(command.Id, draft.Now);
@@ -212,6 +214,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
 
         NoteBreak(draft, draft.Image.Brokers[command.Id]);
         Fence(draft, command.Id);
+        draft.Steadiness = draft.Steadiness.NoteFencing(command.Id, draft.Image.Version);
         draft.Sessions = draft.Sessions.End(command.Id);
         return new VerdictReply(Verdict.Ok);
     }

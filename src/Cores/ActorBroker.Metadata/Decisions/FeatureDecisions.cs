@@ -98,7 +98,7 @@ internal static class FeatureDecisions
             .Where(node => !image.UnregisteredControllers.Contains(node.Key)).Select(static node => node.Key).Order().ToList();
         return update.Level > image.LevelOf(feature) && behind is [_, ..]
             ? $"controller or worker {string.Join(", ", behind)} is down or has not reported support for it. Start it with this "
-                + "version, and remove any controller that is permanently gone from cluster.voters"
+                + "version, and remove any controller that is permanently gone with actorbroker quorum remove"
             : null;
     }
 

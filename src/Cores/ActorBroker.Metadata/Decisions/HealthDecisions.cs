@@ -5,7 +5,7 @@ namespace ActorBroker.Metadata.Decisions;
 /// <summary>Routes around a broker with a sick disk, and gives it its partitions back when it has recovered.</summary>
 internal sealed class HealthDecisions(ControllerOptions options, PartitionRules partitions, ElectionDecisions elections)
 {
-    /// <summary>How long after a demotion a broker regains each preferred partition as soon as it is in sync again.</summary>
+    /// <summary>How long after a demotion or a short silence a broker regains each preferred partition as soon as it is in sync again.</summary>
     private const int ReturnWindowMs = 60_000;
 
     /// <summary>Returns the response to the heartbeat's report, or null if it has none.</summary>
@@ -18,12 +18,14 @@ internal sealed class HealthDecisions(ControllerOptions options, PartitionRules 
         {
             Demote(draft, id, disk.Condition == DiskCondition.Hung);
         }
-        else if (options.AutoLeaderRebalance && disk.RestoredAt is { } restored && draft.Now - restored <= ReturnWindowMs)
+        else if (options.AutoLeaderRebalance && (IsRecent(disk.RestoredAt) || IsRecent(draft.Steadiness.ResumedAt(id))))
         {
             elections.ReturnLeaders(draft, id);
         }
 
         return heartbeat.Health is null ? null : draft.Health.Summarize(id, draft.Image, options, draft.Now);
+
+        bool IsRecent(MonotonicTime? time) => time is { } at && draft.Now - at <= ReturnWindowMs;
     }
 
     /// <summary>Moves the broker's leaders and removes it from the ISRs, wherever enough healthy replicas are in sync.</summary>

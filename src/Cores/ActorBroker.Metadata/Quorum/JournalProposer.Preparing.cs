@@ -25,6 +25,9 @@ public sealed partial class JournalProposer
     /// <summary>Gets the nodes whose damaged journals keep the proposer from being elected although all members have promised.</summary>
     internal IEnumerable<NodeId> BlockingReplacements => Awaited is { Missing.IsEmpty: true } ? promises.Replacements() : [];
 
+    /// <inheritdoc cref="Promises.LostMajority"/>
+    internal List<NodeId> LostMajority => Phase == ProposerPhase.Preparing ? promises.LostMajority() : [];
+
     /// <inheritdoc cref="Promises.Restored"/>
     internal IEnumerable<NodeId> RestoredVoters => promises.Restored();
 

@@ -151,7 +151,7 @@ public sealed partial class JournalProposer
         feed.Tick();
         if (term.Tick % options.ResendTicks == 0)
         {
-            foreach (var node in promises.Members().Where(node => feed.Find(node) is null))
+            foreach (var node in promises.Members().Union(term.Observers).Where(node => feed.Find(node) is null))
             {
                 term.Effects.Add(new SendRequest(node, new Prepare(Epoch, self)));
             }

@@ -13,8 +13,8 @@ public sealed partial class JournalProposer
             : term.Journal.Voters!.Find(replica.Node) is { IsPlaceholder: false } voter
                 ? new(MetadataError.DuplicateVoter, $"node {replica.Node} is already a voter, as {voter}")
             : HoldsAll(replica) ? Verdict.Ok
-            : !options.Members.Contains(replica.Node)
-                ? new(MetadataError.InvalidRequest, $"node {replica.Node} is not a configured controller (actorbroker.cluster.voters)")
+            : !options.Members.Union(term.Observers).Contains(replica.Node)
+                ? new(MetadataError.InvalidRequest, $"node {replica.Node} is not a running controller (actorbroker.cluster.voters)")
             : new(MetadataError.VoterNotCaughtUp, $"{replica} has not caught up with the metadata journal yet");
         return verdict.IsOk ? ChangeVoters(term.Journal.Voters!.With(replica)) : [];
     }

@@ -54,6 +54,9 @@ public sealed partial class JournalProposer
     /// <summary>Gets or sets whether the shell is in contact with all nodes, so that idle acceptors need fewer heartbeats.</summary>
     internal bool IsQuiet { get => feed.IsQuiet; set => feed.IsQuiet = value; }
 
+    /// <inheritdoc cref="ProposerTerm.Observers"/>
+    internal IEnumerable<NodeId> Observers { get => term.Observers; set => term.Observers = value; }
+
     /// <summary>Begins.</summary>
     public ImmutableArray<ProposerEffect> Start()
     {

@@ -56,6 +56,18 @@ internal sealed class Promises(ProposerTerm term)
         .Where(promise => ReplacementId.Matches(promise.From.DirectoryId) && Newest().Outline.Voters?.Contains(promise.From) != true)
         .Select(promise => promise.From.Node);
 
+    /// <summary>Returns the voters that have returned with another disk, if too few others remain for a majority.</summary>
+    public List<NodeId> LostMajority()
+    {
+        if (byNode.Count == 0 || Newest().Outline.Voters is not { } voters)
+        {
+            return [];
+        }
+
+        var lost = voters.Voters.Where(voter => byNode.TryGetValue(voter.Node, out var promise) && promise.From != voter).ToList();
+        return voters.Voters.Length - lost.Count < voters.Majority ? lost.ConvertAll(static voter => voter.Node) : [];
+    }
+
     /// <summary>Before anybody is fed: the voters that the newest journal heard of names, those configured where none does, and who has promised.</summary>
     public ImmutableArray<ReplicaProgress> Describe()
     {

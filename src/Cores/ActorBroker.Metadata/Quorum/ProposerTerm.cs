@@ -11,6 +11,9 @@ internal sealed class ProposerTerm(ProposerOptions options)
     /// <summary>The journal as the proposer extends it; before it serves, its node's.</summary>
     public JournalOutline Journal { get; set; } = JournalOutline.Empty;
 
+    /// <summary>Gets or sets further nodes that hold a journal, and may therefore become voters.</summary>
+    public IEnumerable<NodeId> Observers { get; set; } = [];
+
     /// <summary>Everything below is decided.</summary>
     public Offset Committed { get; set; }
 

@@ -41,7 +41,7 @@ internal sealed class CoordinatorLinks(EngineContext context, IMqttCluster clust
 
     private const int SilenceMs = 10_000;
 
-    /// <summary>The time after which a node is lost although the controller has not fenced it.</summary>
+    /// <summary>The time after which a node is lost although it is still a member of the cluster.</summary>
     private const int AbsenceMs = 15_000;
 
     private readonly Dictionary<int, NodeLink> links = [];
@@ -69,7 +69,7 @@ internal sealed class CoordinatorLinks(EngineContext context, IMqttCluster clust
 
     public bool IsLost(int node, long run) => links.GetValueOrDefault(node) is { IsClosed: false } link
         ? link.Run != run
-        : AbsentMs(node) >= (cluster.LiveNodes.Contains(node) ? AbsenceMs : ReconnectMs);
+        : AbsentMs(node) >= (cluster.IsMember(node) ? AbsenceMs : ReconnectMs);
 
     /// <summary>A node that loses power closes no connection.</summary>
     public void CloseUnresponsive()

@@ -38,6 +38,8 @@ internal sealed class NodeCluster(ServiceContext context, KafkaMessageLogs logs,
             .Select(topic => context.CreateTopicAsync(topic, 1, options.ReplicationFactor, configs, cancellation)));
     }
 
+    public bool IsMember(int node) => context.Node.IsMember(node);
+
     public (int Node, int Epoch)? FindCoordinator() =>
         context.FindTopic(context.Options.Mqtt.SessionTopic) is { Leader: >= 0 } partition
             ? (partition.Leader, partition.LeaderEpoch)

@@ -13,6 +13,9 @@ internal interface IMqttCluster
     /// <summary>Gets whether this node serves clients.</summary>
     bool IsReady { get; }
 
+    /// <summary>Returns whether a broker is unfenced, or has been silent so briefly that it may return with all its clients.</summary>
+    bool IsMember(int node) => LiveNodes.Contains(node);
+
     /// <summary>Returns the leader of the session topic according to this node's metadata; null if there is none.</summary>
     (int Node, int Epoch)? FindCoordinator();
 

@@ -23,11 +23,14 @@ internal sealed class TaskLeases(WorkerStore store, int node, TimeProvider time)
     /// <summary>Gets or sets the test for whether a node's process has just ended.</summary>
     public Func<int, bool> HasExited { get; set; } = static _ => false;
 
+    /// <summary>Gets or sets the source of the cluster's <c>services.version</c>.</summary>
+    public Func<int>? ReadServicesVersion { get; set; }
+
     /// <summary>Takes a task's lease, and waits until its previous holder can no longer write.</summary>
     /// <exception cref="LeaseLostException">Another worker claimed the task meanwhile.</exception>
     public async Task<TaskLease> AcquireAsync(UnitId task, CancellationToken cancellation)
     {
-        var core = new WorkLease(node, Guid.NewGuid().ToString("N"));
+        var core = new WorkLease(node, Guid.NewGuid().ToString("N")) { IsLong = () => ReadServicesVersion?.Invoke() >= 2 };
         var lease = new TaskLease(this, core);
         lock (gate)
         {

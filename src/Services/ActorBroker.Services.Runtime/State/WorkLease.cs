@@ -32,7 +32,11 @@ internal sealed class WorkLease(int node, string token)
     public const int RenewIntervalMs = 300;
     public const int ValidMs = 1000;
     public const int ExpiryMs = 4000;
-    public const int TakeoverMs = 5000;
+
+    /// <summary>Outlasts a pause of 5 s. It is safe only when no successor can run 1.0.0, which waits 5 s.</summary>
+    public const int LongExpiryMs = 6000;
+
+    public const int TakeoverMs = 6600;
 
     /// <summary>After a longer lapse, a consumer group may have moved the unit's partitions. Its default session is 45 s.</summary>
     public const int MaxLapseMs = 20_000;
@@ -43,12 +47,16 @@ internal sealed class WorkLease(int node, string token)
     private long renewedMs;
     private bool isLost;
 
+    /// <summary>Gets the test for whether <see cref="LongExpiryMs"/> applies.</summary>
+    public Func<bool> IsLong { get; init; } = static () => false;
+
     public LeaseState StateAt(long nowMs) => isLost ? LeaseState.Lost : startsMs is null ? LeaseState.Claiming : (nowMs - renewedMs) switch
     {
         >= MaxLapseMs => LeaseState.Lost,
         _ when nowMs < startsMs => LeaseState.Waiting,
         < ValidMs => LeaseState.Valid,
         < ExpiryMs => LeaseState.Suspended,
+        < LongExpiryMs when IsLong() => LeaseState.Suspended,
         _ => LeaseState.Expired,
     };
 

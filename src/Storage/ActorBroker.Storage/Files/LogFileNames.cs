@@ -44,6 +44,9 @@ public static class LogFileNames
     /// <summary>Ours: an empty file that exists if the cluster has the built-in defaults of a cluster.</summary>
     internal const string ClusterDefaults = ".actorbroker_cluster_defaults";
 
+    /// <summary>Ours: the voters that the node knew last, if they differ from the configured ones.</summary>
+    internal const string Voters = ".actorbroker_voters";
+
     /// <summary>Ours, with 0 or 1 behind it: copies of the newest bytes of logs, until these are synced where they belong.</summary>
     public const string CommitLog = ".actorbroker_commit_";
 

@@ -92,6 +92,19 @@ public sealed class TaskLeaseTests(RuntimeNode node) : RuntimeTest(node), IDispo
         Assert.Empty(script.Written);
     }
 
+    [Theory]
+    [InlineData(1, "Expired")]
+    [InlineData(2, "Suspended")]
+    public async Task A_lease_outlasts_a_pause_of_five_seconds_once_the_upgrade_is_finalized(int servicesVersion, string expected)
+    {
+        var leases = new TaskLeases(store, 1, clock) { ReadServicesVersion = () => servicesVersion };
+        var lease = await leases.AcquireAsync(Unit, stop.Token).WaitAsync(Eventually.Deadline);
+
+        clock.Skip(5000);
+
+        Assert.Equal(expected, $"{lease.State}");
+    }
+
     private Task<TaskLease> AcquireAsync(int worker)
     {
         var leases = new TaskLeases(store, worker, clock);

@@ -17,6 +17,8 @@ public sealed class MembershipCodecTests
         (new MemberListRequest(), "03"),
         (new UpMembers(new NodeId(1), [(new NodeId(2), Node)]), "04010000000100020000000170017301680900"),
         (new JoinBlocked(new NodeId(1), [new NodeId(2)]), "0501000000010002000000"),
+        (new LinkQuery(), "06"),
+        (new LinkReport([Node]), "0701000170017301680900"),
     ];
 
     [Fact]

@@ -1,0 +1,62 @@
+using ActorBroker.Controllers;
+using ActorBroker.Engine;
+using ActorBroker.Metadata;
+using ActorBroker.Metadata.Quorum;
+using ActorBroker.Model;
+using Akka.Actor;
+using Akka.Cluster;
+
+namespace ActorBroker.Node.Voters;
+
+/// <summary>
+/// Updates the <see cref="VoterTracker"/> when the members or the journal's voters change. A node without a journal asks the controller.
+/// Supervision: restarted; its state is in the tracker.
+/// </summary>
+internal sealed class VoterWatchActor : HandlerActor
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+
+    private readonly VoterTracker tracker;
+    private readonly IActorRef controller;
+    private ICancelable? polls;
+
+    public VoterWatchActor(VoterTracker tracker, IActorRef controller)
+    {
+        this.tracker = tracker;
+        this.controller = controller;
+        Receive<VotersChanged>(_ => tracker.Update());
+        Receive<ClusterEvent.IMemberEvent>(_ => OnMembersChanged());
+        Receive<ClusterEvent.CurrentClusterState>(_ => OnMembersChanged());
+        Receive<DescribeQuorum>(poll => controller.Tell(poll, Self));
+        Receive<ControllerReply>(reply =>
+        {
+            if (reply is QuorumDescription quorum && quorum.Leader != NodeId.None)
+            {
+                tracker.Update([.. quorum.Voters.Select(static voter => voter.Node)]);
+            }
+        });
+    }
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(VotersChanged));
+        Cluster.Get(Context.System).Subscribe(Self, typeof(ClusterEvent.IMemberEvent));
+        polls = tracker.HasJournal ? null : TimeProvider.System.TellEvery(Context, PollInterval, new DescribeQuorum());
+    }
+
+    protected override void PostStop()
+    {
+        polls?.Cancel();
+        Context.System.EventStream.Unsubscribe(Self);
+        Cluster.Get(Context.System).Unsubscribe(Self);
+    }
+
+    private void OnMembersChanged()
+    {
+        tracker.Update();
+        if (!tracker.HasJournal)
+        {
+            controller.Tell(new DescribeQuorum(), Self);
+        }
+    }
+}
