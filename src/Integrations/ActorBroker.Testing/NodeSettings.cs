@@ -104,6 +104,11 @@ internal static class NodeSettings
                 Advertised = address,
                 Links = common.Cluster.Links with { Listener = links, Advertised = links },
                 BrokerSessionTimeoutMs = 60_000,
+
+                // A test that pauses the controller does not wait for its removal, unless it has changed the timeout.
+                Membership = common.Cluster.Membership.RemovalTimeoutMs == new MembershipOptions().RemovalTimeoutMs
+                    ? common.Cluster.Membership with { RemovalTimeoutMs = 0 }
+                    : common.Cluster.Membership,
             },
         };
     }

@@ -13,7 +13,7 @@ DIRECTORY_FILES = (
     "recovery-point-offset-checkpoint", "replication-offset-checkpoint", "log-start-offset-checkpoint", "cleaner-offset-checkpoint",
     ".actorbroker_durability", ".actorbroker_boot", ".actorbroker_lost", ".actorbroker_journal", ".actorbroker_origin",
     ".actorbroker_commit_0", ".actorbroker_commit_1", GUARD,
-    ".actorbroker_reserve", ".actorbroker_probe", ".actorbroker_status", ".actorbroker_cluster_defaults",
+    ".actorbroker_reserve", ".actorbroker_probe", ".actorbroker_status", ".actorbroker_cluster_defaults", ".actorbroker_voters",
     ".actorbroker_history", ".actorbroker_history_10s", ".actorbroker_history_5m",
 )
 GUARD_FILES = ("keep", "[01].[0-9]*")

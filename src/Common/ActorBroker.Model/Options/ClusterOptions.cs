@@ -4,8 +4,9 @@ namespace ActorBroker.Model.Options;
 public sealed record ClusterOptions
 {
     /// <summary>
-    /// The initial controllers, as id@host:port with the address of each one's cluster.listener. Use the same list on every node, and an
-    /// odd number of voters: three tolerate one failure, five tolerate two. Empty for a standalone node.
+    /// The initial controllers, as id@host:port with the address of each one's cluster.listener. Give every node of a new cluster the same
+    /// list, with an odd number of voters: three tolerate one failure, five tolerate two. Afterwards the list only finds the cluster, and
+    /// the quorum decides who votes. Empty for a standalone node.
     /// </summary>
     [NodeSetting("voters", Kafka = "controller.quorum.voters", IsCustom = true)]
     public IReadOnlyList<VoterOptions> Voters { get; init; } = [];
