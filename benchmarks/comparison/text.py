@@ -224,7 +224,8 @@ all partitions serve fetches. It is measured once."""),
     "failover": ("Failover", """\
 The longest time between two acknowledgements for a producer that refreshes its metadata every 10 ms while it waits,
 with three nodes and acks=all. Kafka has fewer runs, because its timeouts dominate the result; `--failovers 10` or more
-measures it in every row. ActorBroker's flap detection is off."""),
+measures it in every row. ActorBroker's flap detection is off, and it removes a silent node without waiting
+(`cluster.membership.removal-timeout = 0`). By default, a silent controller is replaced 7 s later."""),
     "catch-up": ("A follower that has lost its logs", """\
 One of three ActorBroker nodes returns without its 256 MiB in eight partitions, while a producer sends 200 requests per
 second to the other two. The catch-up is [paced](../concepts/replication.md#pacing). Each p99 covers all requests of its

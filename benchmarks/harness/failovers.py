@@ -21,8 +21,8 @@ KINDS = {
 
 
 def settings(is_ours, _):
-    """A broker that is lost again and again would get no leaders for a while."""
-    return ["cluster.flapping.limit=0"] if is_ours else []
+    """A broker that is lost again and again would get no leaders for a while. The removal timeout would hide the failover's own time."""
+    return ["cluster.flapping.limit=0", "cluster.membership.removal-timeout=0"] if is_ours else []
 
 
 def until(what, look):
