@@ -3,6 +3,7 @@ using ActorBroker.Coordinators;
 using ActorBroker.Coordinators.Sharing;
 using ActorBroker.Coordinators.Transactions;
 using ActorBroker.Engine;
+using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
@@ -247,8 +248,12 @@ internal sealed class NodeParts
     private static HealthReporter StartHealthReports(NodeStart start, ClusterState cluster, DiskMonitor disks)
     {
         start.System.RegisterOnTermination(disks.Dispose);
+        var links = new StalledLinks(() => start.Links?.Network.Failing ?? [], node => MemberContact.IsHeard(start.System, node));
         return new HealthReporter(
-            start.Options.Node.Id, cluster, start.Options.Cluster.Health, () => disks.SyncLatencyMs, start.Clocks.Policy as ClusterClock);
+            start.Options.Node.Id, cluster, start.Options.Cluster.Health, () => disks.SyncLatencyMs, start.Clocks.Policy as ClusterClock)
+        {
+            FindStalledLinks = links.Find,
+        };
     }
 
     private static DirectoryStanding StandingOf(LogManager logs) => new(

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
@@ -24,11 +25,15 @@ internal sealed class HealthReporter(NodeId self, ClusterState cluster, HealthOp
     /// </summary>
     public bool MustResign { get; set; }
 
+    /// <summary>Gets the source of <see cref="HealthReport.StalledLinks"/>.</summary>
+    public Func<ImmutableArray<NodeId>> FindStalledLinks { get; init; } = static () => [];
+
     public HealthReport CreateReport(ILogger log)
     {
         var report = new HealthReport(syncLatencyMs(), clock?.LocalMs)
         {
-            WasDemoted = cluster.IsDemoted(self),
+            WasDemoted = cluster.Health.Any(broker => broker is { IsDemoted: true, StalledWith: null } && broker.Node == self),
+            StalledLinks = FindStalledLinks() is [_, ..] stalled ? stalled : null,
             ClockOffsetMs = clock?.OffsetMs ?? 0,
             Clock = clock?.Condition ?? ClockCondition.Confirmed,
         };
@@ -54,7 +59,11 @@ internal sealed class HealthReporter(NodeId self, ClusterState cluster, HealthOp
 
         foreach (var broker in summary?.Brokers.Where(broker => broker.IsDemoted != cluster.IsDemoted(broker.Node)) ?? [])
         {
-            if (broker.IsDemoted)
+            if (broker.StalledWith is { } peer)
+            {
+                HealthTrace.DemotedForLink(log, broker.Node, peer);
+            }
+            else if (broker.IsDemoted)
             {
                 HealthTrace.Demoted(log, broker.Node, broker.SyncLatencyMs);
             }

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Controllers;
 
-/// <summary>Log messages about sick disks and wrong clocks.</summary>
+/// <summary>Log messages about sick disks, stalled links and wrong clocks.</summary>
 internal static partial class HealthTrace
 {
     [LoggerMessage(4500, LogLevel.Warning,
@@ -20,4 +20,9 @@ internal static partial class HealthTrace
 
     [LoggerMessage(4503, LogLevel.Information, "This node's clock agrees with the other brokers' again; retention and compaction resume")]
     public static partial void ClockCorrected(ILogger logger);
+
+    [LoggerMessage(4504, LogLevel.Warning,
+        "Broker {Broker} is demoted because the link between it and broker {Peer} keeps failing; other replicas take over its partitions. "
+        + "Check that their link ports are open, and that the network passes packets of the full MTU")]
+    public static partial void DemotedForLink(ILogger logger, NodeId broker, NodeId peer);
 }

@@ -72,6 +72,9 @@ internal sealed class LinkConnection
 
     public bool Send(LinkMessage message) => sender.Send(message);
 
+    /// <inheritdoc cref="LinkSender.SendProbe"/>
+    public void SendProbe() => sender.SendProbe();
+
     /// <summary>Asks a silent peer whether it lives, and gives up one that has been silent for too long. A node that was held up itself asks first: what came meanwhile may still wait to be read.</summary>
     public void Look()
     {

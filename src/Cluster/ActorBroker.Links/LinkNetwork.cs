@@ -66,6 +66,13 @@ public sealed class LinkNetwork : ILinks, IAsyncDisposable
 
     internal MonotonicTime Now => MonotonicTime.Of(options.Time);
 
+    /// <summary>Gets whether the links have only real faults. A test's fault blocks their reads, and must not break them.</summary>
+    internal bool IsOnRealNetwork => options.Wires is null;
+
+    /// <summary>Gets the links that have not worked lately, each with its <see cref="LinkPeer.Failures"/>.</summary>
+    internal IEnumerable<(NodeId Node, int Failures)> Failing =>
+        peers.Select(static peer => (peer.Key, peer.Value.Failures)).Where(static link => link.Failures > 0);
+
     /// <inheritdoc cref="LinkOptions.Resolve"/>
     internal Func<string, System.Net.IPAddress[]> Resolve => options.Resolve;
 

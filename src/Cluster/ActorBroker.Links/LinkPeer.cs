@@ -13,6 +13,12 @@ internal sealed class LinkPeer
     private static readonly Backoff ReconnectBackoff = new(10, 1_000);
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(3);
 
+    /// <summary>Finds a blocked port or a path that drops large packets long before the keep-alive does.</summary>
+    private static readonly TimeSpan AcknowledgementLimit = TimeSpan.FromSeconds(3);
+
+    /// <summary>A link that has outlasted its probe for this long works.</summary>
+    private const int ProvenAfterMs = 5_000;
+
     /// <summary>A node that restarts is back by then; nothing is said of it.</summary>
     private static readonly TimeSpan SilentFailures = TimeSpan.FromSeconds(3);
 
@@ -26,6 +32,8 @@ internal sealed class LinkPeer
     private bool isRefused;
     private MonotonicTime? failingSince;
     private volatile bool isStopped;
+    private int failureCount;
+    private MonotonicTime? upSince;
 
     public LinkPeer(NodeId node, HostPort address, LinkNetwork network)
     {
@@ -35,6 +43,20 @@ internal sealed class LinkPeer
     public HostPort Address => address;
 
     public LinkConnection? Connection => connection;
+
+    /// <summary>Gets how often the link has broken or failed to connect since it last worked; 0 if it works.</summary>
+    public int Failures
+    {
+        get
+        {
+            lock (gate)
+            {
+                return IsProven ? 0 : failureCount;
+            }
+        }
+    }
+
+    private bool IsProven => upSince is { } since && network.Now - since >= ProvenAfterMs;
 
     public void Start() => new Thread(Run) { IsBackground = true, Name = $"link-to-{node}" }.UnsafeStart();
 
@@ -92,6 +114,11 @@ internal sealed class LinkPeer
         try
         {
             Sockets.Connect(socket, network.Resolve(address.Host), address.Port, ConnectLimit);
+            if (network.IsOnRealNetwork)
+            {
+                Sockets.LimitUnacknowledged(socket, AcknowledgementLimit);
+            }
+
             return network.Open(network.Handshake.Greet(socket, node));
         }
         catch (LinkRefusedException e)
@@ -117,6 +144,7 @@ internal sealed class LinkPeer
     /// <summary>Nobody is there, or not yet: that is said when it lasts.</summary>
     private void OnFailed(string problem)
     {
+        CountFailure();
         failingSince ??= network.Now;
         if (!isStopped && network.Now - failingSince.Value >= SilentFailures.TotalMilliseconds)
         {
@@ -124,11 +152,25 @@ internal sealed class LinkPeer
         }
     }
 
+    private void CountFailure()
+    {
+        lock (gate)
+        {
+            (failureCount, upSince) = (IsProven ? 1 : failureCount + 1, null);
+        }
+    }
+
     private void Serve(LinkConnection up)
     {
         lock (gate)
         {
-            connection = up;
+            (connection, upSince) = (up, network.Now);
+            failureCount = last == up.Incarnation || last is null ? failureCount : 0;
+        }
+
+        if (Failures > 0)
+        {
+            up.SendProbe();
         }
 
         if (isStopped)
@@ -145,6 +187,7 @@ internal sealed class LinkPeer
         network.Tell(new LinkUp(node, up.Incarnation, $"the link to node {node} at {address} is established"));
         up.Run();
         connection = null;
+        CountFailure();
         network.Forget(up);
         if (!isStopped)
         {

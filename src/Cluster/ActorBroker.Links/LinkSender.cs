@@ -11,6 +11,9 @@ namespace ActorBroker.Links;
 /// </summary>
 internal sealed class LinkSender : IThreadPoolWorkItem
 {
+    /// <summary>More than a jumbo frame.</summary>
+    private const int ProbeBytes = 12 * 1024;
+
     /// <summary>More than this is written by the writer: it takes time.</summary>
     private const int PromptBytes = 512 * 1024;
 
@@ -153,6 +156,23 @@ internal sealed class LinkSender : IThreadPoolWorkItem
             {
                 pending.AddKeepAlive();
                 AddReturned();
+                WakeWriter();
+            }
+        }
+    }
+
+    /// <summary>Sends enough keep-alives in one write to fill the path's largest packet. Every release ignores them.</summary>
+    public void SendProbe()
+    {
+        lock (gate)
+        {
+            if (!isClosed)
+            {
+                for (var bytes = 0; bytes < ProbeBytes; bytes += OutgoingFrames.HeadBytes)
+                {
+                    pending.AddKeepAlive();
+                }
+
                 WakeWriter();
             }
         }

@@ -35,4 +35,8 @@ internal enum ClockCondition
 /// </param>
 /// <param name="ClockOffsetMs">Its wall clock minus the majority's; 0 while the clock is unconfirmed.</param>
 internal sealed record BrokerCondition(
-    NodeId Node, int SyncLatencyMs, DiskCondition Disk, bool IsDemoted, long ClockOffsetMs, ClockCondition Clock);
+    NodeId Node, int SyncLatencyMs, DiskCondition Disk, bool IsDemoted, long ClockOffsetMs, ClockCondition Clock)
+{
+    /// <summary>Gets a broker with which it cannot replicate, if it is demoted for that; otherwise null.</summary>
+    public NodeId? StalledWith { get; init; }
+}

@@ -4,7 +4,7 @@ using ActorBroker.Model;
 namespace ActorBroker.Metadata;
 
 /// <summary>
-/// What a controller remembers of its brokers' disks and clocks, as an immutable value. It is not part of the image: a new
+/// What a controller remembers of its brokers' disks, links and clocks, as an immutable value. It is not part of the image: a new
 /// controller rebuilds it from the next heartbeats.
 /// </summary>
 internal sealed class BrokerHealth
@@ -22,30 +22,52 @@ internal sealed class BrokerHealth
     /// <summary>The summary that the brokers of a large cluster share, and the time for which it was made.</summary>
     private readonly (HealthSummary Summary, MonotonicTime At)? digest;
 
-    private BrokerHealth(ImmutableSortedDictionary<NodeId, Entry> brokers, (HealthSummary, MonotonicTime)? digest = null) =>
-        (this.brokers, this.digest) = (brokers, digest);
+    /// <summary>The brokers whose last report has a stalled link, so that a healthy cluster need not search for them.</summary>
+    private readonly ImmutableHashSet<NodeId> accusers;
 
-    public static BrokerHealth None { get; } = new(ImmutableSortedDictionary<NodeId, Entry>.Empty);
+    private BrokerHealth(
+        ImmutableSortedDictionary<NodeId, Entry> brokers, ImmutableHashSet<NodeId> accusers,
+        (HealthSummary, MonotonicTime)? digest = null) => (this.brokers, this.accusers, this.digest) = (brokers, accusers, digest);
 
-    public bool IsDemoted(NodeId id) => DiskOf(id) is { IsDemoted: true };
+    public static BrokerHealth None { get; } = new(ImmutableSortedDictionary<NodeId, Entry>.Empty, []);
+
+    public bool IsDemoted(NodeId id) => brokers.GetValueOrDefault(id) is { IsDemoted: true };
+
+    /// <summary>Returns whether writes that wait for a demoted broker cannot complete at all.</summary>
+    public bool IsStuck(NodeId id) => brokers.GetValueOrDefault(id) is { StalledWith: not null } or { Disk.Condition: DiskCondition.Hung };
+
+    /// <summary>Returns when the broker's last demotion ended; null if none has.</summary>
+    public MonotonicTime? RestoredAt(NodeId id) => brokers.GetValueOrDefault(id)?.RestoredAt;
 
     public DiskHistory? DiskOf(NodeId id) => brokers.GetValueOrDefault(id)?.Disk;
 
-    public BrokerHealth Forget(NodeId id) => new(brokers.Remove(id));
+    public BrokerHealth Forget(NodeId id) => new(brokers.Remove(id), accusers.Remove(id));
 
     /// <param name="report">Null for the heartbeat of an earlier release.</param>
     public BrokerHealth With(NodeId id, HealthReport? report, ClusterImage image, ControllerOptions options, MonotonicTime now)
     {
-        var entry = new Entry(report, now, report is null ? new DiskHistory() : NextDisk(id, report, image, options, now));
-        var next = new BrokerHealth(brokers.SetItem(id, entry));
+        var before = brokers.GetValueOrDefault(id);
+        var accusing = report?.StalledLinks is null ? accusers.Remove(id) : accusers.Add(id);
+        var stalledWith = accusing.IsEmpty ? null : StalledLinkRule.Blame(id,
+            from accuser in accusing
+            from accused in (accuser == id ? report : brokers[accuser].Report)!.StalledLinks!.Value
+            where image.IsActive(accuser) && image.IsActive(accused)
+            select (accuser, accused));
+        var entry = new Entry(report, now, report is null ? new DiskHistory() : NextDisk(id, report, image, options, now))
+        {
+            StalledWith = stalledWith,
+            StallEndedAt = stalledWith is null && before?.StalledWith is not null ? now : before?.StallEndedAt,
+        };
+        var next = new BrokerHealth(brokers.SetItem(id, entry), accusing);
         if (next.brokers.Count <= MaxListedBrokers)
         {
             return next;
         }
 
         var isCurrent = digest is var (_, at) && now - at < MaxDigestAgeMs
-            && !entry.IsNotable(now, options) && brokers.GetValueOrDefault(id)?.IsNotable(now, options) != true;
-        return new(next.brokers, isCurrent ? digest : (next.Summarize(image, options, now, one => one.IsNotable(now, options)), now));
+            && !entry.IsNotable(now, options) && before?.IsNotable(now, options) != true;
+        return new(
+            next.brokers, accusing, isCurrent ? digest : (next.Summarize(image, options, now, one => one.IsNotable(now, options)), now));
     }
 
     /// <summary>Returns the response to the report that a broker has just made.</summary>
@@ -95,13 +117,26 @@ internal sealed class BrokerHealth
 
     private sealed record Entry(HealthReport? Report, MonotonicTime At, DiskHistory Disk)
     {
+        /// <inheritdoc cref="BrokerCondition.StalledWith"/>
+        public NodeId? StalledWith { get; init; }
+
+        public MonotonicTime? StallEndedAt { get; init; }
+
+        public bool IsDemoted => Disk.IsDemoted || StalledWith is not null;
+
+        public MonotonicTime? RestoredAt =>
+            Disk.RestoredAt is { } disk && StallEndedAt is { } link ? MonotonicTime.Max(disk, link) : Disk.RestoredAt ?? StallEndedAt;
+
         /// <summary>Returns whether the other brokers must be told of this one. That includes the end of a demotion.</summary>
         public bool IsNotable(MonotonicTime now, ControllerOptions options) =>
-            Disk.IsDemoted || Disk.Condition != DiskCondition.Healthy || Report?.Clock is not (null or ClockCondition.Confirmed)
-            || (Disk.RestoredAt is { } restored && now - restored < options.BrokerSessionTimeoutMs);
+            IsDemoted || Disk.Condition != DiskCondition.Healthy || Report?.Clock is not (null or ClockCondition.Confirmed)
+            || (RestoredAt is { } restored && now - restored < options.BrokerSessionTimeoutMs);
 
         public BrokerCondition? Describe(NodeId id) => Report is null
             ? null
-            : new BrokerCondition(id, Disk.LatencyMs, Disk.Condition, Disk.IsDemoted, Report.ClockOffsetMs, Report.Clock);
+            : new BrokerCondition(id, Disk.LatencyMs, Disk.Condition, IsDemoted, Report.ClockOffsetMs, Report.Clock)
+            {
+                StalledWith = StalledWith,
+            };
     }
 }

@@ -15,6 +15,9 @@ internal sealed record HealthReport(int SyncLatencyMs, long? WallClockMs)
     public long ClockOffsetMs { get; init; }
 
     public ClockCondition Clock { get; init; }
+
+    /// <summary>Gets the brokers to which its link keeps failing, although they respond on the cluster port; null for none.</summary>
+    public ImmutableArray<NodeId>? StalledLinks { get; init; }
 }
 
 /// <summary>The controller's response to a <see cref="HealthReport"/>.</summary>

@@ -5,7 +5,7 @@ using NodeHealthEntry = ActorBroker.Model.Configs.NodeHealthEntry;
 
 namespace ActorBroker.Diagnosis;
 
-/// <summary>Reports brokers with a slow or hung disk or a wrong clock. Kafka's brokers report nothing.</summary>
+/// <summary>Reports brokers with a slow or hung disk, a stalled link or a wrong clock. Kafka's brokers report nothing.</summary>
 internal static class BrokerChecks
 {
     /// <summary>A clock is unconfirmed during a broker's first heartbeats, which is not worth a finding.</summary>
@@ -39,16 +39,21 @@ internal static class BrokerChecks
 
     public static IEnumerable<Finding> Judge(IReadOnlyList<BrokerCondition> brokers, IReadOnlyList<TopicDescription> topics) =>
         from broker in brokers
-        from finding in new[] { OfDisk(broker, brokers, topics), OfClock(broker) }
+        from finding in new[] { OfLink(broker), OfDisk(broker, brokers, topics), OfClock(broker) }
         where finding is not null
         select finding with { Broker = broker.Node.Value };
+
+    private static Finding? OfLink(BrokerCondition broker) => broker.StalledWith is not { } peer ? null : Finding.Problem(
+        $"the link between broker {broker.Node} and broker {peer} keeps failing, so broker {broker.Node} is demoted",
+        "Check that each reaches the other's link port (cluster.links.listener), and that the network passes packets of the full MTU. "
+        + "The broker returns automatically");
 
     private static Finding? OfDisk(BrokerCondition broker, IReadOnlyList<BrokerCondition> brokers, IReadOnlyList<TopicDescription> topics)
     {
         const string Returns = "The broker returns automatically once its disk has been healthy for a while";
         if (broker.Disk == DiskCondition.Healthy)
         {
-            return broker.IsDemoted
+            return broker is { IsDemoted: true, StalledWith: null }
                 ? Finding.Warning(
                     $"broker {broker.Node} is demoted because its disk was slow or hung, and is recovering",
                     $"{Returns} (cluster.health.recovery-time). Check its disk if this repeats")

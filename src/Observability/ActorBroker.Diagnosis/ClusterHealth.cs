@@ -111,7 +111,7 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         {
             if (alive.Contains(broker.Key) && Brokers.Any(health => health.Node.Value == broker.Key && health.IsDemoted))
             {
-                // The finding about its disk explains this.
+                // The finding about its disk or link explains this.
                 continue;
             }
 

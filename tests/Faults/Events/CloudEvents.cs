@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 
 namespace ActorBroker.FaultHarness;
@@ -40,6 +41,46 @@ internal static class CloudEvents
         {
             cluster.Names.Delay = TimeSpan.Zero;
         }
+    }
+
+    /// <summary>Breaks only a node's links. It must be kept from the ISRs without flapping, and <c>doctor</c> must name it.</summary>
+    /// <param name="fault">"port" blocks its link port, and "mtu" drops the large packets of its links in both directions.</param>
+    [Event("stall-links")]
+    public static async Task StallLinksAsync(Run run, BrokerCluster cluster, string fault, string role)
+    {
+        var (id, relay) = ((await Roles.ChooseAsync(run, cluster, role))[0], cluster.Network.Relay());
+        await run.Steps.AwaitAsync($"stall the links of node {id} ({fault})", async () =>
+        {
+            var clock = Stopwatch.StartNew();
+            relay.Filter = packet => packet.ToPort == cluster.Nodes.EndPointOf(packet.To).Port + 201
+                && (fault == "port" ? packet.To == id : (packet.To == id || packet.From == id) && packet.Length > 1400);
+            try
+            {
+                await Steps.RequireAsync($"node {id} has left the ISRs", FindWrongIsrs, run.Timeout);
+                run.Report.Add("the node leaves the ISRs", clock.Elapsed.TotalSeconds < 20, $"after {clock.Elapsed.TotalSeconds:0.0} s");
+                await run.Steps.AwaitProgressAsync($"stalling the links of node {id}");
+                var (_, findings) = CommandLine.Run(run.Program, cluster.Nodes.Bootstrap, "doctor");
+                run.Report.Add("doctor names the link", findings.Contains($"link between broker {id} and broker"), "");
+                var flaps = 0;
+                for (clock.Restart(); clock.Elapsed.TotalSeconds < 15; await Task.Delay(100))
+                {
+                    flaps += FindWrongIsrs().Any() ? 1 : 0;
+                }
+
+                run.Report.Add("no ISR flaps", flaps == 0, $"in {flaps} samples");
+            }
+            finally
+            {
+                relay.Filter = null;
+            }
+        });
+        cluster.RequireMembers(cluster.Nodes.Ids);
+
+        IEnumerable<string> FindWrongIsrs() =>
+            from topic in cluster.View.Describe(id).Topics
+            from partition in topic.Partitions
+            where !partition.IsrNodes.Order().SequenceEqual(partition.ReplicaNodes.Except([id]).Order())
+            select $"{topic.Name}-{partition.PartitionIndex} has the ISR {string.Join(' ', partition.IsrNodes)}";
     }
 
     /// <summary>Limits each node to a share of a core for at least this long.</summary>

@@ -22,6 +22,7 @@ internal sealed class PacketRelay
     /// <summary>The fifth byte of a hardware address selects the path, and the sixth is the node's id.</summary>
     private const int PathIndex = VirtioHeaderSize + 4;
 
+    private const int EthernetHeaderSize = 14;
     private const int SourcePathIndex = PathIndex + 6;
     private const byte Direct = 1;
     private const byte Relayed = 2;
@@ -44,6 +45,9 @@ internal sealed class PacketRelay
     /// <summary>Gets or sets the share of the frames that are dropped, from 0 to 1.</summary>
     public double Loss { get; set; }
 
+    /// <summary>Gets or sets a rule that drops further packets; null for none.</summary>
+    public Func<TcpPacket, bool>? Filter { get; set; }
+
     public long Forwarded { get; private set; }
 
     public long Dropped { get; private set; }
@@ -62,7 +66,7 @@ internal sealed class PacketRelay
                 continue;
             }
 
-            if (Random.Shared.NextDouble() < Loss)
+            if (Random.Shared.NextDouble() < Loss || Filter?.Invoke(TcpPacket.Of(frame[(VirtioHeaderSize + EthernetHeaderSize)..])) == true)
             {
                 Dropped++;
                 continue;
@@ -100,4 +104,11 @@ internal sealed class PacketRelay
             return address;
         }
     }
+}
+
+/// <summary>A packet between two nodes, which are named by their ids.</summary>
+internal readonly record struct TcpPacket(int From, int To, int ToPort, int Length)
+{
+    public static TcpPacket Of(ReadOnlySpan<byte> ip) =>
+        new(ip[15], ip[19], BinaryPrimitives.ReadUInt16BigEndian(ip[((4 * (ip[0] & 0xf)) + 2)..]), ip.Length);
 }

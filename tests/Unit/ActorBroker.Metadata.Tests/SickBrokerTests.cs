@@ -107,6 +107,38 @@ public sealed class SickBrokerTests
         Assert.Equal(DayMs, Beat(1, new HealthReport(2, DayMs)).ClusterTimeMs);
     }
 
+    [Theory]
+    [InlineData("2>1", "leader 2 isr 2,3")]
+    [InlineData("2>1 3>1", "leader 2 isr 2,3")]
+    [InlineData("1>2 1>3", "leader 2 isr 2,3")]
+    [InlineData("1>3", "leader 1 isr 1,2")]
+    public void Stalled_links_demote_the_broker_that_has_the_most(string links, string expected)
+    {
+        ReportLinks(links);
+
+        Assert.Equal(expected, controller.Partition().Form());
+        Assert.Equal(MetadataError.IneligibleReplica, controller.ProposeIsr([1, 2, 3]).Verdict.Error);
+    }
+
+    [Fact]
+    public void A_broker_whose_links_work_again_gets_its_partitions_back()
+    {
+        Assert.Equal(new NodeId(2), ReportLinks("2>1").Brokers[0].StalledWith);
+
+        ReportLinks("");
+        controller.ProposeIsr([1, 2, 3]);
+        ReportLinks("");
+
+        Assert.Equal("leader 1 isr 1,2,3", controller.Partition().Form());
+    }
+
+    /// <summary>Each broker reports its stalled links twice, so that the controller has judged all of them with every report.</summary>
+    private HealthSummary ReportLinks(string links) => ((int[])[1, 2, 3, 1, 2, 3]).Select(id =>
+    {
+        NodeId[] stalled = [.. links.Split(' ').Where(link => link.StartsWith($"{id}>")).Select(static link => new NodeId(link[2] - '0'))];
+        return Beat(id, new HealthReport(2, null) { StalledLinks = stalled is [] ? null : [.. stalled] });
+    }).ToList()[^1];
+
     /// <summary>The brokers report these latencies every half second, from half a second after the last report, for a duration.</summary>
     private HealthSummary Report(int durationMs, params int[] latenciesMs)
     {

@@ -21,7 +21,7 @@ internal static class HealthMetrics
             "Sync latency of the slowest log directory, including a sync that has not returned");
         Flag("disk.slow", () => Assessed()?.Disk == DiskCondition.Slow, "1 while the controller considers the broker's disk slow");
         Flag("disk.hung", () => Assessed()?.Disk == DiskCondition.Hung, "1 while the controller considers the broker's disk hung");
-        Flag("demoted", () => Assessed()?.IsDemoted == true, "1 while the broker is demoted because of its disk");
+        Flag("demoted", () => Assessed()?.IsDemoted == true, "1 while the broker is demoted because of its disk or links");
         Gauge("clock.offset", "s", () => (clock?.OffsetMs ?? 0) / 1000.0, "The broker's wall clock minus the majority's; 0 if unconfirmed");
         Flag("clock.wrong", () => clock?.Condition == ClockCondition.Wrong,
             "1 while the clock offset exceeds cluster.health.max-clock-offset");

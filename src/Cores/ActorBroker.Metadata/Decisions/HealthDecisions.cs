@@ -2,7 +2,7 @@ using ActorBroker.Model;
 
 namespace ActorBroker.Metadata.Decisions;
 
-/// <summary>Routes around a broker with a sick disk, and gives it its partitions back when it has recovered.</summary>
+/// <summary>Routes around a broker with a sick disk or a stalled link, and gives it its partitions back when it has recovered.</summary>
 internal sealed class HealthDecisions(ControllerOptions options, PartitionRules partitions, ElectionDecisions elections)
 {
     /// <summary>How long after a demotion or a short silence a broker regains each preferred partition as soon as it is in sync again.</summary>
@@ -13,12 +13,11 @@ internal sealed class HealthDecisions(ControllerOptions options, PartitionRules 
     {
         var id = heartbeat.Id;
         draft.Health = draft.Health.With(id, heartbeat.Health, draft.Image, options, draft.Now);
-        var disk = draft.Health.DiskOf(id)!;
-        if (disk.IsDemoted)
+        if (draft.Health.IsDemoted(id))
         {
-            Demote(draft, id, disk.Condition == DiskCondition.Hung);
+            Demote(draft, id, draft.Health.IsStuck(id));
         }
-        else if (options.AutoLeaderRebalance && (IsRecent(disk.RestoredAt) || IsRecent(draft.Steadiness.ResumedAt(id))))
+        else if (options.AutoLeaderRebalance && (IsRecent(draft.Health.RestoredAt(id)) || IsRecent(draft.Steadiness.ResumedAt(id))))
         {
             elections.ReturnLeaders(draft, id);
         }

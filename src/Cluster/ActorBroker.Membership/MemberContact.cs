@@ -1,0 +1,22 @@
+using ActorBroker.Engine;
+using ActorBroker.Model;
+using Akka.Actor;
+using Akka.Cluster;
+using AkkaCluster = Akka.Cluster.Cluster;
+
+namespace ActorBroker.Membership;
+
+/// <summary>Tells other parts of a node about its contact with a member.</summary>
+internal static class MemberContact
+{
+    /// <summary>Returns whether a member is up and has just been heard. The failure detector may tolerate a much longer silence.</summary>
+    public static bool IsHeard(ActorSystem system, NodeId node)
+    {
+        var cluster = AkkaCluster.Get(system);
+        var state = cluster.State;
+        return state.Members.FirstOrDefault(member => MemberNode.NodeOf(member) == node) is { Status: MemberStatus.Up } found
+            && (PromptFailureDetector.Find(cluster, found.Address) is { } detector
+                ? detector.IsAvailable && detector.Silence < TimeSpan.FromSeconds(1) + cluster.Settings.HeartbeatInterval
+                : !state.Unreachable.Contains(found));
+    }
+}
