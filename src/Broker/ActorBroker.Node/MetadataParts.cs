@@ -34,6 +34,7 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
         NodeStart start, MetadataJournal? journal, Func<ControllerCore> core, CancellationToken stop)
     {
         var (options, logs) = (start.Options, start.Logs);
+        var isCopy = journal?.Origin.IsCopy == true;
         ImageFile? file = null;
         ClusterState cluster;
         if (journal is not null)
@@ -55,7 +56,7 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
         }
 
         var controller = options.Cluster.IsClustered
-            ? await StartInCluster(start, journal, cluster, core).ConfigureAwait(false)
+            ? await StartInCluster(start, journal, isCopy, cluster, core).ConfigureAwait(false)
             : await start.StartPart(ControllerSupervisor.Create(Alone(start, journal!, cluster, core)), "controller").ConfigureAwait(false);
         var commands = options.Cluster.IsClustered ? await StartGateway(start, controller, cluster).ConfigureAwait(false) : controller;
         var metadata = await start.StartPart(MetadataSubscriberActor.Create(options.Node.Id, cluster, controller, file), "metadata").ConfigureAwait(false);
@@ -72,15 +73,22 @@ internal sealed record MetadataParts(ClusterState Cluster, IActorRef Controller)
     }
 
     /// <summary>Joins the cluster; the controller is a singleton on the nodes of that role, and everybody finds it through a proxy.</summary>
-    private static async Task<IActorRef> StartInCluster(NodeStart start, MetadataJournal? journal, ClusterState cluster, Func<ControllerCore> core)
+    private static async Task<IActorRef> StartInCluster(
+        NodeStart start, MetadataJournal? journal, bool isCopy, ClusterState cluster, Func<ControllerCore> core)
     {
         var (system, options) = (start.System, start.Options);
         var voters = new VoterTracker(start, journal);
-        var bootstrap = system.ActorOf(ActorProps.Of(() => new BootstrapActor(options.Node.Id, options.Cluster.Voters, options.Cluster.Membership, start.Time)), BootstrapActor.Name);
+        var mayBeOutdated = journal is not null && (journal.Outline.Voters is null || journal.AssumesRestored || isCopy);
+        var bootstrap = system.ActorOf(
+            ActorProps.Of(() => new BootstrapActor(options.Node.Id, options.Cluster.Voters, options.Cluster.Membership, start.Time)
+            {
+                MayBeOutdated = mayBeOutdated,
+            }),
+            BootstrapActor.Name);
         if (journal is not null)
         {
             var live = new LiveOptions(options, cluster);
-            var setup = WithLimits(new ControllerSetup(options.Node.Id, voters.Paths.Voters, journal, cluster, core, start.Time), options.Cluster.Quorum) with
+            var setup = WithLimits(new ControllerSetup(options.Node.Id, voters.Founders, journal, cluster, core, start.Time), options.Cluster.Quorum) with
             {
                 Regularly = [.. Regularly(options.Cluster), .. TokenSweeps(start)],
                 Metrics = Metrics(start, cluster),

@@ -16,6 +16,7 @@ using ActorBroker.Node.Figures;
 using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Metrics;
 using ActorBroker.Node.Status;
+using ActorBroker.Node.Voters;
 using ActorBroker.Node.Workers;
 using ActorBroker.Replicas.Streams;
 using ActorBroker.Server;
@@ -86,7 +87,9 @@ internal sealed class NodeIncarnation : IDisposable
                 : null;
             KafkaDirectoryCheck.Run(environment.Files, options.Storage.DataDirs);
             journalRepair = options.Node.Roles.HasFlag(NodeRoles.Controller)
-                ? new JournalRepair(environment.Files, options.Storage.DataDirs, options.Node.Id, options.Cluster.Voters.Count > 1, logger)
+                ? new JournalRepair(
+                    environment.Files, options.Storage.DataDirs, options.Node.Id,
+                    VoterTracker.HasOtherVoters(environment.Files, options), logger)
                 : null;
             journalRepair?.CheckFiles();
             logs = NodeStorage.Open(options, environment, metrics);
@@ -246,7 +249,7 @@ internal sealed class NodeIncarnation : IDisposable
         }
 
         // A controller that could not replay its damaged journal starts again, and then copies it from the other voters.
-        var canRepair = journal?.Damage is not null && options.Cluster.Voters.Count > 1;
+        var canRepair = journal?.Damage is not null && VoterTracker.HasOtherVoters(environment.Files, options);
         if (!isStopped && !canRepair && !NeedsOtherTimings
             && CoordinatedShutdown.Get(system).ShutdownReason is not CoordinatedShutdown.ClusterDowningReason)
         {

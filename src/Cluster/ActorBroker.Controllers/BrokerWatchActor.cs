@@ -91,8 +91,7 @@ public sealed class BrokerWatchActor : HandlerActor, IWithTimers
 
     private void OnSuspected(MemberSuspected suspected)
     {
-        if (members.IsUp && !members.FailureDetector.IsAvailable(suspected.Address)
-            && members.State.Members.FirstOrDefault(member => member.Address == suspected.Address) is { } silent
+        if (members.IsUp && members.State.Members.FirstOrDefault(member => member.Address == suspected.Address) is { } silent
             && cluster.Image.Brokers.GetValueOrDefault(MemberNode.NodeOf(silent)) is { Fenced: false } broker)
         {
             Tell(controller, broker, "its node cannot be reached");

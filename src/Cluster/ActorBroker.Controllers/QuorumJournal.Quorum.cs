@@ -50,7 +50,8 @@ public sealed partial class QuorumJournal
         backoffs.Clear();
         replyTicks.Clear();
         lease.Reset();
-        var options = new ProposerOptions(setup.Node, [.. setup.Paths.Voters.Keys.Order()])
+        var members = setup.Journal.Outline.Voters is null ? setup.Journals : setup.Paths.Voters;
+        var options = new ProposerOptions(setup.Node, [.. members.Keys.Order()])
         {
             RestartGraceTicks = (int)Math.Ceiling(RestartGrace / setup.Tick),
         };

@@ -34,6 +34,11 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
     /// <inheritdoc cref="IServiceNode.ServicesVersion"/>
     public int ServicesVersion => node.ServicesVersion;
 
+    /// <summary>Returns the error for a topic that has disappeared from this node's metadata.</summary>
+    internal IOException TopicGone(string topic) => new(node.Health.IsReady
+        ? $"The topic {topic} was deleted."
+        : "This node has left the cluster. The service starts again when the node has rejoined.");
+
     /// <inheritdoc cref="IServiceNode.Time"/>
     public TimeProvider Time => node.Time;
 

@@ -85,6 +85,32 @@ internal static class MembershipEvents
         run.Report.Add("no other node is removed", removed is [], string.Join(", ", removed));
     }
 
+    /// <summary>Pauses each broker in turn, also those that the controller's node does not monitor. Each must be fenced early.</summary>
+    [Event("fence-each")]
+    public static async Task FenceEachAsync(Run run, BrokerCluster cluster)
+    {
+        // The failure detector is more patient for a while after the delays of a start.
+        await Task.Delay(TimeSpan.FromSeconds(30));
+        foreach (var id in cluster.Nodes.Ids.Except(cluster.Voters))
+        {
+            await run.Steps.AwaitAsync($"pause node {id} until it is fenced", async () =>
+            {
+                cluster.Send(Signal.Pause, id);
+                try
+                {
+                    await Steps.RequireAsync($"node {id} is fenced", () => cluster.View.Describe(1).Brokers
+                        .Where(broker => broker.NodeId == id).Select(static _ => "it is listed"), TimeSpan.FromSeconds(6));
+                }
+                finally
+                {
+                    cluster.Send(Signal.Resume, id);
+                }
+            });
+        }
+
+        cluster.RequireMembers(cluster.Nodes.Ids);
+    }
+
     private static async Task KillAsync(Run run, BrokerCluster cluster, int[] ids, bool inTurn)
     {
         List<int> down = [];

@@ -8,12 +8,12 @@ internal static class RestartEvents
     [Event("bounce")]
     public static Task BounceAsync(Run run, ProcessCluster cluster, string nodes) => CrashAsync(run, cluster, nodes, "bounce", _ => { });
 
-    /// <summary>Deletes all files of a node that is not the controller. It first compares the replicas that this replaces.</summary>
+    /// <summary>Deletes all files of a node. It first compares the replicas that this replaces.</summary>
     [Event("wipe")]
-    public static async Task WipeAsync(Run run, ProcessCluster cluster)
+    public static async Task WipeAsync(Run run, ProcessCluster cluster, string node = "voter")
     {
         await Task.WhenAll(run.Workloads.OfType<ReplicatedWorkload>().Select(static workload => workload.CheckAsync(isFinal: false)));
-        await CrashAsync(run, cluster, "voter", "wipe", directory =>
+        await CrashAsync(run, cluster, node, "wipe", directory =>
         {
             Directory.Delete(directory, recursive: true);
             Thread.Sleep(run.Random.Next(200, 1_000));

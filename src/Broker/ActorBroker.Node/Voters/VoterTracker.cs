@@ -26,12 +26,31 @@ internal sealed class VoterTracker
         ForEachFile((files, path) => stored ??= AtomicFile.TryReadText(files, path));
         directory = new(start.Options.Cluster.Voters, hasIds: journal is not null || !start.Options.Node.UsesBootstrapServers, stored);
         Update();
+        Founders = start.Options.Cluster.Voters is { Count: > 1 } configured ? PathsOf(configured) : Paths.Voters;
     }
+
+    /// <summary>
+    /// Gets the journals that found a quorum if none names any voters, as after <c>storage recover-metadata</c>. A list of one in the
+    /// settings does not count if the node remembers more.
+    /// </summary>
+    public ImmutableDictionary<NodeId, string> Founders { get; }
 
     public bool HasJournal => journal is not null;
 
     /// <summary>Gets the paths of the journal replicas. Any thread may read them.</summary>
     public JournalPaths Paths { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = null!;
+
+    /// <summary>Returns whether a controller node knows of another voter, before its log directories are open.</summary>
+    public static bool HasOtherVoters(IFileSystem files, BrokerOptions options)
+    {
+        string? text = null;
+        foreach (var directory in options.Cluster.IsClustered ? options.Storage.DataDirs : [])
+        {
+            IgnoreFailure(() => text ??= AtomicFile.TryReadText(files, Path.Combine(directory, LogFileNames.Voters)));
+        }
+
+        return new VoterDirectory(options.Cluster.Voters, hasIds: true, text).Voters.Any(voter => voter.Id != options.Node.Id);
+    }
 
     /// <param name="ids">The voters according to the active controller, for a node without a journal; null if there is no news.</param>
     public void Update(IReadOnlyList<NodeId>? ids = null)
@@ -51,12 +70,25 @@ internal sealed class VoterTracker
         }
 
         var voters = directory.Voters;
-        var reachable = PathsOf(voters.Where(ClusterVoters.HasAddress).Concat(controllers));
+        var founders = journal?.Outline.Voters is null ? start.Options.Cluster.Voters : [];
+        var reachable = PathsOf(voters.Where(ClusterVoters.HasAddress).Concat(controllers).Concat(founders));
         Paths = new(PathsOf(voters), reachable.SetItem(start.Options.Node.Id, ControllerSetup.JournalPath));
         if (ClusterVoters.Of(start.System) is var known && !ReferenceEquals(known.Current, voters))
         {
             known.Current = voters;
             Store(directory.Text);
+        }
+    }
+
+    private static void IgnoreFailure(Action action)
+    {
+        try
+        {
+            action();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The node then relies on the settings. The storage layer reports a failed disk.
         }
     }
 
@@ -90,14 +122,7 @@ internal sealed class VoterTracker
     {
         foreach (var log in start.Logs.Directories)
         {
-            try
-            {
-                action(log.State.FileSystem, Path.Combine(log.Path, LogFileNames.Voters));
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-            {
-                // The next start then relies on the settings. The storage layer reports a failed disk.
-            }
+            IgnoreFailure(() => action(log.State.FileSystem, Path.Combine(log.Path, LogFileNames.Voters)));
         }
     }
 }

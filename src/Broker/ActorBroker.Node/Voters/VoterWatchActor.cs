@@ -25,9 +25,9 @@ internal sealed class VoterWatchActor : HandlerActor
         this.tracker = tracker;
         this.controller = controller;
         Receive<VotersChanged>(_ => tracker.Update());
-        Receive<ClusterEvent.IMemberEvent>(_ => OnMembersChanged());
-        Receive<ClusterEvent.CurrentClusterState>(_ => OnMembersChanged());
-        Receive<DescribeQuorum>(poll => controller.Tell(poll, Self));
+        Receive<ClusterEvent.IMemberEvent>(_ => Refresh());
+        Receive<ClusterEvent.CurrentClusterState>(_ => Refresh());
+        Receive<Poll>(_ => Refresh());
         Receive<ControllerReply>(reply =>
         {
             if (reply is QuorumDescription quorum && quorum.Leader != NodeId.None)
@@ -41,7 +41,9 @@ internal sealed class VoterWatchActor : HandlerActor
     {
         Context.System.EventStream.Subscribe(Self, typeof(VotersChanged));
         Cluster.Get(Context.System).Subscribe(Self, typeof(ClusterEvent.IMemberEvent));
-        polls = tracker.HasJournal ? null : TimeProvider.System.TellEvery(Context, PollInterval, new DescribeQuorum());
+
+        // The cluster's state can lag its events, and a node without a journal gets no event for a change of voters.
+        polls = TimeProvider.System.TellEvery(Context, PollInterval, new Poll());
     }
 
     protected override void PostStop()
@@ -51,7 +53,7 @@ internal sealed class VoterWatchActor : HandlerActor
         Cluster.Get(Context.System).Unsubscribe(Self);
     }
 
-    private void OnMembersChanged()
+    private void Refresh()
     {
         tracker.Update();
         if (!tracker.HasJournal)
@@ -59,4 +61,6 @@ internal sealed class VoterWatchActor : HandlerActor
             controller.Tell(new DescribeQuorum(), Self);
         }
     }
+
+    private sealed record Poll;
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.Engine.Remoting;
 
 /// <summary>
 /// Resolves the host names of other nodes, apart from any connection's timeout. A name has one lookup in progress at a time, and its last
-/// good addresses stand in for a lookup that is slow or fails. Thread-safe.
+/// good addresses stand in for a name server that is slow or fails. Thread-safe.
 /// </summary>
 internal sealed class PeerNames(Func<string, Task<IPAddress[]>> lookUp, TimeProvider time)
 {
@@ -22,11 +22,11 @@ internal sealed class PeerNames(Func<string, Task<IPAddress[]>> lookUp, TimeProv
     /// <summary>Gets the instance of this process, which outlasts a node's actor systems.</summary>
     public static PeerNames Shared { get; } = new(Dns.GetHostAddressesAsync, TimeProvider.System);
 
-    /// <summary>Returns the addresses of a host without a lookup; null if it has never been resolved.</summary>
+    /// <summary>Returns the addresses of a host without a lookup; null if none are known.</summary>
     public IPAddress[]? FindKnown(string host) => IPAddress.TryParse(host, out var ip) ? [ip] : names.GetValueOrDefault(host)?.Addresses;
 
     /// <param name="log">Gets a warning about a slow or failed lookup.</param>
-    /// <exception cref="SocketException">The lookup has failed, and the name has never been resolved.</exception>
+    /// <exception cref="SocketException">The lookup has failed, and no earlier addresses apply.</exception>
     public async Task<IPAddress[]> ResolveAsync(string host, ILogger log)
     {
         if (IPAddress.TryParse(host, out var ip))
@@ -52,11 +52,13 @@ internal sealed class PeerNames(Func<string, Task<IPAddress[]>> lookUp, TimeProv
         try
         {
             var found = await lookUp(host).ConfigureAwait(false);
-            (name.Addresses, name.Error) = found is [] ? (name.Addresses, "it has no address") : (found, null);
+            (name.Addresses, name.Error) = found is [] ? (null, "it has no address") : (found, (string?)null);
         }
         catch (Exception error) when (error is SocketException or ArgumentException)
         {
-            name.Error = error.Message;
+            // Docker and Kubernetes remove the name of a stopped node, and may give its address to another one.
+            var isGone = error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData };
+            (name.Addresses, name.Error) = (isGone ? null : name.Addresses, error.Message);
         }
 
         var elapsed = time.GetElapsedTime(startedAt);

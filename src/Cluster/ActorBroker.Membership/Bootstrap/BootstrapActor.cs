@@ -37,6 +37,9 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private static readonly TimeSpan WaitingLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WatchingInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>Covers two invitations.</summary>
+    private static readonly TimeSpan InvitationLimit = TimeSpan.FromMilliseconds(2_500);
+
     /// <summary>How long it counts that a voter has refused this incarnation; it does so again at each attempt to reach it.</summary>
     private static readonly TimeSpan RefusalLimit = TimeSpan.FromSeconds(10);
 
@@ -44,6 +47,9 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly NodeId self;
     private readonly IReadOnlyList<VoterOptions> configured;
+
+    /// <summary>Lets a corrected list form the cluster if this node's journal names outdated voters. Null for a list of one.</summary>
+    private readonly BootstrapBallot? configuredBallot;
     private readonly ClusterVoters known = ClusterVoters.Of(Context.System);
     private readonly IActorRef joinGate;
     private readonly List<IActorRef> awaitingJoin = [];
@@ -72,13 +78,14 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         this.time = time;
         startedAt = time.GetTimestamp();
         ballot = new BootstrapBallot(self, this.voters.Select(static voter => voter.Id), TimeSpan.Zero);
+        configuredBallot = voters.Count > 1 ? new BootstrapBallot(self, voters.Select(static voter => voter.Id), TimeSpan.Zero) : null;
         var (incarnation, timeout) = (cluster.SelfUniqueAddress, silenceLimit);
         joinGate = Context.ActorOf(ActorProps.Of(() => new JoinGateActor(self, incarnation, timeout, time)), "gate");
         var downingVoter = Context.ActorOf(ActorProps.Of(() => new DowningVoterActor(self, time)), "voter");
         Receive<BootstrapQuestion>(OnQuestion);
         Receive<BootstrapAnswer>(OnAnswer);
         Receive<Tick>(_ => OnTick());
-        Receive<Begun>(_ => TellOthers());
+        Receive<Begun>(_ => Invite());
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
         Receive<AssociationErrorEvent>(OnAssociationError);
         Receive<DowningRequest>(downingVoter.Forward);
@@ -91,6 +98,12 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <summary>
+    /// Gets whether this node's journal is new or restored. If it names only one voter, the cluster may have grown since, so the node
+    /// waits for an invitation before it forms a cluster alone.
+    /// </summary>
+    internal bool MayBeOutdated { get; init; }
 
     private TimeSpan Now => time.GetElapsedTime(startedAt);
 
@@ -203,6 +216,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private void OnAnswer(BootstrapAnswer answer)
     {
         ballot.OnSupport(answer.From, answer.Supports, Now);
+        configuredBallot?.OnSupport(answer.From, answer.Supports, Now);
         if (!answer.IsMember)
         {
             BeginIfSupported();
@@ -353,7 +367,8 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     /// <summary>Those who wait for the cluster hear of it at once, and not when they ask again.</summary>
     private bool BeginIfSupported()
     {
-        if (!IsOutside || HasFoundMember || !ballot.Begins(Now))
+        if (!IsOutside || HasFoundMember || (MayBeOutdated && voters.Count == 1 && Now < InvitationLimit)
+            || !(ballot.Begins(Now) || (ballot.Supported(Now) == self && configuredBallot?.Begins(Now) == true)))
         {
             return false;
         }
@@ -367,10 +382,11 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         return true;
     }
 
-    private void TellOthers()
+    /// <summary>Tells the voters that are not members where the cluster is. One that has lost its disk may not know the others.</summary>
+    private void Invite()
     {
         var answer = new BootstrapAnswer(self, IsMember: true, HasEarlier: false, NodeId.None) { SupportsMembershipMessages = true };
-        foreach (var voter in Contacts().Where(voter => AddressOf(voter) != cluster.SelfAddress))
+        foreach (var voter in Contacts().Where(voter => AddressOf(voter) != cluster.SelfAddress && !HasMemberAt(AddressOf(voter))))
         {
             Select(voter).Tell(answer, Self);
         }
@@ -390,6 +406,10 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         else
         {
             splitEvidence.Clear();
+            if (cluster.IsMostSenior())
+            {
+                Invite();
+            }
         }
     }
 

@@ -19,6 +19,8 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromMilliseconds(400);
+
     /// <summary>What the cluster's state says may be older than the news of it.</summary>
     private const int LooksAfterNews = 10;
 
@@ -28,6 +30,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     private readonly AkkaCluster cluster = AkkaCluster.Get(Context.System);
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly HashSet<UniqueAddress> probed = [];
+    private readonly PeerPings pings = new(PingTimeout);
 
     /// <summary>Those whom the cluster was told to down, and has not yet: it is told once.</summary>
     private readonly HashSet<UniqueAddress> downed = [];
@@ -161,6 +164,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     private void OnAnswer(BootstrapAnswer answer)
     {
         downing.HasAnswered(Sender.Path.Address, Now);
+        pings.OnResponse(Sender.Path.Address, Now);
         foreach (var (subject, ballot) in ballots)
         {
             if (!answer.SupportsMembershipMessages)
@@ -183,25 +187,34 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         Decide();
     }
 
-    private void AskVoters(IEnumerable<Address> addresses)
+    private void Ping(IEnumerable<Address> addresses)
     {
         var question = new BootstrapQuestion(MemberNode.NodeOf(cluster.SelfMember), cluster.SelfUniqueAddress.Uid);
-        foreach (var voter in addresses.Where(VoterAddresses.IsKnown))
+        foreach (var address in addresses.Where(VoterAddresses.IsKnown))
         {
-            BootstrapActor.At(Context, voter).Tell(question, Self);
+            BootstrapActor.At(Context, address).Tell(question, Self);
         }
     }
 
     /// <summary>Keeps a ballot open for each proposed member, and acts on the results.</summary>
+    /// <param name="missed">Their ballots stay open while another member's flapping interrupts the proposals.</param>
     /// <returns>Whether to poll the voters.</returns>
-    private bool CountVotes(List<UniqueAddress> proposed)
+    private bool CountVotes(List<UniqueAddress> proposed, IReadOnlySet<UniqueAddress> missed)
     {
-        foreach (var withdrawn in ballots.Keys.Except(proposed).ToList())
+        var isPollDue = false;
+        foreach (var member in ballots.Keys.Except(proposed).ToList())
         {
-            ballots.Remove(withdrawn);
+            if (missed.Contains(member))
+            {
+                _ = rule.Decide(ballots[member], SilenceOf(member), Now);
+                isPollDue |= ballots[member].TryPoll(Now);
+            }
+            else
+            {
+                ballots.Remove(member);
+            }
         }
 
-        var isPollDue = false;
         foreach (var member in proposed)
         {
             if (!ballots.TryGetValue(member, out var ballot))
@@ -272,8 +285,9 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
             cluster.SelfAddress,
             cluster.SelfAddress == state.Leader || cluster.IsMostSenior());
         downed.IntersectWith(view.Members);
-        var isPollDue = CountVotes([.. downing.Decide(view, Now).Except(downed)]);
-        AskVoters(isPollDue ? downing.Voters.Remove(cluster.SelfAddress) : downing.Ask(view, Now));
+        var missed = view.Unreachable.Intersect(view.Members).Except(view.StillHeard).Except(downed);
+        var isPollDue = CountVotes([.. downing.Decide(view, Now).Except(downed)], missed);
+        Ping(isPollDue ? downing.Voters.Remove(cluster.SelfAddress) : downing.Ask(view, Now));
         EndBlockedLeave();
 
         if (!downing.IsWaiting && looksLeft <= 0)
@@ -288,7 +302,21 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 
     private Member? MemberAt(Address address) => cluster.State.Members.FirstOrDefault(member => member.Address == address);
 
-    private bool IsHeard(Member member) => cluster.FailureDetector.IsAvailable(member.Address);
+    /// <summary>In a large cluster, the controller's node must fence members that it does not monitor, so it pings them.</summary>
+    private bool IsHeard(Member member)
+    {
+        if (cluster.FailureDetector.IsMonitoring(member.Address) || member.Address == cluster.SelfAddress || !cluster.IsMostSenior())
+        {
+            return cluster.FailureDetector.IsAvailable(member.Address);
+        }
+
+        if (pings.TryPing(member.Address, Now))
+        {
+            Ping([member.Address]);
+        }
+
+        return pings.UnresponsiveFor(member.Address) < PingTimeout;
+    }
 
     private static bool IsThere(Member member) => member.Status is not (MemberStatus.Down or MemberStatus.Removed);
 }

@@ -78,7 +78,7 @@ internal sealed class StatusTopic(ServiceContext context, StatusBoard board, ILo
             }
         }
 
-        throw new IOException($"The topic {topic} was deleted, or this node has left the cluster.");
+        throw context.TopicGone(topic);
     }
 
     private async Task<IReadOnlyList<OffsetListing>> ListEndsAsync(

@@ -90,9 +90,7 @@ internal sealed class StateTopic<TState>(
             await Task.Delay(MetadataPoll, context.Time, stopping).ConfigureAwait(false);
         }
 
-        throw new IOException(context.Node.Health.IsReady
-            ? $"The topic {Name} was deleted."
-            : "This node has left the cluster. The service starts again when the node has rejoined.");
+        throw context.TopicGone(Name);
     }
 
     /// <summary>Appends records from any node, as the immediate successor of the state from which they were decided.</summary>

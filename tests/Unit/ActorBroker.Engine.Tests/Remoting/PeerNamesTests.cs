@@ -55,6 +55,17 @@ public sealed class PeerNamesTests : ILogger
     }
 
     [Fact]
+    public async Task A_name_that_no_longer_exists_loses_its_address()
+    {
+        await LearnOldAddressAsync();
+        response.SetException(new SocketException((int)SocketError.HostNotFound));
+
+        await Task.WhenAny(ResolveAsync());
+
+        await Eventually.Holds(() => names.FindKnown("node-1") is null);
+    }
+
+    [Fact]
     public async Task An_unknown_name_fails_with_its_cause()
     {
         response.SetResult([]);
