@@ -51,7 +51,8 @@ internal sealed class BrokerHealth
         var stalledWith = accusing.IsEmpty ? null : StalledLinkRule.Blame(id,
             from accuser in accusing
             from accused in (accuser == id ? report : brokers[accuser].Report)!.StalledLinks!.Value
-            where image.IsActive(accuser) && image.IsActive(accused)
+            where image.Brokers.GetValueOrDefault(accuser) is { IsActive: true }
+                && image.Brokers.GetValueOrDefault(accused) is { IsActive: true }
             select (accuser, accused));
         var entry = new Entry(report, now, report is null ? new DiskHistory() : NextDisk(id, report, image, options, now))
         {
