@@ -9,7 +9,6 @@ using ActorBroker.Metadata.Quorum;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Options;
-using ActorBroker.Node.Voters;
 using Akka.Actor;
 using Akka.Cluster.Tools.Singleton;
 

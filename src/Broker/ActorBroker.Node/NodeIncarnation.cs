@@ -16,7 +16,6 @@ using ActorBroker.Node.Figures;
 using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Metrics;
 using ActorBroker.Node.Status;
-using ActorBroker.Node.Voters;
 using ActorBroker.Node.Workers;
 using ActorBroker.Replicas.Streams;
 using ActorBroker.Server;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Engine.Remoting;
+using ActorBroker.Model.Options;
 using Akka.Actor;
 
 namespace ActorBroker.Membership;
@@ -22,8 +23,16 @@ internal enum AddressState
 /// <summary>Connects to an address to see whether a process listens there. Nothing is sent.</summary>
 internal static class AddressProbe
 {
+    public const string ConnectTimeoutPath = "actorbroker.membership.connect-timeout-ms";
+    public const string TrustRefusalsPath = "actorbroker.membership.trust-refusals";
+
     /// <summary>A process that is being ended may still listen for a moment after its connections broke.</summary>
     private static readonly TimeSpan[] Pauses = [TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(30), TimeSpan.FromMilliseconds(40)];
+
+    /// <summary>Returns the timeout of a probe; null if a refused connection does not prove that a process has ended.</summary>
+    public static TimeSpan? LimitOf(ActorSystem system) => system.Settings.Config.GetBoolean(TrustRefusalsPath, true)
+        ? TimeSpan.FromMilliseconds(system.Settings.Config.GetInt(ConnectTimeoutPath, new MembershipOptions().ConnectTimeoutMs))
+        : null;
 
     /// <summary>Whether the address refuses a connection, now or within some 100 ms.</summary>
     /// <param name="limit">For one connection. A refusal comes at once; a busy machine may take a while to notice it.</param>

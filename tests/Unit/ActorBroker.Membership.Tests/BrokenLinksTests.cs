@@ -1,5 +1,3 @@
-using ActorBroker.Membership.Downing;
-
 namespace ActorBroker.Membership.Tests;
 
 /// <summary>A lower number is the senior node.</summary>

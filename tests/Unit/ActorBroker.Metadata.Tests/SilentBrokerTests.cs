@@ -4,8 +4,6 @@ public sealed class SilentBrokerTests
 {
     private readonly TestController controller = TestController.With(3);
 
-    public SilentBrokerTests() => controller.Create("t", [[1, 2, 3]]);
-
     [Fact]
     public void A_broker_that_resumes_gets_its_leaders_back_when_it_is_in_sync()
     {

@@ -431,7 +431,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
     /// <summary>A node that was away may know outdated voters, so it also looks for the cluster at the configured addresses.</summary>
     private IEnumerable<VoterOptions> Contacts() =>
-        (IsMember ? voters : voters.Concat(configured)).Where(ClusterVoters.HasAddress).DistinctBy(static voter => voter.Address);
+        (IsMember ? voters : voters.Concat(configured)).Where(ClusterVoters.HasAddress).DistinctBy(static voter => (voter.Id, voter.Address));
 
     private ActorSelection Select(VoterOptions voter) => At(Context, AddressOf(voter));
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Engine;
-using ActorBroker.Membership.Downing;
 using ActorBroker.Model;
 using Akka.Actor;
 using Akka.Cluster;
@@ -26,7 +25,7 @@ internal sealed class DowningVoterActor : HandlerActor
     private static readonly TimeSpan EvidenceValidity = TimeSpan.FromSeconds(1);
 
     private readonly AkkaCluster cluster = AkkaCluster.Get(Context.System);
-    private readonly TimeSpan? probeLimit = PromptDowningProvider.ProbeLimitOf(Context.System);
+    private readonly TimeSpan? probeLimit = AddressProbe.LimitOf(Context.System);
     private readonly PeerPings pings = new(RefreshInterval);
     private readonly Dictionary<Address, (LinkEvidence<Address> Evidence, TimeSpan At)> reports = [];
     private readonly NodeId self;

@@ -17,10 +17,8 @@ namespace ActorBroker.Membership.Downing;
 public sealed class PromptDowningProvider : IDowningProvider
 {
     private const string VotersPath = "actorbroker.membership.voters";
-    private const string ConnectTimeoutPath = "actorbroker.membership.connect-timeout-ms";
     private const string AnswerTimeoutPath = "actorbroker.membership.answer-timeout-ms";
     private const string RemovalTimeoutPath = "actorbroker.membership.removal-timeout-ms";
-    private const string TrustRefusalsPath = "actorbroker.membership.trust-refusals";
 
     /// <summary>The part of the resolver's stable-after that a side with the majority waits: it acts first, and needs no time for the others to see the same.</summary>
     private const double Earlier = 0.2;
@@ -48,7 +46,7 @@ public sealed class PromptDowningProvider : IDowningProvider
             var rule = new RemovalRule(
                 TimeSpan.FromMilliseconds(config.GetInt(RemovalTimeoutPath, new MembershipOptions().RemovalTimeoutMs)),
                 TimeSpan.FromMilliseconds(config.GetInt(AnswerTimeoutPath, new MembershipOptions().AnswerTimeoutMs)));
-            var probeLimit = ProbeLimitOf(system);
+            var probeLimit = AddressProbe.LimitOf(system);
             return ActorProps.Of(
                 () => new PromptDowningActor(new PromptDowning(voters, stableAfter), probeLimit, rule, TimeProvider.System));
         }
@@ -59,7 +57,7 @@ public sealed class PromptDowningProvider : IDowningProvider
     public static Config ConfigOf(IEnumerable<HostPort> voters, MembershipOptions membership) => ConfigurationFactory.ParseString($$"""
         akka.cluster.downing-provider-class = "{{NameOf(typeof(PromptDowningProvider))}}"
         akka.cluster.failure-detector.implementation-class = "{{NameOf(typeof(PromptFailureDetector))}}"
-        {{ConnectTimeoutPath}} = {{membership.ConnectTimeoutMs}}
+        {{AddressProbe.ConnectTimeoutPath}} = {{membership.ConnectTimeoutMs}}
         {{AnswerTimeoutPath}} = {{membership.AnswerTimeoutMs}}
         {{RemovalTimeoutPath}} = {{membership.RemovalTimeoutMs}}
         {{VotersPath}} = [{{string.Join(", ", voters.Select(voter => $"\"{voter}\""))}}]
@@ -67,12 +65,7 @@ public sealed class PromptDowningProvider : IDowningProvider
 
     /// <summary>Returns the same settings for a node's options, including <c>cluster.prompt-downing</c>.</summary>
     internal static Config ConfigOf(ClusterOptions options) => ConfigOf(options.Voters.Select(voter => voter.Address), options.Membership)
-        .WithFallback(ConfigurationFactory.ParseString($"{TrustRefusalsPath} = {(options.PromptDowning ? "on" : "off")}"));
-
-    /// <summary>Returns the timeout of a probe; null if a refused connection does not prove that a process has ended.</summary>
-    internal static TimeSpan? ProbeLimitOf(ActorSystem system) => system.Settings.Config.GetBoolean(TrustRefusalsPath, true)
-        ? TimeSpan.FromMilliseconds(system.Settings.Config.GetInt(ConnectTimeoutPath, new MembershipOptions().ConnectTimeoutMs))
-        : null;
+        .WithFallback(ConfigurationFactory.ParseString($"{AddressProbe.TrustRefusalsPath} = {(options.PromptDowning ? "on" : "off")}"));
 
     private static string NameOf(Type type) => $"{type.FullName}, {type.Assembly.GetName().Name}";
 

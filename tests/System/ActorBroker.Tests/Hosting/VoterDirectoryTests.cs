@@ -1,6 +1,6 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
-using ActorBroker.Node.Voters;
+using ActorBroker.Node;
 
 namespace ActorBroker.Tests.Hosting;
 

@@ -6,7 +6,7 @@ using ActorBroker.Model;
 using Akka.Actor;
 using Akka.Cluster;
 
-namespace ActorBroker.Node.Voters;
+namespace ActorBroker.Node;
 
 /// <summary>
 /// Updates the <see cref="VoterTracker"/> when the members or the journal's voters change. A node without a journal asks the controller.

@@ -3,7 +3,7 @@ using ActorBroker.Engine;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
 
-namespace ActorBroker.Node.Voters;
+namespace ActorBroker.Node;
 
 /// <summary>
 /// Combines the voters' ids, which only the quorum decides, with their addresses. An address comes from the running member, or else from

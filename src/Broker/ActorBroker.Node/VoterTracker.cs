@@ -7,7 +7,7 @@ using ActorBroker.Model.Options;
 using ActorBroker.Storage.Files;
 using Akka.Cluster;
 
-namespace ActorBroker.Node.Voters;
+namespace ActorBroker.Node;
 
 /// <summary>Keeps a node's <see cref="ClusterVoters"/>, its journal paths and its file of voters current. Not thread-safe.</summary>
 internal sealed class VoterTracker

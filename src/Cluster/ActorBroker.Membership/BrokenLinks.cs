@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ActorBroker.Membership.Downing;
+namespace ActorBroker.Membership;
 
 /// <summary>What a voter has found out about one node.</summary>
 /// <param name="Missed">The members that the node itself does not reach.</param>
