@@ -29,6 +29,9 @@ internal sealed partial class NodeGateway(BrokerOptions options, Func<GatewayTar
 
     private ClusterImage? Image => current()?.Broker.Cluster.Image;
 
+    /// <summary>Gets the newest image that this gateway has seen. Services keep their clients while the node rejoins without one.</summary>
+    private ClusterImage? LastImage => Image is { } image && !ReferenceEquals(image, field) ? field = image : field;
+
     private GatewayTarget Target => current() ?? throw new IOException($"node {options.Node.Id} is not serving clients");
 
     public async ValueTask<Stream> ConnectAsync(CallerIdentity caller, string host, int port, CancellationToken cancellation)
@@ -61,7 +64,7 @@ internal sealed partial class NodeGateway(BrokerOptions options, Func<GatewayTar
         try
         {
             return Target.Host.AccessOf(listener).VerifyPassword(user, password, from) is { } isValidIn
-                ? new VerifiedCredential($"{Principal.UserType}:{user}", null, () => Image is { } image && isValidIn(image))
+                ? new VerifiedCredential($"{Principal.UserType}:{user}", null, () => LastImage is { } image && isValidIn(image))
                 : null;
         }
         finally
