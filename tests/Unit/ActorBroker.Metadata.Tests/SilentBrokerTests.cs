@@ -32,6 +32,16 @@ public sealed class SilentBrokerTests
         Assert.False(controller.Beat(1).IsFenced);
     }
 
+    [Fact]
+    public void A_heartbeat_from_before_the_fencing_does_not_block_the_next_incarnation()
+    {
+        var before = controller.Image.Version;
+        controller.Fence(1);
+        controller.Beat(1, before);
+
+        Assert.True(controller.Register(1).Verdict.IsOk);
+    }
+
     private int LeaderAfterCatchingUp()
     {
         controller.ProposeIsr([1, 2, 3]);

@@ -114,7 +114,14 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         var broker = draft.Image.Brokers[command.Id];
         var isCaughtUp = command.MetadataVersion >= broker.Epoch.Value;
         var shouldShutdown = false;
-        draft.Sessions = draft.Sessions.Touch(command.Id, command.MetadataVersion, command.IsFull, draft.Now);
+
+        // The fencing ended the session. A heartbeat from before it must not keep the broker's next incarnation out.
+        var isOutdated = broker.Fenced && !draft.Steadiness.KnowsOfFencing(command.Id, command.MetadataVersion);
+        if (!isOutdated)
+        {
+            draft.Sessions = draft.Sessions.Touch(command.Id, command.MetadataVersion, command.IsFull, draft.Now);
+        }
+
         var hasDirectory = NoteOfflineDirectories(draft, broker, command.OfflineDirs);
         if (draft.Allows(MetadataLevel.CordonedDirectories) && !broker.CordonedLogDirs.SequenceEqual(command.CordonedDirs))
         {
@@ -132,8 +139,7 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
         {
             Fence(draft, command.Id);
         }
-        else if (broker is { Fenced: true, InControlledShutdown: false } && isCaughtUp
-            && draft.Steadiness.KnowsOfFencing(command.Id, command.MetadataVersion))
+        else if (broker is { Fenced: true, InControlledShutdown: false } && isCaughtUp && !isOutdated)
         {
             draft.Add(new BrokerChanged(command.Id, command.Epoch, Fenced: false));
             draft.Steadiness = draft.Steadiness.NoteBack(command.Id, draft.Now);
