@@ -9,8 +9,8 @@ from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(TESTS / "Harness"), str(TESTS / "Suites" / "Connectors")]
-from fault_pipeline import Anomaly, Broker, Cluster, Pipeline, restart  # noqa: E402
-from fault_servers import S3, TRANSIENT  # noqa: E402
+from fault_pipeline import Anomaly, Broker, Cluster, Pipeline, restart
+from fault_servers import S3, TRANSIENT
 
 
 class Host:
