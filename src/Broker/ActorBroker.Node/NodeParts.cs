@@ -281,7 +281,8 @@ internal sealed class NodeParts
         var voters = start.Voters.Select(static voter => voter.Id).ToList();
         foreach (var member in Cluster.Get(start.System).State.Members)
         {
-            present += voters.Contains(MemberNode.NodeOf(member)) && member.Status is not (MemberStatus.Exiting or MemberStatus.Down or MemberStatus.Removed) ? 1 : 0;
+            present += voters.Contains(MemberNode.NodeOf(member))
+                && member.Status is not (MemberStatus.Exiting or MemberStatus.Down or MemberStatus.Removed) ? 1 : 0;
         }
 
         return present > voters.Count / 2;

@@ -52,7 +52,7 @@ internal sealed class VoterTracker
         return new VoterDirectory(options.Cluster.Voters, hasIds: true, text).Voters.Any(voter => voter.Id != options.Node.Id);
     }
 
-    /// <param name="ids">The voters according to the active controller, for a node without a journal; null if there is no news.</param>
+    /// <param name="ids">The voters according to the active controller, for a node without a journal; null if not reported.</param>
     public void Update(IReadOnlyList<NodeId>? ids = null)
     {
         List<VoterOptions> controllers =

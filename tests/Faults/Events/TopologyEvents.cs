@@ -28,7 +28,7 @@ internal static class TopologyEvents
         return ChangeAsync(run, cluster, id, isVoter: true);
     });
 
-    /// <summary>Stops the last two of five voters for good, and then the controller. The settings still list all five.</summary>
+    /// <summary>Permanently stops the last two of five voters, and then the controller. The settings still list all five.</summary>
     [Event("shrink-voters")]
     public static async Task ShrinkVotersAsync(Run run, ProcessCluster cluster)
     {

@@ -7,12 +7,12 @@ namespace ActorBroker.Engine.Remoting;
 
 /// <summary>
 /// Resolves the host names of other nodes, apart from any connection's timeout. A name has one lookup in progress at a time, and its last
-/// good addresses stand in for a name server that is slow or fails. Thread-safe.
+/// good addresses are used when the name server is slow or fails. Thread-safe.
 /// </summary>
 internal sealed class PeerNames(Func<string, Task<IPAddress[]>> lookUp, TimeProvider time)
 {
     /// <summary>How long a caller waits for fresh addresses if it has earlier ones, so that it finds a node that has moved.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan SlowLookupThreshold = TimeSpan.FromMilliseconds(200);
 
     private static readonly TimeSpan SlowLookup = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
@@ -41,7 +41,7 @@ internal sealed class PeerNames(Func<string, Task<IPAddress[]>> lookUp, TimeProv
             lookup = name.Lookup = name.Lookup.IsCompleted ? Task.Run(() => RefreshAsync(host, name, log)) : name.Lookup;
         }
 
-        var timeout = name.Addresses is null ? Timeout.InfiniteTimeSpan : name.IsSlow ? TimeSpan.Zero : Patience;
+        var timeout = name.Addresses is null ? Timeout.InfiniteTimeSpan : name.IsSlow ? TimeSpan.Zero : SlowLookupThreshold;
         await lookup.WaitAsync(timeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return name.Addresses ?? throw new SocketException((int)SocketError.HostNotFound, $"the DNS lookup of {host} failed: {name.Error}");
     }
@@ -62,7 +62,7 @@ internal sealed class PeerNames(Func<string, Task<IPAddress[]>> lookUp, TimeProv
         }
 
         var elapsed = time.GetElapsedTime(startedAt);
-        name.IsSlow = elapsed > Patience;
+        name.IsSlow = elapsed > SlowLookupThreshold;
         if ((name.Error is null && elapsed < SlowLookup) || (name.WarnedAt is { } at && time.GetElapsedTime(at) < WarningInterval))
         {
             return;

@@ -360,7 +360,8 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         if (!BeginIfSupported() && !hasSaidWaiting && !HasFoundMember && Now > WaitingLimit)
         {
             hasSaidWaiting = true;
-            MembershipTrace.StillLooking(log, string.Join(", ", Contacts().Select(static voter => voter.Address)), cluster.SelfAddress.Host, cluster.SelfAddress.Port);
+            MembershipTrace.StillLooking(log, string.Join(", ", Contacts().Select(static voter => voter.Address)),
+                cluster.SelfAddress.Host, cluster.SelfAddress.Port);
         }
     }
 
