@@ -1,9 +1,10 @@
+using ActorBroker.Platform;
 using Akka.Configuration;
 using Akka.Dispatch;
 
 namespace ActorBroker.Engine;
 
-/// <summary>Runs Akka.NET's own actors, which do no disk I/O, in an <see cref="ActorChain"/>.</summary>
+/// <summary>Runs Akka.NET's own actors in <see cref="WorkChain.Cluster"/>. A remote message passes five of them.</summary>
 internal sealed class ChainExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
@@ -12,28 +13,14 @@ internal sealed class ChainExecutor(Config config, IDispatcherPrerequisites prer
         akka.remote.default-remote-dispatcher.executor = "ActorBroker.Engine.ChainExecutor, ActorBroker.Engine"
         """;
 
-    private static readonly TimeSpan RescueInterval = TimeSpan.FromMilliseconds(50);
+    public override ExecutorService Produce(string id) => new Service(id);
 
-    public override ExecutorService Produce(string id)
+    private sealed class Service(string id) : ExecutorService(id)
     {
-        var rescue = new Akka.Actor.Cancelable(Prerequisites.Scheduler);
-        Prerequisites.Scheduler.Advanced.ScheduleRepeatedly(RescueInterval, RescueInterval, new Rescue(), rescue);
-        return new Service(id, rescue);
-    }
+        public override void Execute(IRunnable run) => WorkChain.Cluster.Schedule(run);
 
-    private sealed class Rescue : IRunnable, IQuietTick
-    {
-        public TimeSpan QuietInterval { get; } = TimeSpan.FromMilliseconds(200);
-
-        public void Run() => ActorChain.RescueOverdue();
-
-        public void Execute() => Run();
-    }
-
-    private sealed class Service(string id, Akka.Actor.ICancelable rescue) : ExecutorService(id)
-    {
-        public override void Execute(IRunnable run) => ActorChain.Schedule(run);
-
-        public override void Shutdown() => rescue.Cancel();
+        public override void Shutdown()
+        {
+        }
     }
 }

@@ -7,7 +7,7 @@ using Akka.Dispatch;
 namespace ActorBroker.Engine;
 
 /// <summary>
-/// Runs actors on the thread that gathers turns (<see cref="NearbyTurns"/>) where there is one, and in .NET's thread pool otherwise.
+/// Runs actors in the sender's <see cref="WorkChain"/> where there is one, and in .NET's thread pool otherwise.
 /// A pool thread runs the queued actors for a millisecond as one <see cref="IoBatch"/>, and then yields: when ten thousand replicas
 /// have work at once, heartbeats and requests do not wait behind all of them. Every run passes through a <see cref="Bulkhead"/>.
 /// </summary>
@@ -24,7 +24,7 @@ public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prere
 
         public override void Execute(IRunnable run)
         {
-            if (!NearbyTurns.TryOwe(run) && !(WorkChain.IsOpen && WorkChain.TryAdd(Bulkhead.Guard(run))))
+            if (!TryChain(WorkChain.Replicas, run) && !TryChain(WorkChain.Services, run))
             {
                 turns.Enqueue(run);
                 RequestWorker();
@@ -59,6 +59,8 @@ public sealed class NearbyExecutor(Config config, IDispatcherPrerequisites prere
         public override void Shutdown()
         {
         }
+
+        private static bool TryChain(WorkChain chain, IRunnable run) => chain.IsOpen && chain.TryAdd(Bulkhead.Guard(run));
 
         /// <summary>The run may block, so the remaining ones must not depend on this thread.</summary>
         private IRunnable? Take()

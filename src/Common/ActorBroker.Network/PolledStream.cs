@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Network;
 
@@ -18,7 +19,7 @@ internal sealed partial class PolledStream(Socket socket) : NetworkStream(socket
     /// <summary>TLS and WebSocket read until they have a payload, so a client that sends none could otherwise hold the thread.</summary>
     private const int MaxReadsWithoutWait = 64;
 
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private SocketReadiness readiness = SystemLibrary.IsLinux ? new(socket) : throw new PlatformNotSupportedException();
     private bool isDisposed;
     private int readsWithoutWait;
@@ -29,7 +30,7 @@ internal sealed partial class PolledStream(Socket socket) : NetworkStream(socket
     /// <summary>Lets a group poll the socket from now on. No read may be in progress.</summary>
     public void Join(SocketWatch.Group group)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             if (!isDisposed)
             {
@@ -53,7 +54,7 @@ internal sealed partial class PolledStream(Socket socket) : NetworkStream(socket
     {
         if (disposing)
         {
-            lock (gate)
+            using (gate.Enter())
             {
                 isDisposed = true;
                 readiness.End();

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Network;
 
@@ -31,7 +32,7 @@ internal static partial class SocketWatch
 
     private static readonly int EventBytes = NumberAt + sizeof(long);
 
-    private static readonly Lock Gate = new();
+    private static readonly CountedLock Gate = new();
 
     /// <summary>By the system's number of the socket.</summary>
     private static SocketReadiness?[] sockets = new SocketReadiness?[256];
@@ -77,7 +78,7 @@ internal static partial class SocketWatch
     /// <summary>The socket is about to be closed.</summary>
     public static void Forget(SocketReadiness socket)
     {
-        lock (Gate)
+        using (Gate.Enter())
         {
             if (socket.Number < sockets.Length && sockets[socket.Number] == socket)
             {
@@ -89,7 +90,7 @@ internal static partial class SocketWatch
     [SupportedOSPlatform("linux")]
     private static void Enter(SocketReadiness socket)
     {
-        lock (Gate)
+        using (Gate.Enter())
         {
             if (queue < 0)
             {

@@ -11,7 +11,7 @@ internal sealed class InlineBackoff(int slowMs)
 
     private static readonly long MaxTicks = 10 * Stopwatch.Frequency;
 
-    private readonly long slowTicks = slowMs * Stopwatch.Frequency / 1000;
+    private readonly long slowTicks = slowMs * (Stopwatch.Frequency / 1000);
     private long endsAt;
 
     /// <summary>Gets whether the thread must leave such work to the pool.</summary>

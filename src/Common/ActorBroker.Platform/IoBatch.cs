@@ -4,7 +4,7 @@ namespace ActorBroker.Platform;
 
 /// <summary>
 /// A scope in which the current thread defers socket writes and thread wake-ups, so that messages that arrived together cost one
-/// system call per destination. The outermost scope runs the deferred work when it ends, and must not end under a lock.
+/// system call per destination. The outermost scope runs the deferred work when it ends, so the caller must hold no lock.
 /// </summary>
 internal readonly ref struct IoBatch
 {
@@ -20,6 +20,7 @@ internal readonly ref struct IoBatch
 
     private IoBatch(ThreadBatch batch)
     {
+        CountedLock.AssertNoneHeld();
         this.batch = batch;
         batch.Depth++;
     }

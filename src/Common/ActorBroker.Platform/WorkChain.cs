@@ -3,100 +3,168 @@ using System.Diagnostics;
 namespace ActorBroker.Platform;
 
 /// <summary>
-/// A scope that collects the mailbox runs that its thread causes. The outermost scope executes them, and the runs that they cause, when
-/// it ends, so that a small message wakes no other thread. It must not end under a lock. See docs/decisions/0095.
+/// Collects the mailbox runs that a thread causes, and executes them on that thread, so that a small message wakes no other thread. Each
+/// instance is one kind of run, with its limits. See docs/internals/threads.md.
 /// </summary>
-internal readonly ref struct WorkChain
+internal sealed class WorkChain
 {
-    /// <summary>Further runs go to the thread pool, which spreads them over the CPUs.</summary>
-    public const int MaxWaiting = 16;
-
-    /// <summary>A pool with a longer backlog stays awake, and a mailbox that waits in it collects a larger batch.</summary>
-    private const int MaxPoolBacklog = 8;
-
-    /// <summary>Two milliseconds. A wake-up adds little to longer work, which gains more from other CPUs.</summary>
-    private static readonly long MaxTicks = Stopwatch.Frequency / 500;
-
     [ThreadStatic]
-    private static ThreadChain? ofThread;
+    private static ThreadState?[]? ofThread;
 
-    /// <summary>Null in a nested scope.</summary>
-    private readonly ThreadChain? chain;
+    private readonly int index;
+    private readonly Action<IThreadPoolWorkItem> run;
 
-    private WorkChain(ThreadChain chain)
+    /// <summary>The ticks for which a chain also takes the runs that its runs cause; zero if it never does.</summary>
+    private readonly long followTicks;
+
+    private WorkChain(int index, int followMs)
     {
-        this.chain = chain;
-        chain.IsOpen = true;
-        chain.AcceptsRuns = null;
-        chain.StartedAt = Stopwatch.GetTimestamp();
+        this.index = index;
+        followTicks = followMs * Stopwatch.Frequency / 1000;
+        run = Run;
     }
 
-    /// <summary>Gets whether the calling thread is in a scope.</summary>
-    public static bool IsOpen => ofThread is { IsOpen: true };
+    /// <summary>Gets the chain for the replicas that one read from a socket, or one sync, reaches. Their I/O is batched.</summary>
+    public static WorkChain Replicas { get; } = new(0, followMs: 0) { MaxWaiting = 32, SlowMs = 5 };
 
-    public static WorkChain Begin() => IsOpen ? default : new(ofThread ??= new());
+    /// <summary>Gets the chain for the connections, queues, sessions and replicas that a messaging client's frame passes.</summary>
+    public static WorkChain Services { get; } = new(1, followMs: 2) { MaxWaiting = 16, SlowMs = 20, MaxPoolBacklog = 8 };
 
-    /// <summary>Queues a run in the calling thread's scope, or else in the thread pool.</summary>
-    public static void Schedule(IThreadPoolWorkItem run)
+    /// <summary>Gets the chain for Akka.NET's own actors. They do no disk I/O, and must not wait behind the pool's backlog.</summary>
+    public static WorkChain Cluster { get; } = new(2, followMs: 5) { MaxWaiting = 8 };
+
+    /// <summary>Gets the limit above which runs go to the thread pool, which spreads them over the CPUs.</summary>
+    public int MaxWaiting { get; private init; }
+
+    /// <summary>Gets whether the calling thread is collecting runs.</summary>
+    public bool IsOpen => ofThread?[index] is { IsOpen: true };
+
+    private int SlowMs { get; init; } = int.MaxValue;
+
+    /// <summary>Gets the backlog above which the pool stays awake anyway, and a mailbox that waits in it collects a larger batch.</summary>
+    private int? MaxPoolBacklog { get; init; }
+
+    private bool Follows => followTicks > 0;
+
+    /// <summary>Opens the chain until the scope is disposed. A nested scope does nothing.</summary>
+    public Scope Begin() => new(TryOpen() ? this : null);
+
+    /// <summary>Starts collecting runs on the calling thread, until <see cref="Close"/>. The caller must hold no lock.</summary>
+    /// <returns>False if the chain is open already.</returns>
+    public bool TryOpen()
     {
-        if (!TryAdd(run))
+        CountedLock.AssertNoneHeld();
+        var state = (ofThread ??= new ThreadState?[3])[index] ??= new(new(MaxWaiting), new(SlowMs));
+        if (state.IsOpen)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
+            return false;
+        }
+
+        state.IsOpen = true;
+        state.AcceptsRuns = null;
+        state.OpenedAt = Follows ? Stopwatch.GetTimestamp() : 0;
+        return true;
+    }
+
+    /// <summary>Executes the collected runs, if the chain is open.</summary>
+    public void Close()
+    {
+        if (ofThread?[index] is not { IsOpen: true } state)
+        {
+            return;
+        }
+
+        state.IsOpen = Follows;
+        try
+        {
+            if (Follows)
+            {
+                Follow(state);
+            }
+            else
+            {
+                RunAsBatch(state);
+            }
+        }
+        finally
+        {
+            state.IsOpen = false;
+            state.Runs.MoveToThreadPool();
         }
     }
 
-    /// <summary>Queues a run in the calling thread's scope. The thread pool takes it over if that thread blocks.</summary>
+    /// <summary>Executes some work, and then the runs that it has caused.</summary>
+    public void Run(IThreadPoolWorkItem first)
+    {
+        using var scope = Begin();
+        first.Execute();
+    }
+
+    /// <summary>Queues a run in the calling thread's chain, or else starts a chain with it in the thread pool.</summary>
+    public void Schedule(IThreadPoolWorkItem item)
+    {
+        if (!TryAdd(item))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(run, item, preferLocal: false);
+        }
+    }
+
+    /// <summary>Queues a run in the calling thread's chain. The thread pool takes it over if that thread blocks.</summary>
     /// <returns>False if the caller must schedule the run.</returns>
-    public static bool TryAdd(IThreadPoolWorkItem run)
+    public bool TryAdd(IThreadPoolWorkItem item)
     {
-        if (ofThread is not { IsOpen: true } open)
+        if (ofThread?[index] is not { IsOpen: true } state)
         {
             return false;
         }
 
-        if (open.IsOverdue)
+        if (IsOverdue(state))
         {
-            open.Runs.MoveToThreadPool();
+            state.Runs.MoveToThreadPool();
             return false;
         }
 
-        open.AcceptsRuns ??= !open.Backoff.IsActive && ThreadPool.PendingWorkItemCount <= MaxPoolBacklog;
-        return open.AcceptsRuns.Value && open.Runs.TryAdd(run);
+        state.AcceptsRuns ??= !state.Backoff.IsActive && (MaxPoolBacklog is null || ThreadPool.PendingWorkItemCount <= MaxPoolBacklog);
+        return state.AcceptsRuns.Value && state.Runs.TryAdd(item);
     }
 
-    public void Dispose() => chain?.Finish();
-
-    private sealed class ThreadChain
+    private static void RunAsBatch(ThreadState state)
     {
-        public DeferredWork Runs { get; } = new(MaxWaiting);
+        using var batch = IoBatch.Begin();
+        for (var isSlow = false; !isSlow && state.Runs.TryTake(out var next);)
+        {
+            var startedAt = Stopwatch.GetTimestamp();
+            next.Execute();
+            isSlow = state.Backoff.StartIfSlow(startedAt);
+        }
 
+        state.Runs.MoveToThreadPool();
+    }
+
+    private void Follow(ThreadState state)
+    {
+        while (!IsOverdue(state) && state.Runs.TryTake(out var next))
+        {
+            next.Execute();
+        }
+
+        state.Backoff.StartIfSlow(state.OpenedAt);
+    }
+
+    private bool IsOverdue(ThreadState state) => Follows && Stopwatch.GetTimestamp() - state.OpenedAt > followTicks;
+
+    internal readonly ref struct Scope(WorkChain? opened)
+    {
+        public void Dispose() => opened?.Close();
+    }
+
+    private sealed record ThreadState(DeferredWork Runs, InlineBackoff Backoff)
+    {
         public bool IsOpen { get; set; }
 
-        /// <summary>Gets or sets whether the scope takes runs; null until the first is offered.</summary>
+        /// <summary>Gets or sets whether the chain takes runs; null until the first is offered.</summary>
         public bool? AcceptsRuns { get; set; }
 
-        public long StartedAt { get; set; }
-
-        public InlineBackoff Backoff { get; } = new(slowMs: 20);
-
-        public bool IsOverdue => Stopwatch.GetTimestamp() - StartedAt > MaxTicks;
-
-        public void Finish()
-        {
-            try
-            {
-                while (!IsOverdue && Runs.TryTake(out var run))
-                {
-                    run.Execute();
-                }
-            }
-            finally
-            {
-                IsOpen = false;
-                Runs.MoveToThreadPool();
-            }
-
-            Backoff.StartIfSlow(StartedAt);
-        }
+        public long OpenedAt { get; set; }
     }
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.Services.Runtime;
 /// <param name="fail">Gets the exception of an item or of the turn's end.</param>
 internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) : SerialMailbox, IThreadPoolWorkItem
 {
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private List<Action> waiting = [];
     private List<Action> running = [];
     private bool isScheduled;
@@ -43,8 +43,8 @@ internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) 
 
     public void Execute()
     {
-        using var chain = WorkChain.Begin();
-        lock (gate)
+        using var chain = WorkChain.Services.Begin();
+        using (gate.Enter())
         {
             (running, waiting, isWanted) = (waiting, running, false);
         }
@@ -59,7 +59,7 @@ internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) 
         running.Clear();
         Run(endTurn);
         SetSynchronizationContext(outer);
-        lock (gate)
+        using (gate.Enter())
         {
             if (!(isScheduled = isWanted))
             {
@@ -74,7 +74,7 @@ internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) 
     {
         if (Host is null)
         {
-            WorkChain.Schedule(this);
+            WorkChain.Services.Schedule(this);
         }
         else
         {
@@ -85,7 +85,7 @@ internal sealed class ConnectionMailbox(Action endTurn, Action<Exception> fail) 
     /// <returns>Whether the caller must start a turn.</returns>
     private bool Add(Action? item)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             if (item is not null)
             {

@@ -1,10 +1,12 @@
+using ActorBroker.Platform;
+
 namespace ActorBroker.Services.Runtime;
 
 /// <summary>Delays many actions with one timer, so that they share a wake-up. This class is thread-safe.</summary>
 /// <remarks>The timer exists only while an action waits.</remarks>
 internal sealed class SharedDelay(TimeProvider time, TimeSpan maxDelay)
 {
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private readonly List<Action> waiting = [];
     private readonly List<Action> last = [];
     private ITimer? timer;
@@ -13,7 +15,7 @@ internal sealed class SharedDelay(TimeProvider time, TimeSpan maxDelay)
     /// <param name="isLast">Whether the action may take long, and must therefore follow the others.</param>
     public void Add(Action action, bool isLast = false)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             (isLast ? last : waiting).Add(action);
             timer ??= time.CreateTimer(_ => RunAll(), null, maxDelay, Timeout.InfiniteTimeSpan);
@@ -32,7 +34,7 @@ internal sealed class SharedDelay(TimeProvider time, TimeSpan maxDelay)
     private void RunAll()
     {
         List<Action> due;
-        lock (gate)
+        using (gate.Enter())
         {
             due = [.. waiting, .. last];
             waiting.Clear();

@@ -26,11 +26,11 @@ public sealed class WorkChainTests
     public Task Only_the_outermost_scope_executes_runs() => OnNewThreadsUntil(() =>
     {
         var run = new RecordedRun();
-        using (WorkChain.Begin())
+        using (WorkChain.Services.Begin())
         {
-            using (WorkChain.Begin())
+            using (WorkChain.Services.Begin())
             {
-                WorkChain.Schedule(run);
+                WorkChain.Services.Schedule(run);
             }
 
             Assert.NotSame(Thread.CurrentThread, run.Thread);
@@ -43,9 +43,9 @@ public sealed class WorkChainTests
     public Task The_pool_takes_over_from_a_blocked_thread_which_then_backs_off() => OnNewThreadsUntil(() =>
     {
         var run = new RecordedRun();
-        using (WorkChain.Begin())
+        using (WorkChain.Services.Begin())
         {
-            if (!WorkChain.TryAdd(run))
+            if (!WorkChain.Services.TryAdd(run))
             {
                 return false;
             }
@@ -53,8 +53,8 @@ public sealed class WorkChainTests
             Assert.True(SpinWait.SpinUntil(() => run.Thread is not null, Eventually.Deadline));
         }
 
-        using var next = WorkChain.Begin();
-        Assert.False(WorkChain.TryAdd(new RecordedRun()));
+        using var next = WorkChain.Services.Begin();
+        Assert.False(WorkChain.Services.TryAdd(new RecordedRun()));
         return true;
     });
 
@@ -72,15 +72,31 @@ public sealed class WorkChainTests
     [Fact]
     public Task A_wide_fan_out_is_shared_with_the_pool() => OnNewThreadsUntil(() =>
     {
-        var runs = Enumerable.Range(0, 3 * WorkChain.MaxWaiting).Select(_ => new RecordedRun()).ToList();
-        using (WorkChain.Begin())
+        var runs = Enumerable.Range(0, 3 * WorkChain.Services.MaxWaiting).Select(_ => new RecordedRun()).ToList();
+        using (WorkChain.Services.Begin())
         {
-            runs.ForEach(WorkChain.Schedule);
+            runs.ForEach(WorkChain.Services.Schedule);
         }
 
         Assert.True(SpinWait.SpinUntil(() => runs.TrueForAll(run => run.Thread is not null), Eventually.Deadline));
-        return runs.Count(run => run.Thread == Thread.CurrentThread) == WorkChain.MaxWaiting;
+        return runs.Count(run => run.Thread == Thread.CurrentThread) == WorkChain.Services.MaxWaiting;
     });
+
+    [Fact]
+    public void No_chain_or_batch_opens_under_a_lock()
+    {
+        using (new CountedLock().Enter())
+        {
+            Assert.ThrowsAny<InvalidOperationException>(() => NewMailbox().Dispatch(() => Assert.Fail("The item has run.")));
+            Assert.ThrowsAny<InvalidOperationException>(() => WorkChain.Replicas.TryOpen());
+            Assert.ThrowsAny<InvalidOperationException>(() => WorkChain.Cluster.Run(new RecordedRun()));
+            Assert.ThrowsAny<InvalidOperationException>(() => IoBatch.Begin().Dispose());
+        }
+
+        var run = new RecordedRun();
+        WorkChain.Cluster.Run(run);
+        Assert.Same(Thread.CurrentThread, run.Thread);
+    }
 
     private static ConnectionMailbox NewMailbox() => new(() => { }, error => Assert.Fail($"{error}"));
 

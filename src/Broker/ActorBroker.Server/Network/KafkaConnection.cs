@@ -1,8 +1,8 @@
 using System.Net.Sockets;
-using ActorBroker.Engine;
 using ActorBroker.Model.Security;
 using ActorBroker.Network;
 using ActorBroker.Network.Tls;
+using ActorBroker.Platform;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
@@ -411,7 +411,7 @@ internal sealed class KafkaConnection
         }
         finally
         {
-            NearbyTurns.OfThread.End();
+            WorkChain.Replicas.Close();
         }
     }
 
@@ -556,7 +556,6 @@ internal sealed class KafkaConnection
 
     private static void Handle(RequestContext context)
     {
-        var turns = NearbyTurns.OfThread;
         var isSmall = context.Length <= MaxBytesWrittenHere;
 
         // A batched append runs after its handler has returned, where a request quota would not count it.
@@ -564,12 +563,12 @@ internal sealed class KafkaConnection
         if (!isBatched)
         {
             // Earlier appends must not wait for a handler that may be slow.
-            turns.End();
+            WorkChain.Replicas.Close();
         }
 
         if (isSmall)
         {
-            turns.Begin();
+            WorkChain.Replicas.TryOpen();
         }
 
         try
@@ -584,7 +583,7 @@ internal sealed class KafkaConnection
         {
             if (!isBatched)
             {
-                turns.End();
+                WorkChain.Replicas.Close();
             }
         }
     }

@@ -1,5 +1,6 @@
 using ActorBroker.Model;
 using ActorBroker.Network;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Server.Network;
 
@@ -9,7 +10,7 @@ namespace ActorBroker.Server.Network;
 /// </summary>
 internal sealed class MutedConnection(PauseQueue pauses, IByteTransport transport, TimeProvider time) : IPaused
 {
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private MonotonicTime until;
     private TaskCompletionSource? waiting;
     private PauseQueue.Place place;
@@ -18,7 +19,7 @@ internal sealed class MutedConnection(PauseQueue pauses, IByteTransport transpor
     /// <summary>Mutes it for so long from now on, unless it is muted for longer already.</summary>
     public void Mute(int ms)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             until = MonotonicTime.Max(until, MonotonicTime.Of(time) + ms);
         }
@@ -30,7 +31,7 @@ internal sealed class MutedConnection(PauseQueue pauses, IByteTransport transpor
         while (true)
         {
             TaskCompletionSource signal;
-            lock (gate)
+            using (gate.Enter())
             {
                 if (hasEnded || MonotonicTime.Of(time) >= until || transport.HasEnded)
                 {
@@ -48,7 +49,7 @@ internal sealed class MutedConnection(PauseQueue pauses, IByteTransport transpor
     /// <summary>It is never muted again.</summary>
     public void End()
     {
-        lock (gate)
+        using (gate.Enter())
         {
             hasEnded = true;
             pauses.Remove(place);
@@ -60,7 +61,7 @@ internal sealed class MutedConnection(PauseQueue pauses, IByteTransport transpor
     public void Resume()
     {
         TaskCompletionSource? signal;
-        lock (gate)
+        using (gate.Enter())
         {
             signal = waiting;
             waiting = null;

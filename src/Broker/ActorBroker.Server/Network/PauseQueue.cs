@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Server.Network;
 
@@ -19,7 +20,7 @@ internal sealed class PauseQueue(TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan LongestSleep = TimeSpan.FromHours(1);
 
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private readonly SortedSet<Place> places = [];
     private ITimer? timer;
     private MonotonicTime wakesAt;
@@ -30,7 +31,7 @@ internal sealed class PauseQueue(TimeProvider time) : IDisposable
     {
         get
         {
-            lock (gate)
+            using (gate.Enter())
             {
                 return places.Count;
             }
@@ -41,7 +42,7 @@ internal sealed class PauseQueue(TimeProvider time) : IDisposable
     public Place Add(IPaused paused, MonotonicTime until)
     {
         Place place;
-        lock (gate)
+        using (gate.Enter())
         {
             place = new Place(until, ++lastId, paused);
             if (!isClosed)
@@ -58,7 +59,7 @@ internal sealed class PauseQueue(TimeProvider time) : IDisposable
 
     public void Remove(in Place place)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             places.Remove(place);
         }
@@ -67,7 +68,7 @@ internal sealed class PauseQueue(TimeProvider time) : IDisposable
     public void LookAtClients()
     {
         List<Place> all;
-        lock (gate)
+        using (gate.Enter())
         {
             if (places.Count == 0)
             {
@@ -84,7 +85,7 @@ internal sealed class PauseQueue(TimeProvider time) : IDisposable
     public void Dispose()
     {
         List<Place> all;
-        lock (gate)
+        using (gate.Enter())
         {
             isClosed = true;
             all = [.. places];
@@ -98,7 +99,7 @@ internal sealed class PauseQueue(TimeProvider time) : IDisposable
     private void OnTimer()
     {
         var due = new List<Place>();
-        lock (gate)
+        using (gate.Enter())
         {
             var now = MonotonicTime.Of(time);
             while (places.Count > 0 && places.Min is var first && first.Until <= now)

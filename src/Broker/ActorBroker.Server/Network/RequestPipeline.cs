@@ -25,7 +25,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     /// </summary>
     private const long MaxBytesSentByCompleter = 4 * 1024;
 
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private readonly ResponseQueue responses = new(maxInFlight);
     private readonly ResponseSender sender = new(transport);
     private readonly RequestContext?[] batch = new RequestContext?[Math.Min(SendBatch, maxInFlight)];
@@ -50,7 +50,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     {
         get
         {
-            lock (gate)
+            using (gate.Enter())
             {
                 return responses.Count;
             }
@@ -62,7 +62,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     {
         get
         {
-            lock (gate)
+            using (gate.Enter())
             {
                 return responses.Count > 0 && !responses.HasReady;
             }
@@ -74,7 +74,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     {
         get
         {
-            lock (gate)
+            using (gate.Enter())
             {
                 return IsOpenNow;
             }
@@ -89,7 +89,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     /// <summary>Gives the request its place in line; the calling thread runs its handler until <see cref="EndStart"/>.</summary>
     public void BeginStart(RequestContext context)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             responses.Enqueue(context);
             if (!context.Handler.AllowsPipelining)
@@ -104,7 +104,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     /// <summary>The handler returned.</summary>
     public void EndStart()
     {
-        lock (gate)
+        using (gate.Enter())
         {
             handlerThread = 0;
         }
@@ -113,7 +113,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     /// <summary>The next request must not start before this one lets it, or is completed. From the request's handler alone.</summary>
     public void Hold(RequestContext context)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             exclusive = context;
         }
@@ -123,7 +123,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     public void LetNextStart(RequestContext context)
     {
         bool wake;
-        lock (gate)
+        using (gate.Enter())
         {
             if (exclusive != context)
             {
@@ -146,7 +146,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
         var send = false;
         var sendHere = false;
         var wake = false;
-        lock (gate)
+        using (gate.Enter())
         {
             context.IsReady = true;
             unsentBytes += context.ResponseBytes;
@@ -197,7 +197,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     /// <summary>Sends what is ready, unless somebody else is already sending.</summary>
     public Task FlushAsync()
     {
-        lock (gate)
+        using (gate.Enter())
         {
             if (sending || !responses.HasReady)
             {
@@ -215,7 +215,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
     {
         bool wake;
         var send = false;
-        lock (gate)
+        using (gate.Enter())
         {
             broken = true;
             wake = TryWake();
@@ -247,7 +247,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
 
     private ValueTask WaitAsync(LoopWait wait)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             if (IsOver(wait))
             {
@@ -289,7 +289,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
         {
             int count;
             bool broken;
-            lock (gate)
+            using (gate.Enter())
             {
                 broken = this.broken;
                 count = responses.PeekReady(batch);
@@ -324,7 +324,7 @@ internal sealed class RequestPipeline(KafkaConnection connection, IByteTransport
 
             bool wake;
             bool empty;
-            lock (gate)
+            using (gate.Enter())
             {
                 responses.Remove(count);
                 unsentBytes -= bytes;

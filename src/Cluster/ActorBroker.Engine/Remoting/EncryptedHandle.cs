@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Net.Security;
+using ActorBroker.Platform;
 using Akka.Event;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -12,7 +13,7 @@ internal sealed class EncryptedHandle : AssociationHandle
 {
     private const int LengthBytes = sizeof(int);
 
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private readonly AssociationHandle below;
     private readonly FrameStream frames;
     private readonly SslStream stream;
@@ -36,7 +37,7 @@ internal sealed class EncryptedHandle : AssociationHandle
         payload.Span.CopyTo(bytes.AsSpan(LengthBytes));
         try
         {
-            lock (gate)
+            using (gate.Enter())
             {
                 stream.Write(bytes, 0, length);
             }
@@ -88,7 +89,7 @@ internal sealed class EncryptedHandle : AssociationHandle
         }
 
         listener.Notify(frames.End);
-        lock (gate)
+        using (gate.Enter())
         {
             stream.Dispose();
         }

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 
@@ -11,7 +12,7 @@ internal sealed class FrameStream(AssociationHandle below) : SequentialStream, I
     /// <summary>More than a TLS handshake has: who sends so much before the connection is open is cut off.</summary>
     private const int MostBytesBefore = 256 * 1024;
 
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private readonly Channel<ByteString> arrived = Channel.CreateUnbounded<ByteString>(new UnboundedChannelOptions { SingleReader = true });
     private ReadOnlyMemory<byte> current;
     private IHandleEventListener? plain;
@@ -30,7 +31,7 @@ internal sealed class FrameStream(AssociationHandle below) : SequentialStream, I
     /// <summary>Takes an event from the transport, on its thread.</summary>
     public void Notify(IHandleEvent ev)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             if (plain is not null)
             {
@@ -58,7 +59,7 @@ internal sealed class FrameStream(AssociationHandle below) : SequentialStream, I
     /// <summary>From now on frames go there as they came.</summary>
     public void PassOn(IHandleEventListener listener)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             if (!current.IsEmpty)
             {

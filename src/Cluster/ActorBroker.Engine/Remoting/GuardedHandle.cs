@@ -1,3 +1,4 @@
+using ActorBroker.Platform;
 using Akka.Event;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -9,7 +10,7 @@ internal sealed class GuardedHandle : AssociationHandle
 {
     private const int MaxWaiting = 64;
 
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private readonly Lock splitGate = new();
     private readonly MessageFragments fragments = new();
     private readonly Queue<IHandleEvent> waiting = new();
@@ -127,7 +128,7 @@ internal sealed class GuardedHandle : AssociationHandle
             return;
         }
 
-        lock (gate)
+        using (gate.Enter())
         {
             if (upstream is { } late)
             {
@@ -147,7 +148,7 @@ internal sealed class GuardedHandle : AssociationHandle
     private async Task Listen()
     {
         var listener = await ReadHandlerSource.Task.ConfigureAwait(false);
-        lock (gate)
+        using (gate.Enter())
         {
             while (waiting.TryDequeue(out var ev))
             {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
 using ActorBroker.Network;
+using ActorBroker.Platform;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -16,7 +17,7 @@ internal sealed class SocketAssociation(Socket socket, Address local, Address re
 {
     private const int IdleBufferBytes = 16 << 10;
 
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private readonly SocketReadiness readiness = new(socket);
 
     /// <summary>What the kernel has not accepted yet. Akka.Remote's failure detector closes a connection that stays stalled.</summary>
@@ -38,7 +39,7 @@ internal sealed class SocketAssociation(Socket socket, Address local, Address re
         var frame = GC.AllocateUninitializedArray<byte>(sizeof(int) + payload.Length);
         BinaryPrimitives.WriteInt32LittleEndian(frame, payload.Length);
         payload.CopyTo(frame, sizeof(int));
-        lock (gate)
+        using (gate.Enter())
         {
             if (closeReason is not null)
             {
@@ -62,7 +63,7 @@ internal sealed class SocketAssociation(Socket socket, Address local, Address re
 
     public void Close(DisassociateInfo reason)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             if (closeReason is not null)
             {
@@ -113,7 +114,7 @@ internal sealed class SocketAssociation(Socket socket, Address local, Address re
         listener!.Notify(new Disassociated(closeReason!.Value));
     }
 
-    private void OnReadable() => ActorChain.Run(this);
+    private void OnReadable() => WorkChain.Cluster.Run(this);
 
     private void Deliver(ReadOnlySpan<byte> rest)
     {
@@ -160,7 +161,7 @@ internal sealed class SocketAssociation(Socket socket, Address local, Address re
     /// <summary>Returns the bytes to send next. They stay in the queue meanwhile, so that no write overtakes them.</summary>
     private ReadOnlyMemory<byte> Advance(bool isSent)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             if (isSent)
             {

@@ -99,7 +99,7 @@ public sealed class ShareStates(ShareStateCoordinators coordinators, LocalPartit
         public void Complete(ShareStateReply result)
         {
             reply = result;
-            WorkChain.Schedule(this);
+            WorkChain.Services.Schedule(this);
         }
 
         public void Execute() => SetResult(reply!);

@@ -18,7 +18,7 @@ internal sealed class CallerExecutor(Config config, IDispatcherPrerequisites pre
     /// <summary>Sends a message, and runs its receiver if that was idle.</summary>
     public static void TellAndRun(IActorRef actor, object message)
     {
-        using var chain = WorkChain.Begin();
+        using var chain = WorkChain.Services.Begin();
         isOffered = true;
         actor.Tell(message, ActorRefs.NoSender);
         isOffered = false;
@@ -28,15 +28,6 @@ internal sealed class CallerExecutor(Config config, IDispatcherPrerequisites pre
     }
 
     public override ExecutorService Produce(string id) => new Service(id);
-
-    private sealed class ChainedRun(IRunnable run) : IThreadPoolWorkItem
-    {
-        public void Execute()
-        {
-            using var chain = WorkChain.Begin();
-            run.Run();
-        }
-    }
 
     private sealed class Service(string id) : ExecutorService(id)
     {
@@ -49,7 +40,7 @@ internal sealed class CallerExecutor(Config config, IDispatcherPrerequisites pre
             }
             else
             {
-                WorkChain.Schedule(new ChainedRun(run));
+                WorkChain.Services.Schedule(run);
             }
         }
 

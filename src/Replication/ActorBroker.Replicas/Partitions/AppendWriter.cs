@@ -1,5 +1,5 @@
-using ActorBroker.Engine;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Files;
 using Akka.Actor;
@@ -61,10 +61,8 @@ internal sealed class AppendWriter(ReplicaContext replica, AppendQueue appends) 
     /// <summary>The replica has its turn on the thread that flushed: to wake another one takes as long as the turn.</summary>
     void IFlushListener.OnFlushed(IFlushable log)
     {
-        var turns = NearbyTurns.OfThread;
-        turns.Begin();
+        using var chain = WorkChain.Replicas.Begin();
         replica.Self.Tell(new ReplicaActor.Flushed(log), ActorRefs.NoSender);
-        turns.End();
     }
 
     void IFlushListener.OnFlushFailed(IFlushable log, Exception error) => replica.Self.Tell(new ReplicaActor.FlushFailed(log, error), ActorRefs.NoSender);

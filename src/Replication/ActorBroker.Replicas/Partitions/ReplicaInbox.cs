@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorBroker.Platform;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas.Partitions;
@@ -9,7 +10,7 @@ namespace ActorBroker.Replicas.Partitions;
 /// </summary>
 internal sealed class ReplicaInbox
 {
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private List<object> arrived = [];
     private List<object> taken = [];
     private IActorRef? replica;
@@ -24,7 +25,7 @@ internal sealed class ReplicaInbox
     public bool TryAdd(object message)
     {
         IActorRef? woken;
-        lock (gate)
+        using (gate.Enter())
         {
             if (replica is null)
             {
@@ -41,7 +42,7 @@ internal sealed class ReplicaInbox
 
     public void Open(IActorRef replica)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             this.replica = replica;
         }
@@ -54,7 +55,7 @@ internal sealed class ReplicaInbox
     public List<object> TakeAll()
     {
         IActorRef? woken = null;
-        lock (gate)
+        using (gate.Enter())
         {
             (arrived, taken) = (taken, arrived);
             var count = taken.FindIndex(static message => message is IReplicaQuestion and not AnnounceTransaction) + 1;
@@ -73,7 +74,7 @@ internal sealed class ReplicaInbox
     /// <summary>Removes and returns the messages that produce requests wait for. The caller must complete them.</summary>
     public List<object> TakeProduces()
     {
-        lock (gate)
+        using (gate.Enter())
         {
             var produces = arrived.FindAll(IsOfProduce);
             arrived.RemoveAll(IsOfProduce);
@@ -87,7 +88,7 @@ internal sealed class ReplicaInbox
     /// <returns>What had arrived and is not taken: now the caller's.</returns>
     public List<object> Close()
     {
-        lock (gate)
+        using (gate.Enter())
         {
             replica = null;
             (var left, arrived) = (arrived, []);

@@ -50,7 +50,7 @@ public sealed class LinkReceiver : ILinkReceiver
     public void OnNews(LinkNews news) => target?.Watch.Tell(news, ActorRefs.NoSender);
 
     /// <inheritdoc/>
-    public ILinkRound NewRound() => new NearbyTurns();
+    public ILinkRound NewRound() => NearbyTurns.OfThread;
 
     private sealed record Target(ActorSystem System, NodeId Self, LocalPartitions Partitions, IActorRef Watch, IActorRef? Region);
 }

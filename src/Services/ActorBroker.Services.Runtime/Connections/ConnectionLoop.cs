@@ -164,7 +164,7 @@ internal sealed class ConnectionLoop
             input = Rent(0);
             BeginRead();
         }
-        else if (WorkChain.IsOpen)
+        else if (WorkChain.Services.IsOpen)
         {
             // The mailbox runs once for all the sockets that this thread reads.
             mailbox.Post(onRead);

@@ -9,7 +9,7 @@ namespace ActorBroker.Services.Runtime.Connections;
 /// <param name="fail">Gets the error with which polling has stopped.</param>
 internal sealed class MailboxPoller(SerialMailbox mailbox, Action<Exception> fail) : IDisposable
 {
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private SocketWatch.Group? group;
     private volatile bool isDisposed;
 
@@ -17,7 +17,7 @@ internal sealed class MailboxPoller(SerialMailbox mailbox, Action<Exception> fai
     /// <exception cref="IOException">The process has no descriptor left.</exception>
     public void Add(Stream stream)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             if (!SocketWatch.IsThere || isDisposed || stream is not PolledStream polled)
             {
@@ -37,7 +37,7 @@ internal sealed class MailboxPoller(SerialMailbox mailbox, Action<Exception> fai
     /// <summary>Stops polling. A read in progress ends when its stream is disposed.</summary>
     public void Dispose()
     {
-        lock (gate)
+        using (gate.Enter())
         {
             isDisposed = true;
             group?.Dispose();
@@ -47,7 +47,7 @@ internal sealed class MailboxPoller(SerialMailbox mailbox, Action<Exception> fai
     [SupportedOSPlatform("linux")]
     private void Poll()
     {
-        using var chain = WorkChain.Begin();
+        using var chain = WorkChain.Services.Begin();
         try
         {
             if (group!.Poll())

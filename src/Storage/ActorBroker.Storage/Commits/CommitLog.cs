@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorBroker.Model;
+using ActorBroker.Platform;
 using ActorBroker.Storage.Files;
 
 namespace ActorBroker.Storage.Commits;
@@ -19,7 +20,7 @@ internal sealed class CommitLog : IDisposable
     /// <summary>After so many logs were forgotten one by one, as when a topic is deleted, the rest is retired together.</summary>
     private const int ManyForgotten = 64;
 
-    private readonly Lock gate = new();
+    private readonly CountedLock gate = new();
     private readonly DirectoryState state;
     private readonly CommitBlock block = new();
     private readonly List<(ICommittable Log, LogTail Tail)> staged = [];
@@ -53,7 +54,7 @@ internal sealed class CommitLog : IDisposable
     /// <exception cref="DirectoryOfflineException">It failed, now or earlier.</exception>
     public int Commit(ReadOnlySpan<ICommittable> logs, HashSet<ICommittable> left)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             try
             {
@@ -91,7 +92,7 @@ internal sealed class CommitLog : IDisposable
     /// <summary>Starts the write-back for the last <see cref="Commit"/>. Call it after the acknowledgements, which need not wait.</summary>
     public void BeginWriteBack()
     {
-        lock (gate)
+        using (gate.Enter())
         {
             foreach (var tail in committed)
             {
@@ -113,7 +114,7 @@ internal sealed class CommitLog : IDisposable
     /// <exception cref="DirectoryOfflineException">It failed, now or earlier.</exception>
     public void Forget(PartitionDirectory directory)
     {
-        lock (gate)
+        using (gate.Enter())
         {
             if (!current.Segments.TryGetValue(directory, out var newest) && (retiring.IsCompleted || !other.Segments.TryGetValue(directory, out newest)))
             {
@@ -147,7 +148,7 @@ internal sealed class CommitLog : IDisposable
     /// <summary>Leaves the directory as Kafka would: all bytes are in the segments, and there are no commit files. Throws <see cref="IOException"/>.</summary>
     public void Close()
     {
-        lock (gate)
+        using (gate.Enter())
         {
             RetireAll();
             current.Delete();
@@ -159,7 +160,7 @@ internal sealed class CommitLog : IDisposable
     /// <summary>Lets the files go as a crash would.</summary>
     public void Dispose()
     {
-        lock (gate)
+        using (gate.Enter())
         {
             retiring.Wait();
             current.Dispose();

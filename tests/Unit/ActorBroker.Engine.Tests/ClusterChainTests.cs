@@ -1,15 +1,16 @@
+using ActorBroker.Platform;
 using Akka.Actor;
 
 namespace ActorBroker.Engine.Tests;
 
-public sealed class ActorChainTests
+public sealed class ClusterChainTests
 {
     /// <summary>A chain that is preempted hands its runs over, so the test tries again.</summary>
     [Fact]
     public Task A_run_follows_its_cause_on_the_same_thread() => Eventually.Holds(() =>
     {
         var thread = 0;
-        ActorChain.Run(new Work(() => ActorChain.Schedule(new Work(() => thread = Environment.CurrentManagedThreadId))));
+        WorkChain.Cluster.Run(new Work(() => WorkChain.Cluster.Schedule(new Work(() => thread = Environment.CurrentManagedThreadId))));
         return thread == Environment.CurrentManagedThreadId;
     });
 
@@ -18,11 +19,11 @@ public sealed class ActorChainTests
     {
         var runs = 0;
 
-        Assert.Throws<IOException>(() => ActorChain.Run(new Work(() =>
+        Assert.Throws<IOException>(() => WorkChain.Cluster.Run(new Work(() =>
         {
             for (var count = 0; count < 100; count++)
             {
-                ActorChain.Schedule(new Work(() => Interlocked.Increment(ref runs)));
+                WorkChain.Cluster.Schedule(new Work(() => Interlocked.Increment(ref runs)));
             }
 
             throw new IOException();
