@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Links;
 
@@ -116,7 +117,7 @@ internal sealed class LinkPeer
             Sockets.Connect(socket, network.Resolve(address.Host), address.Port, ConnectLimit);
             if (network.IsOnRealNetwork)
             {
-                Sockets.LimitUnacknowledged(socket, AcknowledgementLimit);
+                TcpRetransmission.LimitUnacknowledged(socket, AcknowledgementLimit);
             }
 
             return network.Open(network.Handshake.Greet(socket, node));

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
+using ActorBroker.Platform;
 
 namespace ActorBroker.Links;
 
@@ -122,6 +123,7 @@ internal sealed class LinkTunnels(LinkOptions options, LinkNetwork network)
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveProbes);
+        TcpRetransmission.LimitInterval(socket);
         lock (sockets)
         {
             if (isClosed)

@@ -17,7 +17,6 @@ internal static partial class Sockets
 
     private const int DoNotWait = 0x40;
     private const int NoSignal = 0x4000;
-    private const int UserTimeout = 18;
 
     /// <summary>
     /// Connects with the call that waits. ConnectAsync would leave the socket in the mode that does not wait, for good, and each later call that has to would wait for .NET's own thread.
@@ -40,15 +39,6 @@ internal static partial class Sockets
         if (Equals(socket.LocalEndPoint, socket.RemoteEndPoint))
         {
             throw new SocketException((int)SocketError.ConnectionRefused);
-        }
-    }
-
-    /// <summary>Breaks the connection when sent bytes stay unacknowledged for a time (TCP_USER_TIMEOUT). Only Linux has that.</summary>
-    public static void LimitUnacknowledged(Socket socket, TimeSpan limit)
-    {
-        if (SystemLibrary.IsLinux)
-        {
-            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, UserTimeout, BitConverter.GetBytes((int)limit.TotalMilliseconds));
         }
     }
 

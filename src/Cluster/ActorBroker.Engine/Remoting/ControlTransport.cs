@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
 using ActorBroker.Network;
+using ActorBroker.Platform;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
@@ -13,6 +14,9 @@ namespace ActorBroker.Engine.Remoting;
 [SupportedOSPlatform("linux")]
 internal sealed class ControlTransport : Transport
 {
+    /// <summary>Outlasts a blip of 5 s. A new connection then reaches the peer before its removal, which TCP's backoff may not.</summary>
+    private static readonly TimeSpan AcknowledgementLimit = TimeSpan.FromMilliseconds(5_500);
+
     private readonly ConcurrentDictionary<SocketAssociation, bool> open = [];
     private readonly TaskCompletionSource<IAssociationEventListener> upstream = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Action stopListening = static () => { };
@@ -106,6 +110,8 @@ internal sealed class ControlTransport : Transport
         socket.Blocking = false;
         socket.NoDelay = true;
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        TcpRetransmission.LimitInterval(socket);
+        TcpRetransmission.LimitUnacknowledged(socket, AcknowledgementLimit);
         if (Config.GetByteSize("send-buffer-size") is > 0 and var sendBytes)
         {
             socket.SendBufferSize = (int)sendBytes;
