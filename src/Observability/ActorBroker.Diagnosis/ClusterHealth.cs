@@ -27,7 +27,16 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         var quorum = await admin.DescribeQuorumAsync(cancellation);
         var now = time.GetUtcNow();
         var found = new List<Finding>(await CutLinksAsync(cancellation));
-        if (quorum.LeaderId < 0)
+        var emptied = quorum.Voters.Where(static voter => voter.LogEndOffset == 0).Select(static voter => voter.NodeId).ToList();
+        if (quorum.LeaderId < 0 && 2 * emptied.Count >= quorum.Voters.Count && quorum.Voters.MaxBy(static one => one.LogEndOffset) is
+            { LogEndOffset: > 0 } best)
+        {
+            found.Add(Finding.Problem(
+                $"there is no controller, because controllers {string.Join(", ", emptied)} have returned without their metadata",
+                "Mount their earlier disks. If those are lost, stop all nodes, and run actorbroker storage recover-metadata --force "
+                + $"on node {best.NodeId} (docs/operations/damage.md)"));
+        }
+        else if (quorum.LeaderId < 0)
         {
             found.Add(Finding.Problem(
                 "there is no controller: metadata cannot be changed, and broker failures are not detected",
