@@ -13,13 +13,13 @@ internal sealed class PlacementWorld(int seed, Action<string>? trace = null)
     private const int TickMs = 50;
     private const int FaultyMs = 45_000;
     private const int MaxRecoveryMs = 60_000;
-    private const int RemovalMs = 1200;
 
     private static readonly string[] Units = ["task/a/0", "task/a/1", "task/b/0", "task/b/1"];
 
     private readonly Random random = new(seed);
     private readonly SimWorker[] workers = new SimWorker[3];
     private readonly (long SinceMs, long UntilMs, bool IsPause)[] faults = new (long, long, bool)[3];
+    private readonly bool[] wasRemoved = new bool[3];
     private readonly int?[] placement = new int?[Units.Length];
     private readonly Dictionary<byte[], LeaseClaim> claims = [];
     private readonly Dictionary<LeaseClaim, SimWorker> claimants = [];
@@ -33,6 +33,11 @@ internal sealed class PlacementWorld(int seed, Action<string>? trace = null)
 
     /// <summary>Gets whether a firewall makes a partition look like a crash, which only voids the allowance for slow writes.</summary>
     private bool HasFalseExits => seed % 4 == 0;
+
+    /// <summary>Gets whether a task moves only after its worker has stopped it or has been removed, which its lease relies on.</summary>
+    private bool HasGrace => seed % 4 == 1;
+
+    private int RemovalMs => HasGrace ? 3000 : 1200;
 
     public void Run()
     {
@@ -80,6 +85,8 @@ internal sealed class PlacementWorld(int seed, Action<string>? trace = null)
 
     public LeaseClaim? ClaimOf(byte[]? value) => value is null ? null : claims[value];
 
+    public long FindTimeUntilRemoval(int id) => HasGrace && NowMs >= faults[id].UntilMs && !IsRemoved(id) ? RemovalMs : 0;
+
     public bool SeemsExited(LeaseClaim claim) => HasFalseExits || workers[claim.Node] != claimants[claim];
 
     public void OnWrite(SimWorker writer, int unit)
@@ -105,6 +112,9 @@ internal sealed class PlacementWorld(int seed, Action<string>? trace = null)
 
     private bool IsMember(int id) => NowMs >= faults[id].UntilMs || NowMs - faults[id].SinceMs < RemovalMs;
 
+    /// <summary>Returns whether a worker still has a task that it lost with a removal.</summary>
+    private bool IsRemoved(int id) => wasRemoved[id] && workers[id].Leases.Any(static lease => lease is not null);
+
     private bool HasRecovered() => lastWrites.All(write => write.Lease is not null && NowMs - write.AtMs <= TickMs)
         && workers.Sum(static worker => worker.Hosted.Count) == Units.Length
         && workers.Max(static worker => worker.Hosted.Count) - workers.Min(static worker => worker.Hosted.Count) <= 1;
@@ -123,7 +133,7 @@ internal sealed class PlacementWorld(int seed, Action<string>? trace = null)
                 Start(id, log);
                 Unplace(id);
                 break;
-            case >= 18 and < 38:
+            case >= 18 and < 38 when !HasGrace:
                 var unit = random.Next(Units.Length);
                 trace?.Invoke($"{NowMs}: a second coordinator places {Units[unit]} on worker {id}");
                 workers[id].Hosted.Add(unit);
@@ -145,9 +155,16 @@ internal sealed class PlacementWorld(int seed, Action<string>? trace = null)
     {
         var members = Enumerable.Range(0, workers.Length).Where(IsMember).ToList();
         Enumerable.Range(0, workers.Length).Except(members).ToList().ForEach(Unplace);
+        for (var id = 0; id < workers.Length; id++)
+        {
+            wasRemoved[id] = !members.Contains(id) || IsRemoved(id);
+        }
+
+        members.RemoveAll(id => HasGrace && wasRemoved[id]);
         for (var unit = 0; unit < Units.Length && members.Count > 0; unit++)
         {
-            placement[unit] ??= members.MinBy(id => WorkSpread.LoadFor(Units[unit], UnitsOn(id)));
+            var isHandingOver = HasGrace && members.Exists(id => workers[id].Hosted.Contains(unit) || workers[id].Leases[unit] is not null);
+            placement[unit] ??= isHandingOver ? null : members.MinBy(id => WorkSpread.LoadFor(Units[unit], UnitsOn(id)));
         }
 
         foreach (var surplus in WorkSpread.Surplus(members.ConvertAll(UnitsOn)).ToList())
@@ -155,7 +172,7 @@ internal sealed class PlacementWorld(int seed, Action<string>? trace = null)
             placement[Array.IndexOf(Units, surplus)] = null;
         }
 
-        foreach (var id in members.Where(id => NowMs >= faults[id].UntilMs && random.Next(3) == 0))
+        foreach (var id in Enumerable.Range(0, workers.Length).Where(id => NowMs >= faults[id].UntilMs && random.Next(3) == 0))
         {
             workers[id].Hosted.Clear();
             workers[id].Hosted.UnionWith(Enumerable.Range(0, Units.Length).Where(unit => placement[unit] == id));

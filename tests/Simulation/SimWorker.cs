@@ -47,7 +47,7 @@ internal sealed class SimWorker(int id, PlacementWorld world, SimStateNode topic
 
     private IEnumerable Renew()
     {
-        var sentMs = NowMs;
+        var (sentMs, unclaimedMs) = (NowMs, world.FindTimeUntilRemoval(id));
         foreach (var step in topic.Read())
         {
             yield return step;
@@ -56,7 +56,7 @@ internal sealed class SimWorker(int id, PlacementWorld world, SimStateNode topic
         for (var unit = 0; unit < Leases.Length; unit++)
         {
             var hasLapsed = Leases[unit]?.StateAt(NowMs) != LeaseState.Claiming && NowMs - observedAtMs[unit] >= WorkLease.MaxLapseMs;
-            Leases[unit]?.Observe(world.ClaimOf(topic.State.Values[unit]), sentMs, NowMs);
+            Leases[unit]?.Observe(world.ClaimOf(topic.State.Values[unit]), sentMs, NowMs, unclaimedMs);
             observedAtMs[unit] = NowMs;
             SimStateLog.Require(!hasLapsed || Leases[unit]?.StateAt(NowMs) is null or LeaseState.Lost, "a lease outlasted a group session");
         }

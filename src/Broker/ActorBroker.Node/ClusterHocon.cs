@@ -7,7 +7,6 @@ using ActorBroker.Coordinators.Transactions;
 using ActorBroker.Engine;
 using ActorBroker.Engine.Remoting;
 using ActorBroker.Hocon;
-using ActorBroker.Membership;
 using ActorBroker.Membership.Downing;
 using ActorBroker.Membership.Bootstrap;
 using ActorBroker.Model;
@@ -73,7 +72,7 @@ internal static class ClusterHocon
             string[] needed =
             [
                 RemotingHocon.Text, RemotingHocon.OfMembers, Of(options, workKinds), ControllerHocon.Text, BootstrapSerializer.Hocon,
-                TransactionMessageSerializer.Hocon, ShareStateSerializer.Hocon, FiguresSerializer.Hocon, GossipMailbox.Hocon,
+                TransactionMessageSerializer.Hocon, ShareStateSerializer.Hocon, FiguresSerializer.Hocon,
             ];
             config = needed.Aggregate(config, (all, text) => all.WithFallback(ConfigurationFactory.ParseString(text)));
             config = config.WithFallback(DowningOf(options.Cluster));

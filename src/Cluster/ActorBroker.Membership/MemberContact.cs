@@ -1,4 +1,5 @@
 using ActorBroker.Engine;
+using ActorBroker.Engine.Remoting;
 using ActorBroker.Model;
 using Akka.Actor;
 using Akka.Cluster;
@@ -18,5 +19,16 @@ internal static class MemberContact
             && (PromptFailureDetector.Find(cluster, found.Address) is { } detector
                 ? detector.IsAvailable && detector.Silence < TimeSpan.FromSeconds(1) + cluster.Settings.HeartbeatInterval
                 : !state.Unreachable.Contains(found));
+    }
+
+    /// <summary>Returns the least time until this node can be removed. A silence is mutual, but a pulse reports it a little later.</summary>
+    public static TimeSpan FindTimeUntilRemoval(ActorSystem system, TimeSpan removalTimeout)
+    {
+        var cluster = AkkaCluster.Get(system);
+        var state = cluster.State;
+        var silence = state.Members.Max(member => PromptFailureDetector.Find(cluster, member.Address)?.Silence) ?? TimeSpan.Zero;
+        var remaining = removalTimeout - ((PeerContact.SilentIntervals + 2) * cluster.Settings.HeartbeatInterval);
+        var isSettled = !cluster.IsTerminated && cluster.SelfMember.Status == MemberStatus.Up && state.Unreachable.Count == 0;
+        return isSettled && silence < remaining ? remaining - silence : TimeSpan.Zero;
     }
 }

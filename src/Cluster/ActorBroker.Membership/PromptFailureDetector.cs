@@ -36,7 +36,7 @@ public sealed class PromptFailureDetector : FailureDetector
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(15);
 
     /// <summary>A contact shows only that the connections work, so the member's actors must still respond within this time.</summary>
-    private static readonly TimeSpan MaxTimeWithoutResponse = QuietCluster.SlowInterval + TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxTimeWithoutResponse = SlowedTicks.Interval + TimeSpan.FromSeconds(2);
 
     internal static readonly OwnPauses OfThisProcess = new(TimeProvider.System);
 

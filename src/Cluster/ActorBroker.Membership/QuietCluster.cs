@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Engine;
 using ActorBroker.Engine.Remoting;
 using Akka.Actor;
+using Akka.Cluster;
 using Microsoft.Extensions.Logging;
 using AkkaCluster = Akka.Cluster.Cluster;
 
@@ -16,21 +17,6 @@ internal sealed class QuietCluster(ActorSystem system)
 {
     public const string PulseDispatcher = "akka.remote.default-remote-dispatcher";
 
-    /// <summary>The interval of <see cref="SlowedTicks"/> in a quiet cluster.</summary>
-    public static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(5);
-
-    /// <summary>These types are internal to Akka.NET. If an upgrade renames one, it keeps its normal interval and a test fails.</summary>
-    public static readonly HashSet<string> SlowedTicks =
-    [
-        "Akka.Cluster.ClusterHeartbeatSender+HeartbeatTick",
-        "Akka.Cluster.InternalClusterAction+GossipTick",
-        "Akka.Cluster.InternalClusterAction+LeaderActionsTick",
-        "Akka.Cluster.InternalClusterAction+ReapUnreachableTick",
-        "Akka.DistributedData.Internal.ClockTick",
-        "Akka.DistributedData.Internal.DeltaPropagationTick",
-        "Akka.DistributedData.Internal.GossipTick",
-    ];
-
     private static readonly TimeSpan QuietAfter = TimeSpan.FromSeconds(3);
     private static readonly ConditionalWeakTable<ActorSystem, QuietCluster> BySystem = [];
 
@@ -39,7 +25,6 @@ internal sealed class QuietCluster(ActorSystem system)
     private readonly HeapScheduler? scheduler = system.Scheduler as HeapScheduler;
     private long disturbedAt;
     private long tickedAt;
-    private bool isSettled;
     private volatile bool isTickQueued;
 
     public static QuietCluster Of(ActorSystem system) => BySystem.GetValue(system, static created => new QuietCluster(created));
@@ -53,19 +38,6 @@ internal sealed class QuietCluster(ActorSystem system)
             : system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(interval, interval, () => ScheduleTick(cluster, log));
     }
 
-    /// <param name="settled">Whether all members are up, reachable and in agreement.</param>
-    public void OnMembership(bool settled)
-    {
-        lock (gate)
-        {
-            if (settled != isSettled)
-            {
-                isSettled = settled;
-                Disturb();
-            }
-        }
-    }
-
     /// <summary>Restores the configured intervals for a few seconds.</summary>
     public void Disturb()
     {
@@ -76,7 +48,9 @@ internal sealed class QuietCluster(ActorSystem system)
         }
     }
 
-    private static TimeSpan QuietIntervalOf(object tick) => SlowedTicks.Contains(tick.GetType().FullName!) ? SlowInterval : TimeSpan.Zero;
+    /// <summary>Returns whether all members are up, reachable and in agreement.</summary>
+    private static bool IsSettled(ClusterEvent.CurrentClusterState state) => state.Members.Count > 0 && state.Unreachable.Count == 0
+        && state.Members.All(member => member.Status == MemberStatus.Up && state.SeenBy.Contains(member.Address));
 
     /// <summary>Ticks need the same threads as messages, so a node whose threads are blocked falls silent, and notices its pause.</summary>
     private void ScheduleTick(AkkaCluster cluster, ILogger log)
@@ -118,6 +92,11 @@ internal sealed class QuietCluster(ActorSystem system)
             Disturb();
         }
 
+        if (!IsSettled(cluster.State))
+        {
+            Disturb();
+        }
+
         foreach (var member in cluster.State.Members)
         {
             if (PromptFailureDetector.Find(cluster, member.Address)?.CanRelyOn(contacts.Find(member.Address), interval) == false)
@@ -128,7 +107,7 @@ internal sealed class QuietCluster(ActorSystem system)
 
         lock (gate)
         {
-            if (isSettled && Stopwatch.GetElapsedTime(disturbedAt) >= QuietAfter)
+            if (Stopwatch.GetElapsedTime(disturbedAt) >= QuietAfter)
             {
                 if (cluster.State.Members.Count > 1)
                 {
@@ -136,7 +115,7 @@ internal sealed class QuietCluster(ActorSystem system)
                     PromptFailureDetector.OfThisProcess.Look();
                 }
 
-                scheduler!.BeginQuiet(QuietIntervalOf);
+                scheduler!.BeginQuiet(SlowedTicks.IntervalOf);
                 PromptFailureDetector.OfThisProcess.ExpectSleep(interval - cluster.Settings.UnreachableNodesReaperInterval);
             }
         }

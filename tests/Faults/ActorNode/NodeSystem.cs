@@ -17,7 +17,7 @@ internal static class NodeSystem
         config = config.WithFallback(ConfigurationFactory.ParseString(BootstrapSerializer.Hocon));
 
         // The scheduler, the transport and the executor are a broker's, so that these nodes send pulses and become quiet too.
-        var required = ConfigurationFactory.ParseString(string.Join('\n', RemotingHocon.Text, HeapScheduler.Hocon, GossipMailbox.Hocon));
+        var required = ConfigurationFactory.ParseString(string.Join('\n', RemotingHocon.Text, HeapScheduler.Hocon));
         var guarded = TransportChoice.AddTo(required.WithFallback(config))
             .WithFallback(ConfigurationFactory.ParseString(ChainExecutor.Hocon))
             .WithFallback(ConfigurationFactory.ParseString(RemotingHocon.Defaults));

@@ -16,8 +16,11 @@ public sealed class QuietClusterTests
 {
     [Fact]
     public void Akka_has_every_tick_that_is_slowed_down() => Assert.All(
-        QuietCluster.SlowedTicks,
+        SlowedTicks.Names,
         name => Assert.NotNull(typeof(AkkaCluster).Assembly.GetType(name) ?? typeof(DistributedData).Assembly.GetType(name)));
+
+    [Fact]
+    public void An_unknown_tick_keeps_its_interval() => Assert.Equal(TimeSpan.Zero, SlowedTicks.IntervalOf(new object()));
 
     [Fact]
     [Trait("Category", "Slow")]
@@ -71,7 +74,6 @@ public sealed class QuietClusterTests
     {
         var config = ConfigurationFactory.ParseString($$"""
             {{HeapScheduler.Hocon}}
-            {{GossipMailbox.Hocon}}
             akka {
               loglevel = OFF
               actor.provider = cluster

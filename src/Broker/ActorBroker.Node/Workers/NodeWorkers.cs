@@ -1,4 +1,5 @@
 using ActorBroker.Engine;
+using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Options;
@@ -61,9 +62,13 @@ internal sealed class NodeWorkers(BrokerOptions options, IReadOnlyDictionary<str
     {
         lock (kinds)
         {
-            return kinds.GetValueOrDefault(kind) ?? (kinds[kind] = new ShardedWork());
+            return kinds.GetValueOrDefault(kind) ?? (kinds[kind] = new ShardedWork { FindTimeUntilRemoval = FindTimeUntilRemoval });
         }
     }
+
+    private TimeSpan FindTimeUntilRemoval() => clustered is { } system
+        ? MemberContact.FindTimeUntilRemoval(system, TimeSpan.FromMilliseconds(options.Cluster.Membership.RemovalTimeoutMs))
+        : TimeSpan.Zero;
 
     private async Task StartWhenUsedAsync(ActorSystem system, ClusterState cluster, string kind)
     {

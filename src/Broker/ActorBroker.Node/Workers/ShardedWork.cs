@@ -23,6 +23,9 @@ internal sealed class ShardedWork
 
     public event Action? UnitsChanged;
 
+    /// <inheritdoc cref="IWorkGroup.FindTimeUntilRemoval"/>
+    public Func<TimeSpan> FindTimeUntilRemoval { get; init; } = static () => TimeSpan.Zero;
+
     /// <summary>Gets the units of the whole cluster; null while the local service accepts no work.</summary>
     public ImmutableHashSet<string>? Units => units;
 
@@ -87,6 +90,8 @@ internal sealed class ShardedWork
         public void Set(IEnumerable<string> units) => work.Publish(runner, [.. units]);
 
         public bool HasExited(int node) => work.exitedAtMs.TryGetValue(node, out var atMs) && Environment.TickCount64 - atMs < ExitMemoryMs;
+
+        public TimeSpan FindTimeUntilRemoval() => work.FindTimeUntilRemoval();
 
         public async ValueTask DisposeAsync()
         {

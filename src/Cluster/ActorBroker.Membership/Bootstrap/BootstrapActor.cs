@@ -15,8 +15,7 @@ namespace ActorBroker.Membership.Bootstrap;
 /// Brings this node into its cluster: joins where a voter is a member, or begins the cluster when <see cref="BootstrapBallot"/> says so.
 /// Akka's own seed nodes cannot begin without the first of them, which may be the one that died.
 /// It joins only when it reaches every member (<see cref="JoinGateActor"/>).
-/// A member that has lost the majority of the voters stays a member. It leaves, to restart and rejoin, only on evidence
-/// that a voter runs without it: the voter is in another cluster, or one of the two has quarantined the other.
+/// A member that has lost the majority of the voters leaves only when <see cref="SplitDetector"/> says so.
 /// </summary>
 public sealed class BootstrapActor : HandlerActor, IWithTimers
 {
@@ -40,9 +39,6 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     /// <summary>Covers two invitations.</summary>
     private static readonly TimeSpan InvitationLimit = TimeSpan.FromMilliseconds(2_500);
 
-    /// <summary>How long it counts that a voter has refused this incarnation; it does so again at each attempt to reach it.</summary>
-    private static readonly TimeSpan RefusalLimit = TimeSpan.FromSeconds(10);
-
     private readonly AkkaCluster cluster = AkkaCluster.Get(Context.System);
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly NodeId self;
@@ -58,11 +54,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
     private readonly TimeSpan silenceLimit;
     private readonly TimeProvider time;
     private readonly long startedAt;
-    private readonly Dictionary<Address, (TimeSpan First, TimeSpan Last)> splitEvidence = [];
-    private readonly Dictionary<Address, TimeSpan> refused = [];
-
-    /// <summary>The nodes that have responded since a voter quarantined this node; null while no check is in progress.</summary>
-    private (TimeSpan Since, HashSet<Address> Responders)? majorityCheck;
+    private readonly SplitDetector split;
     private IReadOnlyList<VoterOptions> voters;
     private BootstrapBallot ballot;
     private TimeSpan? joiningSince;
@@ -75,6 +67,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         this.self = self;
         (configured, this.voters) = (voters, known.Current ?? voters);
         silenceLimit = TimeSpan.FromMilliseconds(membership.AnswerTimeoutMs);
+        split = new(cluster.SelfAddress, silenceLimit);
         this.time = time;
         startedAt = time.GetTimestamp();
         ballot = new BootstrapBallot(self, this.voters.Select(static voter => voter.Id), TimeSpan.Zero);
@@ -187,6 +180,11 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         Context.System.EventStream.Publish(report);
         if (report.Unreachable.Contains(self))
         {
+            if (voters.FirstOrDefault(voter => voter.Id == report.From) is { } waiting)
+            {
+                split.OnJoinerBlocked(AddressOf(waiting), Now);
+            }
+
             return;
         }
 
@@ -219,21 +217,18 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         configuredBallot?.OnSupport(answer.From, answer.Supports, Now);
         if (!answer.IsMember)
         {
+            split.OnJoinerResponded(Sender.Path.Address, Now);
             BeginIfSupported();
             return;
         }
 
-        var address = Sender.Path.Address;
         memberAnsweredAt = Now;
-        majorityCheck?.Responders.Add(address);
         if (IsOutside)
         {
             OnMemberFound(answer);
         }
-        else if (IsMember && Reached() is var reached && IsMinority(reached) && !reached.Contains(address)
-            && (!HasMemberAt(address) || HasSplitLasted(address)))
+        else if (IsMember && split.OnMemberResponded(Sender.Path.Address, HasMemberAt(Sender.Path.Address), FindContact(), Now))
         {
-            // A member that responds but stays unreachable is a new incarnation, which has joined another cluster.
             Leave($"node {answer.From} is in another cluster");
         }
     }
@@ -263,72 +258,28 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
         }
     }
 
-    /// <summary>Who has expelled this node does not answer it. What counts is what the voters think that have not: one node alone expels nobody.</summary>
     private void OnQuarantined(ThisActorSystemQuarantinedEvent quarantined)
     {
-        refused[quarantined.RemoteAddress] = Now;
-        if (HasMemberAt(quarantined.RemoteAddress))
+        var node = quarantined.RemoteAddress;
+        if (HasMemberAt(node))
         {
             // A quarantine is permanent, although heartbeats that a partition had delayed can make the member look reachable.
-            PromptFailureDetector.MarkEnded(cluster, quarantined.RemoteAddress);
+            PromptFailureDetector.MarkEnded(cluster, node);
         }
 
-        var stand = Reached().Where(address => !refused.TryGetValue(address, out var at) || Now - at > RefusalLimit).ToHashSet();
-        if (IsMember && IsMinority(stand) && voters.FirstOrDefault(voter => AddressOf(voter) == quarantined.RemoteAddress) is { } other)
+        if (IsMember && split.OnQuarantinedBy(node, FindContact(), Now))
         {
-            Leave($"node {other.Id} has expelled it");
-        }
-        else if (IsMember && majorityCheck is null && voters.Any(voter => AddressOf(voter) == quarantined.RemoteAddress))
-        {
-            majorityCheck = (Now, [cluster.SelfAddress]);
-            AskVoters();
+            Leave($"node {VoterAt(node)?.Id} has expelled it");
         }
     }
 
-    /// <summary>The other voters' quarantine notices may be lost, so only a fresh response shows that they accept this node.</summary>
-    private void CheckMajority(TimeSpan since, HashSet<Address> responders)
-    {
-        if (!IsMinority(responders))
-        {
-            majorityCheck = null;
-        }
-        else if (Now - since >= silenceLimit)
-        {
-            Leave("a controller node has expelled it, and no majority responds");
-        }
-        else
-        {
-            AskVoters();
-        }
-    }
-
-    /// <summary>
-    /// Detects a voter that still runs although this node has quarantined it. Such a voter normally restarts, but two
-    /// nodes that have quarantined each other are never notified. Akka.NET reports this case only in an exception's text.
-    /// Of two equal halves, the one with the first voter stays.
-    /// </summary>
     private void OnAssociationError(AssociationErrorEvent error)
     {
-        if (!IsMember || error.Cause?.GetBaseException().Message.Contains("has been quarantined", StringComparison.Ordinal) != true
-            || voters.FirstOrDefault(voter => AddressOf(voter) == error.RemoteAddress) is not { } other)
+        if (IsMember && error.IsQuarantine() && VoterAt(error.RemoteAddress) is { } voter
+            && split.OnQuarantinedVoterSeen(error.RemoteAddress, FindContact(), Now))
         {
-            return;
+            Leave($"node {voter.Id} is running but does not respond to it");
         }
-
-        var reached = Reached();
-        var isHalfWithFirst = 2 * Count(reached) == voters.Count && reached.Contains(voters.Select(AddressOf).Min(Member.AddressOrdering)!);
-        if (IsMinority(reached) && !isHalfWithFirst && HasSplitLasted(error.RemoteAddress))
-        {
-            Leave($"node {other.Id} is running but does not respond to it");
-        }
-    }
-
-    /// <summary>Records evidence that a voter runs without this node. Returns whether it has lasted for the timeout.</summary>
-    private bool HasSplitLasted(Address voter)
-    {
-        var first = splitEvidence.TryGetValue(voter, out var seen) && Now - seen.Last <= RefusalLimit ? seen.First : Now;
-        splitEvidence[voter] = (first, Now);
-        return Now - first >= silenceLimit;
     }
 
     private void Leave(string why)
@@ -395,32 +346,30 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
     private void Watch()
     {
-        if (majorityCheck is { } check)
+        var contact = FindContact();
+        if (split.OnTick(contact, Now))
         {
-            CheckMajority(check.Since, check.Responders);
+            Leave("a controller node has expelled it, and no majority responds");
         }
-
-        if (IsMinority(Reached()))
+        else if (split.IsObstructing(contact, Now) && cluster.IsMostSenior())
+        {
+            Leave("it hosts the controller, but cannot reach the controller nodes that a majority needs");
+        }
+        else if (split.NeedsPings(contact))
         {
             AskVoters();
         }
-        else
+        else if (cluster.IsMostSenior())
         {
-            splitEvidence.Clear();
-            if (cluster.IsMostSenior())
-            {
-                Invite();
-            }
+            Invite();
         }
     }
 
     private bool HasMemberAt(Address address) => cluster.State.Members.Any(member => member.Address == address);
 
-    private HashSet<Address> Reached() => cluster.ReachedAddresses();
+    private VoterOptions? VoterAt(Address address) => voters.FirstOrDefault(voter => AddressOf(voter) == address);
 
-    private int Count(HashSet<Address> reached) => voters.Count(voter => reached.Contains(AddressOf(voter)));
-
-    private bool IsMinority(HashSet<Address> reached) => Count(reached) <= voters.Count / 2;
+    private VoterContact FindContact() => new([.. voters.Select(AddressOf)], cluster.ReachedAddresses());
 
     private void AskVoters()
     {

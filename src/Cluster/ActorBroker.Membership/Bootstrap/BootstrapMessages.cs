@@ -23,7 +23,7 @@ public sealed record BootstrapAnswer(NodeId From, bool IsMember, bool HasEarlier
     internal bool ReportsLinks { get; init; }
 }
 
-/// <summary>The wire form of the messages above: their fields in network byte order.</summary>
+/// <summary>The wire form of the messages above: their fields in network byte order. Trailing bytes are ignored.</summary>
 public sealed class BootstrapSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     /// <summary>Binds it; to be added to the actor system's settings.</summary>
@@ -82,8 +82,8 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
 
     public override object FromBinary(byte[] bytes, string manifest) => (manifest, bytes.Length) switch
     {
-        ("Q", QuestionBytes) => new BootstrapQuestion(new NodeId(BinaryPrimitives.ReadInt32BigEndian(bytes)), BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(4))),
-        ("A", AnswerBytes) => new BootstrapAnswer(
+        ("Q", >= QuestionBytes) => new BootstrapQuestion(new NodeId(BinaryPrimitives.ReadInt32BigEndian(bytes)), BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(4))),
+        ("A", >= AnswerBytes) => new BootstrapAnswer(
             new NodeId(BinaryPrimitives.ReadInt32BigEndian(bytes)),
             (bytes[8] & MemberFlag) != 0,
             (bytes[8] & EarlierFlag) != 0,

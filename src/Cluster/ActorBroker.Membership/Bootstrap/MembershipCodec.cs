@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 using System.Runtime.Serialization;
 using ActorBroker.Model;
 using Akka.Actor;
-using Akka.Cluster;
 
 namespace ActorBroker.Membership.Bootstrap;
 
 /// <summary>
 /// The wire format of a <see cref="MembershipMessage"/>: one byte for the type, then the fields in the encoding of
 /// <see cref="BinaryWriter"/>. A list starts with its length. Trailing bytes are ignored, so fields can be added.
+/// A uid has its low 32 bits where 1.0.0 reads them, and all 64 bits at the end, where 1.0.0 writes nothing.
 /// </summary>
 internal static class MembershipCodec
 {
@@ -28,14 +28,17 @@ internal static class MembershipCodec
         {
             case DowningRequest request:
                 writer.Write(DowningRequestType);
-                writer.Write(request.SenderUid);
-                Write(writer, request.Subject.Uid, request.Subject.Address);
+                writer.Write((int)request.SenderUid);
+                Write(writer, (int)request.Subject.Uid, request.Subject.Address);
                 writer.Write(request.IsSenior);
+                writer.Write(request.SenderUid);
+                writer.Write(request.Subject.Uid);
                 break;
             case DowningResponse response:
                 writer.Write(DowningResponseType);
-                Write(writer, response.Subject.Uid, response.Subject.Address);
+                Write(writer, (int)response.Subject.Uid, response.Subject.Address);
                 writer.Write(response.IsGranted);
+                writer.Write(response.Subject.Uid);
                 break;
             case MemberListRequest:
                 writer.Write(MemberListRequestType);
@@ -72,8 +75,8 @@ internal static class MembershipCodec
         {
             return reader.ReadByte() switch
             {
-                DowningRequestType => new DowningRequest(reader.ReadInt32(), ReadIncarnation(reader), reader.ReadBoolean()),
-                DowningResponseType => new DowningResponse(ReadIncarnation(reader), reader.ReadBoolean()),
+                DowningRequestType => ReadRequest(reader),
+                DowningResponseType => ReadResponse(reader),
                 MemberListRequestType => new MemberListRequest(),
                 UpMembersType => new UpMembers(ReadNode(reader), ReadList(reader, static item => (ReadNode(item), ReadAddress(item)))),
                 JoinBlockedType => new JoinBlocked(ReadNode(reader), ReadList(reader, ReadNode)),
@@ -119,9 +122,19 @@ internal static class MembershipCodec
     private static Address ReadAddress(BinaryReader reader) =>
         new(reader.ReadString(), reader.ReadString(), reader.ReadString(), reader.ReadUInt16());
 
-    private static UniqueAddress ReadIncarnation(BinaryReader reader)
+    private static DowningRequest ReadRequest(BinaryReader reader)
     {
-        var uid = reader.ReadInt32();
-        return new UniqueAddress(ReadAddress(reader), uid);
+        var (senderUid, uid, address, isSenior) = (reader.ReadInt32(), reader.ReadInt32(), ReadAddress(reader), reader.ReadBoolean());
+        return HasEnded(reader)
+            ? new(senderUid, new(address, uid), isSenior)
+            : new(reader.ReadInt64(), new(address, reader.ReadInt64()), isSenior);
     }
+
+    private static DowningResponse ReadResponse(BinaryReader reader)
+    {
+        var (uid, address, isGranted) = (reader.ReadInt32(), ReadAddress(reader), reader.ReadBoolean());
+        return new(new(address, HasEnded(reader) ? uid : reader.ReadInt64()), isGranted);
+    }
+
+    private static bool HasEnded(BinaryReader reader) => reader.BaseStream.Position == reader.BaseStream.Length;
 }

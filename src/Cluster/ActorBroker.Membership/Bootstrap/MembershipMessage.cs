@@ -5,16 +5,22 @@ using Akka.Cluster;
 
 namespace ActorBroker.Membership.Bootstrap;
 
-/// <summary>A message that is sent only to nodes that have set <see cref="BootstrapAnswer.SupportsMembershipMessages"/>.</summary>
+/// <summary>One run of a node's actor system. Its uid has 32 bits in Akka.NET 1.5, and 64 bits from 1.6.</summary>
+internal readonly record struct Incarnation(Address Address, long Uid)
+{
+    public static implicit operator Incarnation(UniqueAddress node) => new(node.Address, node.Uid);
+}
+
+/// <summary>A message that is sent only to nodes that have set <c>BootstrapAnswer.SupportsMembershipMessages</c>.</summary>
 internal abstract record MembershipMessage;
 
 /// <summary>Asks a voter whether the sender may down a member that it cannot reach.</summary>
 /// <param name="SenderUid">The sender's incarnation.</param>
 /// <param name="IsSenior">Whether the sender takes precedence over the subject if only their link is cut.</param>
-internal sealed record DowningRequest(int SenderUid, UniqueAddress Subject, bool IsSenior) : MembershipMessage;
+internal sealed record DowningRequest(long SenderUid, Incarnation Subject, bool IsSenior) : MembershipMessage;
 
 /// <summary>The response to a <see cref="DowningRequest"/>.</summary>
-internal sealed record DowningResponse(UniqueAddress Subject, bool IsGranted) : MembershipMessage;
+internal sealed record DowningResponse(Incarnation Subject, bool IsGranted) : MembershipMessage;
 
 /// <summary>Asks a member which nodes the sender must reach before it joins.</summary>
 internal sealed record MemberListRequest : MembershipMessage;
@@ -25,7 +31,7 @@ internal sealed record UpMembers(NodeId From, ImmutableArray<(NodeId Node, Addre
 /// <summary>Reports that a node stays outside the cluster because it cannot reach some members.</summary>
 internal sealed record JoinBlocked(NodeId From, ImmutableArray<NodeId> Unreachable) : MembershipMessage;
 
-/// <summary>Asks a member which other members it misses. It needs <see cref="BootstrapAnswer.ReportsLinks"/>.</summary>
+/// <summary>Asks a member which other members it misses. It needs <c>BootstrapAnswer.ReportsLinks</c>.</summary>
 internal sealed record LinkQuery : MembershipMessage;
 
 /// <summary>The response to a <see cref="LinkQuery"/>.</summary>

@@ -58,7 +58,7 @@ internal sealed class ConnectivityActor : HandlerActor
 
     private sealed record Tick : IQuietTick
     {
-        public TimeSpan QuietInterval => QuietCluster.SlowInterval;
+        public TimeSpan QuietInterval => SlowedTicks.Interval;
     }
 
     private sealed record Probed(Address Node, AddressState State);

@@ -11,8 +11,7 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace ActorBroker.Membership.Downing;
 
 /// <summary>
-/// Gathers what tells of the end of members' processes, looks for itself whether their addresses refuse connections, and asks the voters
-/// about the members that <see cref="PromptDowning"/> proposes. It then follows the <see cref="RemovalRule"/>.
+/// Runs this node's <see cref="DowningProposer"/>. It probes a member whose connection has broken, to find out whether it has exited.
 /// Supervision: the cluster's own; it has no state that it does not find again with the next failed connection.
 /// </summary>
 internal sealed class PromptDowningActor : HandlerActor, IWithTimers
@@ -31,18 +30,15 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     private readonly ILogger log = ActorLogger.Of(Context);
     private readonly HashSet<UniqueAddress> probed = [];
     private readonly PeerPings pings = new(PingTimeout);
-
-    /// <summary>Those whom the cluster was told to down, and has not yet: it is told once.</summary>
-    private readonly HashSet<UniqueAddress> downed = [];
     private readonly PromptDowning downing;
-    private readonly Dictionary<UniqueAddress, DowningBallot> ballots = [];
+    private readonly DowningProposer proposer;
     private readonly TimeSpan? connectLimit;
-    private readonly RemovalRule rule;
     private readonly VoterAddresses voters;
     private readonly TimeProvider time;
     private readonly long startedAt;
     private ICancelable? pulses;
     private int looksLeft;
+    private bool isLeaving;
     private TimeSpan? leaveBlockedSince;
 
     /// <param name="connectLimit">The timeout of a probe; null if a refused connection does not prove that a process has ended.</param>
@@ -50,7 +46,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     {
         this.downing = downing;
         this.connectLimit = connectLimit;
-        this.rule = rule;
+        proposer = new(downing, rule);
         voters = new(cluster, downing.Voters);
         this.time = time;
         startedAt = time.GetTimestamp();
@@ -64,6 +60,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         Receive<BootstrapActor.JoinerSeen>(joiner => downing.OnJoinerSeen(joiner.Address, Now));
         Receive<ClusterEvent.IClusterDomainEvent>(_ =>
         {
+            QuietCluster.Of(Context.System).Disturb();
             looksLeft = LooksAfterNews;
             Decide();
         });
@@ -165,12 +162,12 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     {
         downing.HasAnswered(Sender.Path.Address, Now);
         pings.OnResponse(Sender.Path.Address, Now);
-        foreach (var (subject, ballot) in ballots)
+        foreach (var subject in proposer.Subjects)
         {
             if (!answer.SupportsMembershipMessages)
             {
                 // Earlier releases do not vote. Their rule is that a majority must respond.
-                ballot.Record(Sender.Path.Address, isGranted: true, Now);
+                proposer.OnVote(Sender.Path.Address, new(subject, IsGranted: true), Now);
             }
             else if (MemberAt(subject.Address) is { } member)
             {
@@ -183,7 +180,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 
     private void OnVote(DowningResponse vote)
     {
-        ballots.GetValueOrDefault(vote.Subject)?.Record(Sender.Path.Address, vote.IsGranted, Now);
+        proposer.OnVote(Sender.Path.Address, vote, Now);
         Decide();
     }
 
@@ -196,72 +193,40 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         }
     }
 
-    /// <summary>Keeps a ballot open for each proposed member, and acts on the results.</summary>
-    /// <param name="missed">Their ballots stay open while another member's flapping interrupts the proposals.</param>
-    /// <returns>Whether to poll the voters.</returns>
-    private bool CountVotes(List<UniqueAddress> proposed, IReadOnlySet<UniqueAddress> missed)
+    private void React(UniqueAddress member, Reaction reaction)
     {
-        var isPollDue = false;
-        foreach (var member in ballots.Keys.Except(proposed).ToList())
+        switch (reaction)
         {
-            if (missed.Contains(member))
-            {
-                _ = rule.Decide(ballots[member], SilenceOf(member), Now);
-                isPollDue |= ballots[member].TryPoll(Now);
-            }
-            else
-            {
-                ballots.Remove(member);
-            }
+            case Reaction.Remove:
+                Down(member.Address);
+                break;
+            case Reaction.Leave when !isLeaving:
+                MembershipTrace.Outvoted(log, member.Address);
+                Down(cluster.SelfAddress);
+                break;
+            case Reaction.Suspect:
+                Context.System.EventStream.Publish(new MemberSuspected(member.Address));
+                break;
         }
-
-        foreach (var member in proposed)
-        {
-            if (!ballots.TryGetValue(member, out var ballot))
-            {
-                ballots[member] = ballot = new DowningBallot(downing.Voters, cluster.SelfAddress, Now);
-            }
-
-            switch (rule.Decide(ballot, SilenceOf(member), Now))
-            {
-                case Reaction.Remove:
-                    Down(member);
-                    continue;
-                case Reaction.Leave:
-                    MembershipTrace.Outvoted(log, member.Address);
-                    Down(cluster.SelfUniqueAddress);
-                    continue;
-                case Reaction.Suspect:
-                    Context.System.EventStream.Publish(new MemberSuspected(member.Address));
-                    break;
-            }
-
-            isPollDue |= ballot.TryPoll(Now);
-        }
-
-        return isPollDue;
     }
 
-    private TimeSpan? SilenceOf(UniqueAddress member) =>
-        downing.IsKnownToHaveEnded(member) ? null : PromptFailureDetector.Find(cluster, member.Address)?.Silence ?? TimeSpan.Zero;
+    private TimeSpan SilenceOf(Address member) => PromptFailureDetector.Find(cluster, member)?.Silence ?? TimeSpan.Zero;
 
     private void EndBlockedLeave()
     {
         var isBlocked = downing.IsWaiting && CoordinatedShutdown.Get(Context.System).ShutdownReason is not null;
         leaveBlockedSince = isBlocked ? leaveBlockedSince ?? Now : null;
-        if (Now - leaveBlockedSince >= BlockedLeaveTimeout)
+        if (!isLeaving && Now - leaveBlockedSince >= BlockedLeaveTimeout)
         {
-            Down(cluster.SelfUniqueAddress);
+            Down(cluster.SelfAddress);
         }
     }
 
-    private void Down(UniqueAddress member)
+    private void Down(Address member)
     {
-        if (downed.Add(member))
-        {
-            MembershipTrace.Downing(log, member.Address);
-            cluster.Down(member.Address);
-        }
+        isLeaving |= member == cluster.SelfAddress;
+        MembershipTrace.Downing(log, member);
+        cluster.Down(member);
     }
 
     private void Decide()
@@ -273,8 +238,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
 
         if (voters.Refresh())
         {
-            downing.Voters = voters.All;
-            ballots.Clear();
+            proposer.SetVoters(voters.All);
         }
 
         var state = cluster.State;
@@ -284,10 +248,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
             [.. state.Unreachable.Where(IsHeard).Select(static member => member.UniqueAddress)],
             cluster.SelfAddress,
             cluster.SelfAddress == state.Leader || cluster.IsMostSenior());
-        downed.IntersectWith(view.Members);
-        var missed = view.Unreachable.Intersect(view.Members).Except(view.StillHeard).Except(downed);
-        var isPollDue = CountVotes([.. downing.Decide(view, Now).Except(downed)], missed);
-        Ping(isPollDue ? downing.Voters.Remove(cluster.SelfAddress) : downing.Ask(view, Now));
+        Ping(proposer.Step(view, SilenceOf, Now, React));
         EndBlockedLeave();
 
         if (!downing.IsWaiting && looksLeft <= 0)

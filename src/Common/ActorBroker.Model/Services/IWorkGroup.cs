@@ -14,6 +14,9 @@ internal interface IWorkGroup : IAsyncDisposable
 
     /// <summary>Returns whether another node's process has just ended. It is a hint: a firewall that sends resets looks the same.</summary>
     bool HasExited(int node) => false;
+
+    /// <summary>Returns the least time for which this node stays a member, and so keeps its units, if it falls silent now.</summary>
+    TimeSpan FindTimeUntilRemoval() => TimeSpan.Zero;
 }
 
 /// <summary>A kind of long-running work.</summary>

@@ -159,6 +159,7 @@ internal sealed class ConnectWorker : IAsyncDisposable
             WorkerPeers.ServiceName, RunUnitAsync, (unit, error) => HerderTrace.UnitFailed(Logger, unit, error.Message), Host.Time);
         group = Host.Join(kind with { StopTimeout = StopTimeout + TimeSpan.FromSeconds(1) });
         Store.Leases?.HasExited = group.HasExited;
+        Store.Leases?.FindTimeUntilRemoval = group.FindTimeUntilRemoval;
         Store.Leases?.ReadServicesVersion = Host.ReadServicesVersion;
         for (var position = Store.StartPosition; ;)
         {

@@ -23,6 +23,9 @@ internal sealed class TaskLeases(WorkerStore store, int node, TimeProvider time)
     /// <summary>Gets or sets the test for whether a node's process has just ended.</summary>
     public Func<int, bool> HasExited { get; set; } = static _ => false;
 
+    /// <summary>Gets or sets the source of the time for which the cluster cannot remove this worker.</summary>
+    public Func<TimeSpan> FindTimeUntilRemoval { get; set; } = static () => TimeSpan.Zero;
+
     /// <summary>Gets or sets the source of the cluster's <c>services.version</c>.</summary>
     public Func<int>? ReadServicesVersion { get; set; }
 
@@ -101,12 +104,13 @@ internal sealed class TaskLeases(WorkerStore store, int node, TimeProvider time)
     private async Task RenewAsync(CancellationToken cancellation)
     {
         var sentMs = time.NowMs();
+        var unclaimedMs = (long)FindTimeUntilRemoval().TotalMilliseconds;
         await store.ReadAsync(cancellation).ConfigureAwait(false);
         lock (gate)
         {
             foreach (var (lease, task) in held)
             {
-                lease.Observe(store.State.Leases.GetValueOrDefault(task), sentMs, time.NowMs());
+                lease.Observe(store.State.Leases.GetValueOrDefault(task), sentMs, time.NowMs(), unclaimedMs);
             }
         }
 

@@ -38,6 +38,9 @@ internal sealed class WorkLease(int node, string token)
 
     public const int TakeoverMs = 6600;
 
+    /// <summary>The most that a lease gains from a slow removal. It covers the time that TCP needs to recover from a blip.</summary>
+    public const int MaxGraceMs = 4000;
+
     /// <summary>After a longer lapse, a consumer group may have moved the unit's partitions. Its default session is 45 s.</summary>
     public const int MaxLapseMs = 20_000;
 
@@ -45,6 +48,7 @@ internal sealed class WorkLease(int node, string token)
     private long waitMs;
     private long? startsMs;
     private long renewedMs;
+    private long graceMs;
     private bool isLost;
 
     /// <summary>Gets the test for whether <see cref="LongExpiryMs"/> applies.</summary>
@@ -56,7 +60,7 @@ internal sealed class WorkLease(int node, string token)
         _ when nowMs < startsMs => LeaseState.Waiting,
         < ValidMs => LeaseState.Valid,
         < ExpiryMs => LeaseState.Suspended,
-        < LongExpiryMs when IsLong() => LeaseState.Suspended,
+        var lapseMs when lapseMs < LongExpiryMs + graceMs && IsLong() => LeaseState.Suspended,
         _ => LeaseState.Expired,
     };
 
@@ -76,11 +80,13 @@ internal sealed class WorkLease(int node, string token)
     }
 
     /// <summary>Applies the claim in the newest known state, after a confirmed read that started at <paramref name="sentMs"/>.</summary>
-    public void Observe(LeaseClaim? current, long sentMs, long nowMs)
+    /// <param name="unclaimedMs">The time from then for which the unit cannot be placed elsewhere, unless this process exits.</param>
+    public void Observe(LeaseClaim? current, long sentMs, long nowMs, long unclaimedMs = 0)
     {
         if (IsOwn(current) && StateAt(nowMs) != LeaseState.Lost)
         {
             (renewedMs, startsMs) = (startsMs is null ? sentMs : Math.Max(renewedMs, sentMs), startsMs ?? nowMs + waitMs);
+            graceMs = Math.Clamp(unclaimedMs - (renewedMs - sentMs), 0, MaxGraceMs);
         }
         else
         {

@@ -105,6 +105,23 @@ public sealed class TaskLeaseTests(RuntimeNode node) : RuntimeTest(node), IDispo
         Assert.Equal(expected, $"{lease.State}");
     }
 
+    [Theory]
+    [InlineData(0, 7000, "Expired")]
+    [InlineData(7, 7000, "Suspended")]
+    [InlineData(7, 10_000, "Expired")]
+    public async Task A_lease_outlasts_the_recovery_from_a_blip_if_the_removal_is_slow(int removalSeconds, int lapseMs, string expected)
+    {
+        var leases = new TaskLeases(store, 1, clock)
+        {
+            ReadServicesVersion = () => 2, FindTimeUntilRemoval = () => TimeSpan.FromSeconds(removalSeconds),
+        };
+        var lease = await leases.AcquireAsync(Unit, stop.Token).WaitAsync(Eventually.Deadline);
+
+        clock.Skip(lapseMs);
+
+        Assert.Equal(expected, $"{lease.State}");
+    }
+
     private Task<TaskLease> AcquireAsync(int worker)
     {
         var leases = new TaskLeases(store, worker, clock);

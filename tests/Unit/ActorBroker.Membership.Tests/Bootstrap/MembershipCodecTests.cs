@@ -2,18 +2,20 @@ using System.Runtime.Serialization;
 using ActorBroker.Membership.Bootstrap;
 using ActorBroker.Model;
 using Akka.Actor;
-using Akka.Cluster;
 
 namespace ActorBroker.Membership.Tests.Bootstrap;
 
 public sealed class MembershipCodecTests
 {
+    private const string OldRequest = "010100000002000000017001730168090001";
+    private const string OldResponse = "0202000000017001730168090001";
+
     private static readonly Address Node = new("p", "s", "h", 9);
 
     private static readonly (MembershipMessage Message, string Hex)[] Samples =
     [
-        (new DowningRequest(1, new UniqueAddress(Node, 2), IsSenior: true), "010100000002000000017001730168090001"),
-        (new DowningResponse(new UniqueAddress(Node, 2), IsGranted: true), "0202000000017001730168090001"),
+        (new DowningRequest(1, new(Node, 0x300000002), IsSenior: true), $"{OldRequest}01000000000000000200000003000000"),
+        (new DowningResponse(new(Node, 0x300000002), IsGranted: true), $"{OldResponse}0200000003000000"),
         (new MemberListRequest(), "03"),
         (new UpMembers(new NodeId(1), [(new NodeId(2), Node)]), "04010000000100020000000170017301680900"),
         (new JoinBlocked(new NodeId(1), [new NodeId(2)]), "0501000000010002000000"),
@@ -29,10 +31,17 @@ public sealed class MembershipCodecTests
     });
 
     [Fact]
+    public void Messages_with_32_bit_uids_are_still_read()
+    {
+        Assert.Equal(new DowningRequest(1, new(Node, 2), IsSenior: true), MembershipCodec.Decode(Convert.FromHexString(OldRequest)));
+        Assert.Equal(new DowningResponse(new(Node, 2), IsGranted: true), MembershipCodec.Decode(Convert.FromHexString(OldResponse)));
+    }
+
+    [Fact]
     public void Truncated_messages_are_rejected() => Assert.All(Samples, static sample =>
     {
         var bytes = Convert.FromHexString(sample.Hex);
-        for (var length = 0; length < bytes.Length; length++)
+        foreach (var length in Enumerable.Range(0, bytes.Length).Where(end => sample.Hex[..(2 * end)] is not (OldRequest or OldResponse)))
         {
             Assert.Throws<SerializationException>(() => MembershipCodec.Decode(bytes[..length]));
         }
