@@ -6,6 +6,16 @@ internal static class ReleaseEvents
     [Event("upgrade")]
     public static Task UpgradeAsync(Run run) => RollAsync(run, "upgrade", run.Program);
 
+    /// <summary>Upgrades only some nodes.</summary>
+    [Event("mix")]
+    public static async Task MixAsync(Run run, ProcessCluster cluster, string nodes)
+    {
+        foreach (var id in await Roles.ChooseAsync(run, cluster, nodes))
+        {
+            await run.Steps.RunAsync($"upgrade node {id}", () => cluster.Nodes.Roll(id, run.Program));
+        }
+    }
+
     [Event("roll-back")]
     public static Task RollBackAsync(Run run) => RollAsync(run, "roll back", run.FirstProgram);
 

@@ -6,7 +6,7 @@ namespace ActorBroker.FaultHarness;
 internal static class SilenceEvents
 {
     /// <summary>Outlasts the delayed reactions to a silence.</summary>
-    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(6);
+    public static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(6);
 
     /// <param name="fault">"pause" or "cut".</param>
     [Event("silence")]
@@ -38,7 +38,7 @@ internal static class SilenceEvents
         await device.SendAsync(new MqttDisconnectPacket());
     }
 
-    private static int CountTaskChanges(ProcessCluster cluster) =>
+    public static int CountTaskChanges(ProcessCluster cluster) =>
         cluster.Nodes.Ids.SelectMany(id => cluster.Nodes.LogOf(id).Split('\n')).Count(static line => line.Contains("Connect: Task "));
 
     /// <summary>Returns the partitions of the workloads that a node leads as their preferred replica.</summary>

@@ -51,6 +51,29 @@ internal static class TopologyEvents
         await run.Steps.RunAsync("start the other nodes", () => cluster.Nodes.Restart([controller, .. retired]));
     }
 
+    /// <summary>Replaces the disks of all nodes except one, and follows the way back that the log and <c>doctor</c> give.</summary>
+    [Event("lose-most-disks")]
+    public static async Task LoseMostDisksAsync(Run run, BrokerCluster cluster)
+    {
+        var (nodes, survivor) = (cluster.Nodes, (await Roles.ChooseAsync(run, cluster, "any"))[0]);
+        int[] lost = [.. nodes.Ids.Except([survivor])];
+        await run.Steps.AwaitAsync($"lose the disks of nodes {string.Join(", ", lost)}", async () =>
+        {
+            cluster.Send(Signal.Kill, lost);
+            await Nodes.Await("the nodes have exited", () => Task.FromResult(!lost.Any(id => nodes.ProcessOf(id).IsAlive)));
+            Array.ForEach(lost, id => Directory.Delete(nodes.DataOf(id), recursive: true));
+            nodes.Restart(lost);
+            await Nodes.Await("a log names the command", () => Task.FromResult(nodes.Ids.Any(id => nodes.LogOf(id).Contains("recover-meta"))));
+            var (_, findings) = CommandLine.Run(run.Program, nodes.Bootstrap, "doctor");
+            run.Report.Add("doctor names the command and its node", findings.Contains($"metadata --force on node {survivor}"), findings);
+
+            nodes.Stop();
+            CommandLine.Execute(run.Program, "storage", "recover-metadata", "--force", "--data-dir", nodes.DataOf(survivor));
+            Array.ForEach(lost, id => Directory.Delete(nodes.DataOf(id), recursive: true));
+            nodes.Restart(nodes.Ids);
+        });
+    }
+
     /// <summary>Adds a broker to a plain cluster, gives it its share of the replicas, and decommissions it.</summary>
     [Event("decommission")]
     public static Task DecommissionAsync(Run run, ProcessCluster cluster)

@@ -65,7 +65,7 @@ internal class ProcessCluster : ISite
         });
         await Nodes.Await($"the in-sync replicas are those of nodes {string.Join(", ", ids)}", async () =>
             (await admin.ListTopicsAsync(includeInternal: true)).SelectMany(static topic => topic.Partitions)
-                .All(partition => partition.Isr.Order().SequenceEqual(ids)));
+                .All(partition => partition.Isr.Order().SequenceEqual(ids.Intersect(partition.Replicas))));
     }
 
     public virtual async Task<int> FindControllerAsync()

@@ -2,11 +2,11 @@ using ActorBroker.Client;
 
 namespace ActorBroker.FaultHarness;
 
-/// <summary>Three nodes with TLS, SCRAM, ACLs, a cookie and every listener, and a single node that is the source of their link.</summary>
+/// <summary>Nodes with TLS, SCRAM, ACLs, a cookie and every listener, and a single node that is the source of their link.</summary>
 /// <param name="config">The release's <c>secure.conf</c>, which the nodes retain through an upgrade.</param>
-/// <param name="settings">Further settings of the three nodes.</param>
-internal sealed class SecuredCluster(string work, string config, params string[] settings)
-    : ProcessCluster(work, config, Credentials.Scram(work, "admin", Password), Credentials.Scram(work, User, Password))
+/// <param name="settings">Further settings of the nodes.</param>
+internal class SecuredCluster(string work, string config, string host, int count, string[] settings)
+    : ProcessCluster(work, config, Credentials.Scram(work, "admin", Password), Credentials.Scram(work, User, Password), host, count)
 {
     /// <summary>The workloads' user, whose permissions come from ACLs.</summary>
     public const string User = "app";
@@ -17,6 +17,11 @@ internal sealed class SecuredCluster(string work, string config, params string[]
 
     private readonly string work = work;
     private readonly Credentials outsider = Credentials.Scram(work, "outsider", Password);
+
+    public SecuredCluster(string work, string config, params string[] settings)
+        : this(work, config, BridgeNetwork.NodeAddress, 3, settings)
+    {
+    }
 
     public Nodes Source { get; } = new(Path.Combine(work, "source"), 1, KafkaPort) { Host = BridgeNetwork.ClientAddress };
 
@@ -39,7 +44,7 @@ internal sealed class SecuredCluster(string work, string config, params string[]
 
     public override async Task StartAsync(string program)
     {
-        Network.Create();
+        CreateNetwork();
         var certificates = Folder("certificates");
         var hosts = string.Join(',', Nodes.Ids.Select(Nodes.HostOf));
         CommandLine.Execute(program, "certificates", "create", "--out", certificates, "--ca-name", "Drill", "--nodes", hosts);
@@ -69,6 +74,8 @@ internal sealed class SecuredCluster(string work, string config, params string[]
         await Task.WhenAll(ids.Select(AwaitDenialAsync));
     }
 
+    protected virtual void CreateNetwork() => Network.Create();
+
     /// <summary>Waits until a node denies a request of a user without ACLs.</summary>
     private async Task AwaitDenialAsync(int id)
     {
@@ -85,7 +92,7 @@ internal sealed class SecuredCluster(string work, string config, params string[]
 
     private string[] SettingsOf(string certificates)
     {
-        const string host = BridgeNetwork.NodeAddress;
+        var host = Nodes.Host;
         return
         [
             $"listeners=SASL_SSL://{host}:{{port}}", $"console.listener={host}:{{port+300}}", "console.tls=true",

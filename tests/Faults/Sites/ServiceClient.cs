@@ -73,7 +73,8 @@ internal sealed class ServiceClient(Nodes nodes, int node = 1, Credentials? user
     public async Task CreateTopicAsync(string topic, Dictionary<string, string?>? configs = null, int partitions = 1)
     {
         await using var admin = CreateAdmin();
-        var results = await admin.CreateTopicsAsync([new NewTopic(topic, partitions, (short)nodes.Count) { Configs = configs ?? [] }]);
+        var replicas = (short)Math.Min(3, nodes.Count);
+        var results = await admin.CreateTopicsAsync([new NewTopic(topic, partitions, replicas) { Configs = configs ?? [] }]);
         results[0].ThrowIfFailed();
     }
 

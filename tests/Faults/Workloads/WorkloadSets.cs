@@ -13,6 +13,19 @@ internal static class WorkloadSets
         new TieringWorkload(cluster),
     ];
 
+    /// <summary>The same at a rate that leaves two cores enough time for five nodes.</summary>
+    [Workloads("paced")]
+    public static Workload[] Paced(Run run, SecuredCluster cluster)
+    {
+        var workloads = Protocols(run, cluster);
+        foreach (var workload in workloads.OfType<NodeWorkload>())
+        {
+            workload.Pace = TimeSpan.FromSeconds(2);
+        }
+
+        return workloads;
+    }
+
     [Workloads("pipelined")]
     public static Workload[] Pipelined(Run run, SingleNode site) => [new PipelinedWorkload(site.Nodes, new(run.Random.Next()))];
 
