@@ -16,6 +16,7 @@ internal sealed record LinkEvidence<TNode>(bool IsReachable, ImmutableArray<TNod
 internal static class BrokenLinks
 {
     /// <summary>Returns whether the subject of an accusation gives way; null while evidence is missing.</summary>
+    /// <param name="accuser">The node that misses the subject, or the subject itself if only the nodes' reports count.</param>
     /// <param name="look">Returns null if the voter does not know yet. It is called once for each node that matters.</param>
     /// <param name="rankOf">Of two nodes with as many broken links, the one with the higher rank gives way.</param>
     public static bool? GivesWay<TNode>(TNode subject, TNode accuser, Func<TNode, LinkEvidence<TNode>?> look, Func<TNode, int> rankOf)
@@ -47,7 +48,7 @@ internal static class BrokenLinks
         var links = found.SelectMany(static node => node.Value!.Missed, static (node, missed) => (node.Key, missed));
         foreach (var (from, to) in links.Append((accuser, subject)))
         {
-            if (broken.TryGetValue(from, out var ofFrom) && broken.TryGetValue(to, out var ofTo))
+            if (broken.TryGetValue(from, out var ofFrom) && broken.TryGetValue(to, out var ofTo) && ofFrom != ofTo)
             {
                 ofFrom.Add(to);
                 ofTo.Add(from);

@@ -27,18 +27,9 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         var quorum = await admin.DescribeQuorumAsync(cancellation);
         var now = time.GetUtcNow();
         var found = new List<Finding>(await CutLinksAsync(cancellation));
-        var emptied = quorum.Voters.Where(static voter => voter.LogEndOffset == 0).Select(static voter => voter.NodeId).ToList();
-        if (quorum.LeaderId < 0 && 2 * emptied.Count >= quorum.Voters.Count && quorum.Voters.MaxBy(static one => one.LogEndOffset) is
-            { LogEndOffset: > 0 } best)
+        if (quorum.LeaderId < 0)
         {
-            found.Add(Finding.Problem(
-                $"there is no controller, because controllers {string.Join(", ", emptied)} have returned without their metadata",
-                "Mount their earlier disks. If those are lost, stop all nodes, and run actorbroker storage recover-metadata --force "
-                + $"on node {best.NodeId} (docs/operations/damage.md)"));
-        }
-        else if (quorum.LeaderId < 0)
-        {
-            found.Add(Finding.Problem(
+            found.Add(FindLostMajority(quorum) ?? Finding.Problem(
                 "there is no controller: metadata cannot be changed, and broker failures are not detected",
                 "Start the missing controllers; actorbroker cluster lists them"));
         }
@@ -72,6 +63,17 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         }
 
         return found;
+    }
+
+    /// <summary>Returns the way back if so many voters have empty journals that the others are no majority; otherwise null.</summary>
+    internal static Finding? FindLostMajority(QuorumDescription quorum)
+    {
+        var emptied = quorum.Voters.Where(static voter => voter.LogEndOffset == 0).Select(static voter => voter.NodeId).ToList();
+        var best = quorum.Voters.MaxBy(static voter => voter.LogEndOffset);
+        return quorum.LeaderId >= 0 || 2 * emptied.Count < quorum.Voters.Count || best is not { LogEndOffset: > 0 } ? null : Finding.Problem(
+            $"there is no controller, because controllers {string.Join(", ", emptied)} have returned without their metadata",
+            "Mount their earlier disks. If those are lost, stop all nodes, and run actorbroker storage recover-metadata --force "
+            + $"on node {best.NodeId} (docs/operations/damage.md)");
     }
 
     /// <summary>Reports brokers that do not verify the issuer or audience of OAuth tokens.</summary>

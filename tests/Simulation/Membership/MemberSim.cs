@@ -23,6 +23,7 @@ internal sealed class MemberSim
     private BootstrapBallot ballot = null!;
     private BootstrapBallot configuredBallot = null!;
     private List<MemberSim> missed = [];
+    private TimeSpan startedAt;
     private TimeSpan? memberAnsweredAt;
 
     /// <param name="configured">The value of <c>cluster.voters</c>, which is never edited.</param>
@@ -58,6 +59,8 @@ internal sealed class MemberSim
 
     private TimeSpan Now => TimeSpan.FromMilliseconds(World.NowMs);
 
+    private bool HasFoundMember => Now - memberAnsweredAt < TimeSpan.FromSeconds(2);
+
     private List<MemberSim> BySeniority => Gossip?.Members.OrderBy(node => (node.Quorum is null, Gossip[node]!.Age)).ToList() ?? [];
 
     private VoterContact Contact => new(AddressesOf(Voters), [.. Gossip!.Members.Except(missed).Select(static node => node.Address)]);
@@ -71,6 +74,7 @@ internal sealed class MemberSim
         split = new(Address, AnswerTimeout);
         ballot = new(Id, Voters, Now);
         configuredBallot = new(Id, configured, Now);
+        startedAt = Now;
         heardAt.Clear();
         Quorum?.Start();
     }
@@ -117,6 +121,11 @@ internal sealed class MemberSim
 
     public void Receive(MemberSim from, object message)
     {
+        if (Gossip?[from] is { Status: Status.Removed } quarantined && quarantined.Uid == from.Uid)
+        {
+            return;
+        }
+
         switch (message)
         {
             case JournalRequest request:
@@ -136,7 +145,7 @@ internal sealed class MemberSim
                 foreach (var subject in proposer.Subjects)
                 {
                     var isSenior = BySeniority.IndexOf(this) < BySeniority.IndexOf(NodeAt(subject.Address));
-                    World.Send(this, from, new DowningRequest(Uid, subject, isSenior));
+                    World.Send(this, from, new DowningRequest(Uid, subject, isSenior, proposer.IsHearsay(subject)));
                 }
 
                 break;
@@ -304,7 +313,8 @@ internal sealed class MemberSim
             downing.OnJoinerSeen(from.Address, Now);
         }
 
-        World.Send(this, from, new Response(question.From, Gossip is not null, Gossip is null ? ballot.CastVote(Now) : NodeId.None));
+        var supported = Gossip is null && !HasFoundMember ? ballot.CastVote(Now) : NodeId.None;
+        World.Send(this, from, new Response(question.From, Gossip is not null, supported));
     }
 
     private void OnResponse(MemberSim from, Response response)
@@ -317,7 +327,7 @@ internal sealed class MemberSim
             return;
         }
 
-        memberAnsweredAt = Now;
+        memberAnsweredAt = Now - startedAt < BootstrapBallot.NonVoterTimeout || Voters.Contains(from.Id) ? Now : memberAnsweredAt;
         if (Gossip is not null)
         {
             Leave(split.OnMemberResponded(from.Address, IsListed(from), Contact, Now) ? $"node {from.Id} is in another cluster" : null);
@@ -336,7 +346,7 @@ internal sealed class MemberSim
     private void BeginIfSupported()
     {
         var isSupported = ballot.Begins(Now) || (ballot.Supported(Now) == Id && configuredBallot.Begins(Now));
-        if (isSupported && !(Now - memberAnsweredAt < TimeSpan.FromSeconds(2)))
+        if (isSupported && !HasFoundMember)
         {
             Join(new(World.Nodes, World.NextId()));
         }

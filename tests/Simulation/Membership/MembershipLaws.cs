@@ -34,7 +34,7 @@ internal sealed class MembershipLaws
     private bool AreFair(List<MemberSim> pending, List<MemberSim> staying)
     {
         var worst = staying.Select(CountBroken).Append(1).Max();
-        return pending is [] || pending.Exists(node =>
+        return pending is [] || staying is [] || pending.Exists(node =>
             (CountBroken(node) >= worst || !majorities.Exists(majority => Reaches(majority, node)))
             && AreFair([.. pending.Except([node])], staying));
 

@@ -158,6 +158,7 @@ internal sealed class MembershipWorld(int seed, Action<string>? trace = null)
         Await(
             "a connected majority of the voters has no controller, or its members do not reach each other",
             () => NowMs - sinceMs > 12_000 && (!laws.HasConnectedMajority || IsSettled()));
+        removed.UnionWith(laws.HasConnectedMajority ? Running.Except(Controller!.Gossip!.Members) : []);
         Require(laws.AreFair(removed), $"a worse node has stayed than one of {string.Join(", ", removed.Select(one => one.Id))}");
 
         Trace("all faults end");

@@ -145,6 +145,15 @@ internal sealed class DoctorCommand(CommandContext context)
         var brokers = await BrokerChecks.ReadSettledAsync(admin, cancellation);
         var topics = await admin.ListTopicsAsync(includeInternal: true, cancellation);
         var worker = arguments.GetValue(connectUrl);
+        if (await FindLostMajorityAsync(admin, cancellation) is { } lostMajority)
+        {
+            found.Add(lostMajority);
+            found.Add(Finding.Warning(
+                "the remaining checks were skipped, because nodes without metadata do not respond",
+                "Run the command again once the cluster has a controller"));
+            return;
+        }
+
         var checkup = new ClusterCheckup(admin, cluster, topics, brokers)
         {
             Consumer = worker is null ? () => access.Settings(arguments).With("enable.auto.commit", false).Consumer() : null,
@@ -183,6 +192,21 @@ internal sealed class DoctorCommand(CommandContext context)
             while (stuck.Count > 0 && limit - watched >= TimeSpan.FromMilliseconds(1));
 
             found.AddRange(stuck);
+        }
+    }
+
+    private static async Task<Finding?> FindLostMajorityAsync(KafkaAdmin admin, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(TimeSpan.FromSeconds(2));
+        try
+        {
+            return ClusterHealth.FindLostMajority(await admin.DescribeQuorumAsync(timeout.Token));
+        }
+        catch (Exception error) when (error is KafkaException or OperationCanceledException)
+        {
+            // The check of the controllers repeats the request, and reports its error.
+            return null;
         }
     }
 

@@ -159,7 +159,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
             Context.System.EventStream.Publish(new JoinerSeen(asker));
         }
 
-        var supported = IsOutside && !IsJoining ? ballot.CastVote(Now) : NodeId.None;
+        var supported = IsOutside && !IsJoining && !HasFoundMember ? ballot.CastVote(Now) : NodeId.None;
         Sender.Tell(new BootstrapAnswer(self, IsMember, hasEarlier, supported) { SupportsMembershipMessages = true, ReportsLinks = true }, Self);
     }
 
@@ -222,7 +222,11 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
             return;
         }
 
-        memberAnsweredAt = Now;
+        if (Now < BootstrapBallot.NonVoterTimeout || voters.Any(voter => voter.Id == answer.From))
+        {
+            memberAnsweredAt = Now;
+        }
+
         if (IsOutside)
         {
             OnMemberFound(answer);
@@ -269,7 +273,7 @@ public sealed class BootstrapActor : HandlerActor, IWithTimers
 
         if (IsMember && split.OnQuarantinedBy(node, FindContact(), Now))
         {
-            Leave($"node {VoterAt(node)?.Id} has expelled it");
+            Leave(VoterAt(node) is { } voter ? $"node {voter.Id} has expelled it" : $"the node at {node} has expelled it");
         }
     }
 

@@ -54,7 +54,9 @@ internal sealed class DowningVoter
 
         // A voter that waits to join knows no members, but the request says which of its two nodes is the senior one.
         var (senior, junior) = request.IsSenior ? (accuser, subject) : (subject, accuser);
-        return BrokenLinks.GivesWay(subject, accuser, Look, node => Math.Max(RankOf(node), node == junior ? RankOf(senior) + 1 : 0));
+        return request.IsHearsay
+            ? BrokenLinks.GivesWay(subject, subject, Look, RankOf)
+            : BrokenLinks.GivesWay(subject, accuser, Look, node => Math.Max(RankOf(node), node == junior ? RankOf(senior) + 1 : 0));
 
         bool IsExcluded(Incarnation node) => view.Members is not [] && !view.Members.Contains(node);
 

@@ -33,6 +33,7 @@ internal static class MembershipCodec
                 writer.Write(request.IsSenior);
                 writer.Write(request.SenderUid);
                 writer.Write(request.Subject.Uid);
+                writer.Write(request.IsHearsay);
                 break;
             case DowningResponse response:
                 writer.Write(DowningResponseType);
@@ -127,7 +128,7 @@ internal static class MembershipCodec
         var (senderUid, uid, address, isSenior) = (reader.ReadInt32(), reader.ReadInt32(), ReadAddress(reader), reader.ReadBoolean());
         return HasEnded(reader)
             ? new(senderUid, new(address, uid), isSenior)
-            : new(reader.ReadInt64(), new(address, reader.ReadInt64()), isSenior);
+            : new(reader.ReadInt64(), new(address, reader.ReadInt64()), isSenior, reader.ReadBoolean());
     }
 
     private static DowningResponse ReadResponse(BinaryReader reader)

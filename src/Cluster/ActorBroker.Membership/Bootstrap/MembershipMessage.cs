@@ -17,7 +17,8 @@ internal abstract record MembershipMessage;
 /// <summary>Asks a voter whether the sender may down a member that it cannot reach.</summary>
 /// <param name="SenderUid">The sender's incarnation.</param>
 /// <param name="IsSenior">Whether the sender takes precedence over the subject if only their link is cut.</param>
-internal sealed record DowningRequest(long SenderUid, Incarnation Subject, bool IsSenior) : MembershipMessage;
+/// <param name="IsHearsay">Whether the sender reaches the subject, and only other nodes miss it.</param>
+internal sealed record DowningRequest(long SenderUid, Incarnation Subject, bool IsSenior, bool IsHearsay = false) : MembershipMessage;
 
 /// <summary>The response to a <see cref="DowningRequest"/>.</summary>
 internal sealed record DowningResponse(Incarnation Subject, bool IsGranted) : MembershipMessage;

@@ -46,12 +46,7 @@ internal sealed class SplitDetector(Address self, TimeSpan timeout)
     public bool OnQuarantinedBy(Address node, VoterContact contact, TimeSpan now)
     {
         quarantinedBy[node] = now;
-        if (!contact.Voters.Contains(node))
-        {
-            return false;
-        }
-
-        check ??= (now, [self]);
+        check ??= contact.Voters.Contains(node) ? (now, [self]) : null;
         var accepting = contact.Reached.Where(other => !quarantinedBy.TryGetValue(other, out var at) || now - at > EvidenceValidity);
         return (contact with { Reached = [.. accepting] }).IsMinority;
     }

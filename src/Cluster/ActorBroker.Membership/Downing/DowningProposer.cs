@@ -16,8 +16,14 @@ internal sealed class DowningProposer(PromptDowning downing, RemovalRule rule)
     /// <summary>The members whose removal has been decided, but is not in the view yet.</summary>
     private readonly HashSet<UniqueAddress> downed = [];
 
+    /// <summary>Since when other nodes have missed the members that this node still hears.</summary>
+    private Dictionary<UniqueAddress, TimeSpan> missedByOthers = [];
+
     /// <summary>Gets the members about which to ask a voter that has responded to a ping.</summary>
     public IEnumerable<UniqueAddress> Subjects => ballots.Keys;
+
+    /// <summary>Returns whether this node proposes a member only because other nodes miss it.</summary>
+    public bool IsHearsay(UniqueAddress member) => missedByOthers.ContainsKey(member);
 
     public void SetVoters(ImmutableArray<Address> voters)
     {
@@ -35,7 +41,7 @@ internal sealed class DowningProposer(PromptDowning downing, RemovalRule rule)
         MembershipView view, Func<Address, TimeSpan> silenceOf, TimeSpan now, Action<UniqueAddress, Reaction> react)
     {
         downed.IntersectWith(view.Members);
-        List<UniqueAddress> proposed = [.. downing.Decide(view, now).Except(downed)];
+        List<UniqueAddress> proposed = [.. downing.Decide(view, now).Union(FindUnresolved(view, now)).Except(downed)];
 
         // A missed member's ballot stays open while another member's flapping interrupts the proposals.
         var missed = view.Unreachable.Intersect(view.Members).Except(view.StillHeard).Except(downed);
@@ -50,8 +56,9 @@ internal sealed class DowningProposer(PromptDowning downing, RemovalRule rule)
             }
 
             var ballot = ballots.GetValueOrDefault(member) ?? (ballots[member] = new(downing.Voters, view.Self, now));
-            var reaction = rule.Decide(ballot, downing.IsKnownToHaveEnded(member) ? null : silenceOf(member.Address), now);
-            if (isProposed)
+            var silence = missedByOthers.TryGetValue(member, out var since) ? now - since : silenceOf(member.Address);
+            var reaction = rule.Decide(ballot, downing.IsKnownToHaveEnded(member) ? null : silence, now);
+            if (isProposed && !(IsHearsay(member) && reaction == Reaction.Leave))
             {
                 react(member, reaction);
             }
@@ -67,5 +74,17 @@ internal sealed class DowningProposer(PromptDowning downing, RemovalRule rule)
         }
 
         return isPollDue ? downing.Voters.Remove(view.Self) : downing.Ask(view, now);
+    }
+
+    /// <summary>
+    /// Returns the members that others have missed for longer than a removal takes. Neither end of such a cut reaches a majority, so the
+    /// leader has the voters judge it. A single voter's own vote would be no evidence.
+    /// </summary>
+    private IEnumerable<UniqueAddress> FindUnresolved(MembershipView view, TimeSpan now)
+    {
+        var heard = view.StillHeard.Intersect(view.Members).Where(member => member.Address != view.Self);
+        missedByOthers = heard.ToDictionary(static member => member, member => missedByOthers.GetValueOrDefault(member, now));
+        var timeout = rule.RemovalTimeout + (3 * rule.DenialTimeout);
+        return view.IsLeader && downing.Voters.Length > 1 ? missedByOthers.Keys.Where(member => now - missedByOthers[member] > timeout) : [];
     }
 }

@@ -21,7 +21,7 @@ public sealed record MembershipView(
 /// <item>Unreachable members are proposed when their set has been stable and a majority of the voters has responded
 /// since, because the nodes behind a partition are not all missed at the same time. The leader acts first, then the
 /// voters one after the other, then the brokers.</item>
-/// <item>A member that only other nodes miss is not proposed.</item>
+/// <item>A member that only other nodes miss is left to them.</item>
 /// </list>
 /// A side without the majority downs no member, and keeps running. The caller supplies the view and the time.
 /// </summary>

@@ -169,9 +169,10 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
                 // Earlier releases do not vote. Their rule is that a majority must respond.
                 proposer.OnVote(Sender.Path.Address, new(subject, IsGranted: true), Now);
             }
-            else if (MemberAt(subject.Address) is { } member)
+            else if (MemberAt(subject.Address) is { } member && (answer.ReportsLinks || !proposer.IsHearsay(subject)))
             {
-                Sender.Tell(new DowningRequest(cluster.SelfUniqueAddress.Uid, subject, cluster.SelfMember.IsSeniorTo(member)), Self);
+                var isSenior = cluster.SelfMember.IsSeniorTo(member);
+                Sender.Tell(new DowningRequest(cluster.SelfUniqueAddress.Uid, subject, isSenior, proposer.IsHearsay(subject)), Self);
             }
         }
 

@@ -14,7 +14,7 @@ public sealed class MembershipCodecTests
 
     private static readonly (MembershipMessage Message, string Hex)[] Samples =
     [
-        (new DowningRequest(1, new(Node, 0x300000002), IsSenior: true), $"{OldRequest}01000000000000000200000003000000"),
+        (new DowningRequest(1, new(Node, 0x300000002), IsSenior: true, IsHearsay: true), $"{OldRequest}0100000000000000020000000300000001"),
         (new DowningResponse(new(Node, 0x300000002), IsGranted: true), $"{OldResponse}0200000003000000"),
         (new MemberListRequest(), "03"),
         (new UpMembers(new NodeId(1), [(new NodeId(2), Node)]), "04010000000100020000000170017301680900"),
