@@ -7,6 +7,7 @@ using ActorBroker.Coordinators.Transactions;
 using ActorBroker.Engine;
 using ActorBroker.Engine.Remoting;
 using ActorBroker.Hocon;
+using ActorBroker.Membership;
 using ActorBroker.Membership.Downing;
 using ActorBroker.Membership.Bootstrap;
 using ActorBroker.Model;
@@ -98,7 +99,8 @@ internal static class ClusterHocon
     {
         var cluster = options.Cluster;
         var roles = Roles(options.Node).Concat(WorkerRoles.Of(options, workKinds))
-            .Concat(options.Node.Roles.HasFlag(NodeRoles.Broker) ? [] : MemberFeatures.Roles);
+            .Concat(options.Node.Roles.HasFlag(NodeRoles.Broker) ? [] : MemberFeatures.Roles)
+            .Append(MemberContact.RoleOfRemovalTimeout(cluster.Membership.RemovalTimeoutMs));
         return string.Create(CultureInfo.InvariantCulture, $$"""
             akka.actor.provider = cluster
             # Each node connects to the others itself: one that they cannot reach under the address that it advertises does not become a member.

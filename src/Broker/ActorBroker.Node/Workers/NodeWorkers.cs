@@ -66,9 +66,7 @@ internal sealed class NodeWorkers(BrokerOptions options, IReadOnlyDictionary<str
         }
     }
 
-    private TimeSpan FindTimeUntilRemoval() => clustered is { } system
-        ? MemberContact.FindTimeUntilRemoval(system, TimeSpan.FromMilliseconds(options.Cluster.Membership.RemovalTimeoutMs))
-        : TimeSpan.Zero;
+    private TimeSpan FindTimeUntilRemoval() => clustered is { } system ? MemberContact.FindTimeUntilRemoval(system) : TimeSpan.Zero;
 
     private async Task StartWhenUsedAsync(ActorSystem system, ClusterState cluster, string kind)
     {

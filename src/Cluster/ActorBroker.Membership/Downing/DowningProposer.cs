@@ -55,6 +55,13 @@ internal sealed class DowningProposer(PromptDowning downing, RemovalRule rule)
                 continue;
             }
 
+            if (IsHearsay(member) && downed.Count > 0)
+            {
+                // This node's own vote is no evidence here, so both ends of one cut can win their ballots. Only one may go.
+                ballots.Remove(member);
+                continue;
+            }
+
             var ballot = ballots.GetValueOrDefault(member) ?? (ballots[member] = new(downing.Voters, view.Self, now));
             var silence = missedByOthers.TryGetValue(member, out var since) ? now - since : silenceOf(member.Address);
             var reaction = rule.Decide(ballot, downing.IsKnownToHaveEnded(member) ? null : silence, now);
@@ -66,6 +73,10 @@ internal sealed class DowningProposer(PromptDowning downing, RemovalRule rule)
             if (isProposed && reaction == Reaction.Remove)
             {
                 downed.Add(member);
+                foreach (var other in ballots.Keys.Where(IsHearsay).ToList())
+                {
+                    ballots.Remove(other);
+                }
             }
             else
             {

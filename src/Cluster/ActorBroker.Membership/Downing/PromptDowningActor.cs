@@ -32,6 +32,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     private readonly PeerPings pings = new(PingTimeout);
     private readonly PromptDowning downing;
     private readonly DowningProposer proposer;
+    private readonly PathRecovery recovery;
     private readonly TimeSpan? connectLimit;
     private readonly VoterAddresses voters;
     private readonly TimeProvider time;
@@ -47,6 +48,7 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         this.downing = downing;
         this.connectLimit = connectLimit;
         proposer = new(downing, rule);
+        recovery = new(rule.RemovalTimeout);
         voters = new(cluster, downing.Voters);
         this.time = time;
         startedAt = time.GetTimestamp();
@@ -55,15 +57,16 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         Receive<PeerEnded>(ended => Probe(ended.Address));
         Receive<IncarnationSeen>(OnIncarnationSeen);
         Receive<Probed>(OnProbed);
+        Receive<PathProbed>(probe => recovery.OnProbed(probe.Member, probe.State == AddressState.Listens, Now));
+        Receive<ClusterEvent.MemberRemoved>(removed =>
+        {
+            recovery.Forget(removed.Member.Address);
+            OnNews();
+        });
         Receive<BootstrapAnswer>(OnAnswer);
         Receive<DowningResponse>(OnVote);
         Receive<BootstrapActor.JoinerSeen>(joiner => downing.OnJoinerSeen(joiner.Address, Now));
-        Receive<ClusterEvent.IClusterDomainEvent>(_ =>
-        {
-            QuietCluster.Of(Context.System).Disturb();
-            looksLeft = LooksAfterNews;
-            Decide();
-        });
+        Receive<ClusterEvent.IClusterDomainEvent>(_ => OnNews());
         Receive<Tick>(_ =>
         {
             looksLeft--;
@@ -76,6 +79,8 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
     private TimeSpan Now => time.GetElapsedTime(startedAt);
 
     private sealed record Probed(UniqueAddress Member, bool IsRefused);
+
+    private sealed record PathProbed(Address Member, AddressState State);
 
     private sealed record Tick
     {
@@ -102,6 +107,13 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
         QuietCluster.Of(Context.System).Disturb();
         Context.System.EventStream.Unsubscribe(Self);
         cluster.Unsubscribe(Self);
+    }
+
+    private void OnNews()
+    {
+        QuietCluster.Of(Context.System).Disturb();
+        looksLeft = LooksAfterNews;
+        Decide();
     }
 
     /// <summary>A broken connection may be many things; that nobody listens any more is the end of a process.</summary>
@@ -249,7 +261,16 @@ internal sealed class PromptDowningActor : HandlerActor, IWithTimers
             [.. state.Unreachable.Where(IsHeard).Select(static member => member.UniqueAddress)],
             cluster.SelfAddress,
             cluster.SelfAddress == state.Leader || cluster.IsMostSenior());
-        Ping(proposer.Step(view, SilenceOf, Now, React));
+        foreach (var member in view.Unreachable.Select(static member => member.Address))
+        {
+            if (recovery.TryProbe(member, SilenceOf(member), Now))
+            {
+                AddressProbe.LookAsync(member, PathRecovery.ProbeTimeout).PipeTo(
+                    Self, success: state => new PathProbed(member, state), failure: _ => new PathProbed(member, AddressState.Silent));
+            }
+        }
+
+        Ping(proposer.Step(view, member => recovery.Discount(member, SilenceOf(member), Now), Now, React));
         EndBlockedLeave();
 
         if (!downing.IsWaiting && looksLeft <= 0)
