@@ -195,6 +195,7 @@ internal sealed class NodeIncarnation : IDisposable
         var start = new NodeStart(system, node, links?.Advertise(options) ?? options, logs, metrics, environment.Clocks, links, meters, ended.Token)
         {
             Progress = progress,
+            Memory = environment.Memory,
             LogLevels = environment.LogLevels,
             SchemaValidator = environment.SchemaValidator,
         };
@@ -406,6 +407,8 @@ internal sealed class NodeIncarnation : IDisposable
         node.Broker.QuotaUsage = () => quotas.Used(environment.Clocks.Policy);
         using var partitionMemory = node.Broker.PartitionMemory =
             environment.Memory is { } budget ? new(node.Broker, budget, environment.Clocks.Waits) : null;
+        using var aclMemory = node.Broker.AclMemory =
+            environment.Memory is null ? null : new(() => metadata.Cluster.Image.Acls, environment.Memory, environment.Clocks.Waits);
         quotas.Follow(metadata.Cluster);
         quotas.Declare(meters, environment.Clocks.Policy);
         await using var access = NodeAccess.Of(node, environment);

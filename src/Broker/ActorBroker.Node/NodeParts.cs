@@ -141,6 +141,7 @@ internal sealed class NodeParts
         var directories = await StartStorage(start, live, partitions).ConfigureAwait(false);
         NodeShares? shares = null;
         var groups = new GroupCoordinators(cluster, partitions, live, clocks, (task, group) => shares?.Begin(task, group));
+        groups.Memory.Budget = start.Memory ?? groups.Memory.Budget;
         await start.StartPart(groups.Manager, "groups").ConfigureAwait(false);
         var log = new ActorLogger(Logging.GetLogger(start.System, "broker"));
         var broker = new Broker(live, cluster, partitions, controller, replicas, directories, clocks)

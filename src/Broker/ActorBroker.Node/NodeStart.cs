@@ -1,5 +1,6 @@
 using ActorBroker.Engine;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
@@ -27,6 +28,8 @@ internal sealed record NodeStart(
     public LogLevels? LogLevels { get; init; }
 
     public ISchemaValidator? SchemaValidator { get; init; }
+
+    public MemoryBudget? Memory { get; init; }
 
     public required StartProgress Progress { get; init; }
 

@@ -36,6 +36,7 @@ internal static class NodeStorage
                 CommitLogBytes = options.Storage.CommitLogBytes,
                 MaxOpenFiles = openFiles,
                 FileSystem = environment.Files,
+                ProducerMemory = environment.Memory is { } budget ? new(budget) : null,
                 ClockMs = () => environment.Clocks.Policy.GetUtcNow().ToUnixTimeMilliseconds(),
             },
             metrics);

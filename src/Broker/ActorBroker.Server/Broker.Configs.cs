@@ -22,6 +22,8 @@ public sealed partial class Broker
     /// <summary>Gets or sets the check of new partitions; null if the node has no memory budget.</summary>
     internal PartitionMemory? PartitionMemory { get; set; }
 
+    internal AclMemory? AclMemory { get; set; }
+
     internal Func<SecretsReport>? DescribeSecrets { get; set; }
 
     /// <summary>Gets or sets the source of the entries that start with <see cref="Model.Options.NodeSettingsReport.EntryName"/>.</summary>

@@ -40,7 +40,7 @@ public sealed partial class Broker
     public async Task<ControllerAnswer<TReply>> AskController<TReply>(ControllerCommand command, int timeoutMs = 0)
         where TReply : ControllerReply
     {
-        if (PartitionMemory?.Admit(command) is { } shortage)
+        if ((PartitionMemory?.Admit(command) ?? AclMemory?.Admit(command)) is { } shortage)
         {
             return new(null, ErrorCode.PolicyViolation, shortage);
         }

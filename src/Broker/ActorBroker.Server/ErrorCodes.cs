@@ -96,6 +96,7 @@ internal static class ErrorCodes
         CoordinatorError.RebalanceInProgress => ErrorCode.RebalanceInProgress,
         CoordinatorError.MemberIdRequired => ErrorCode.MemberIdRequired,
         CoordinatorError.GroupMaxSizeReached => ErrorCode.GroupMaxSizeReached,
+        CoordinatorError.PolicyViolation => ErrorCode.PolicyViolation,
         CoordinatorError.FencedInstanceId => ErrorCode.FencedInstanceId,
         CoordinatorError.FencedMemberEpoch => ErrorCode.FencedMemberEpoch,
         CoordinatorError.StaleMemberEpoch => ErrorCode.StaleMemberEpoch,

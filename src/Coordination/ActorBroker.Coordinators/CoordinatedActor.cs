@@ -10,9 +10,9 @@ namespace ActorBroker.Coordinators;
 /// <summary>To the coordinator: nothing is left behind this id. Until it is stopped the actor refuses whatever is still on the way.</summary>
 internal sealed record CoreRemoved(string Id, IActorRef Owner);
 
-/// <summary>To the coordinator: this record is all that has to be kept of the id for now. Calls that are still on the way come back.</summary>
-internal sealed record CoreRests<TRecord>(string Id, IActorRef Owner, TRecord Record)
-    where TRecord : class;
+/// <summary>To the coordinator: the id is idle. The offer is void if the coordinator has sent the actor a further message.</summary>
+/// <param name="Received">The number of messages that the actor has received from the coordinator.</param>
+internal sealed record CoreRests(RestingId Resting, IActorRef Owner, long Received);
 
 /// <summary>From the coordinator, now and then: who had nothing to do since the last time may rest.</summary>
 internal sealed record RestWhenIdle
@@ -48,7 +48,12 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
 
     /// <summary>Whether something came since the last look.</summary>
     private bool isBusy = true;
-    private bool isAtRest;
+    private long received;
+
+    /// <summary>What has arrived since an offer to rest, which must not change the core until the offer is void. Null without one.</summary>
+    private List<object>? deferred;
+    private CoordinatorOverview? shown;
+    private ICancelable? writeCheck;
     private long nowMs;
     private long lagMs;
 
@@ -57,25 +62,43 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
         public static CheckWrites Instance { get; } = new();
     }
 
+    /// <summary>Gets the idle form from which the core was restored, if any.</summary>
+    public RestingId? Woken { get; init; }
+
+    /// <summary>Gets the clock in which the times of idle ids are kept.</summary>
+    public required SteadyClock CoordinatorClock { get; init; }
+
+    /// <summary>Gets whether to rest as soon as possible, because the coordinator has many actors.</summary>
+    public bool RestsEagerly { get; init; }
+
     protected override void OnReceive(object message)
     {
-        if (message is RestWhenIdle)
+        if (Sender.Equals(Context.Parent))
         {
-            OnRestWhenIdle();
-            return;
+            received++;
+            var earlier = deferred;
+            deferred = null;
+            earlier?.ForEach(Handle);
         }
 
-        if (isAtRest)
+        if (deferred is not null)
         {
-            // The coordinator has the record, and stops this actor. Only calls must not be lost on the way.
-            if (message is CoordinatorCall<TReply> late)
-            {
-                Context.Parent.Tell(late, Self);
-            }
-
-            return;
+            deferred.Add(message);
         }
+        else if (message is RestWhenIdle)
+        {
+            OfferRestIf(!isBusy);
+            isBusy = false;
+        }
+        else
+        {
+            Handle(message);
+            OfferRestIf(RestsEagerly && message is not CoordinatorEvent.Loaded);
+        }
+    }
 
+    private void Handle(object message)
+    {
         isBusy = true;
         switch (message)
         {
@@ -107,23 +130,33 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
     protected override void PostStop()
     {
         wakeUp?.Cancel();
-        directory.Forget(core.Id, Self);
+        writeCheck?.Cancel();
+        directory.Forget(core.Id, Self, Woken);
         foreach (var call in waiting.Values)
         {
             Refuse(call);
         }
     }
 
-    private void OnRestWhenIdle()
+    private void OfferRestIf(bool isDue)
     {
-        if (!isBusy && !isAtRest && waiting.Count == 0 && core.AtRest is { } record)
+        if (!isDue || waiting.Count > 0)
         {
-            isAtRest = true;
-            Context.Parent.Tell(new CoreRests<TRecord>(core.Id, Self, WallClockTimes.Shift(record, clock.LagMs)), Self);
+            return;
         }
 
-        isBusy = false;
+        var resting = core.TryRest(clock.LagMs - CoordinatorClock.LagMs)
+            ?? (core.AtRest is { } record ? new RestingRecord<TRecord, TReply>(core.Id, record, shown) : null);
+        if (resting is not null)
+        {
+            deferred = [];
+            Context.Parent.Tell(new CoreRests(resting, Self, received), Self);
+        }
     }
+
+    /// <summary>The reminder is canceled with the actor, which it would otherwise keep in memory.</summary>
+    private void CheckWritesAfter(TimeSpan delay) =>
+        writeCheck = Context.System.Scheduler.ScheduleTellOnceCancelable(delay, Self, CheckWrites.Instance, Self);
 
     private void Refuse(CoordinatorCall<TReply> call) => call.Complete(setup.Kind.Refuse(call.Request, CoordinatorError.CoordinatorNotAvailable));
 
@@ -138,7 +171,7 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
             writing.Enqueue((call.Request.Token, MonotonicTime.Of(clocks.Waits)));
             if (writing.Count == 1)
             {
-                Context.RemindAfter(setup.WriteTimeout, CheckWrites.Instance);
+                CheckWritesAfter(setup.WriteTimeout);
             }
         }
     }
@@ -150,7 +183,7 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
             var left = setup.WriteTimeout - TimeSpan.FromMilliseconds(MonotonicTime.Of(clocks.Waits) - oldest.Since);
             if (left > TimeSpan.Zero && waiting.ContainsKey(oldest.Token))
             {
-                Context.RemindAfter(left, CheckWrites.Instance);
+                CheckWritesAfter(left);
                 return;
             }
 
@@ -173,7 +206,8 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
         {
             if (effects[index] is CoordinatorEffect<TRecord, TReply>.OverviewChanged changed)
             {
-                directory.Show(core.Id, WallClockTimes.Shift(changed.Overview, lagMs), Self);
+                shown = WallClockTimes.Shift(changed.Overview, lagMs);
+                directory.Show(core.Id, shown, Self);
             }
         }
 
@@ -205,7 +239,7 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
                 break;
             case CoordinatorEffect<TRecord, TReply>.Removed:
                 wakeUp?.Cancel();
-                directory.Forget(core.Id, Self);
+                directory.Forget(core.Id, Self, Woken);
                 needed.Forget(core.Id);
                 Context.Parent.Tell(new CoreRemoved(core.Id, Self), Self);
                 break;

@@ -1,6 +1,7 @@
 using ActorBroker.Coordination;
 using ActorBroker.Engine;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -27,8 +28,16 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
     where TRecord : class
     where TReply : class
 {
-    private readonly Dictionary<string, IActorRef> owners = [];
-    private readonly RestingCores<TRecord, TReply> resting = new(setup.Kind, directory, Context.Self);
+    /// <summary>Beyond this many actors, a new one rests as soon as it is idle. An event wakes twice as many at a time.</summary>
+    private const int MaxLingering = 64;
+
+    /// <summary>The estimated memory of an id with an actor, beyond its idle form.</summary>
+    private const int ActiveBytes = 4 << 10;
+
+    private static readonly TimeSpan WakeInterval = TimeSpan.FromMilliseconds(20);
+
+    private readonly Dictionary<string, Owner> owners = [];
+    private readonly RestingCores<TRecord, TReply> resting = new(directory);
     private readonly LeadershipCheck<TReply> leadership = new(
         Context, setup.WriteTimeout, () => setup.Codec.EncodeBatch([setup.Codec.Placeholder], clocks.Policy.GetUtcNow().ToUnixTimeMilliseconds()));
 
@@ -48,6 +57,11 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
     /// <summary>The load that is under way. It also names it: results of others are of no use, not even those that this actor began before it was restarted.</summary>
     private CoordinatorLoader<TRecord, TReply>? load;
 
+    /// <summary>The clock of the idle ids. It keeps their ages when the wall clock jumps forward, as an actor's clock does.</summary>
+    private SteadyClock clock = new(clocks.Policy);
+
+    /// <summary>The number of actors up to which idle ids are woken for their pending events.</summary>
+    private int wakeLimit;
     private int loadRetries;
     private long incarnations;
     private bool isCountedAsLoading;
@@ -67,6 +81,26 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
     private sealed record Prune;
 
     private sealed record LookWhoRests;
+
+    private sealed record WakePending;
+
+    /// <summary>An id's actor, and the memory that it holds.</summary>
+    private sealed class Owner(IActorRef actor, MemoryHolder holder, int bytes)
+    {
+        public IActorRef Actor => actor;
+
+        public MemoryHolder Holder => holder;
+
+        public int Bytes => bytes;
+
+        public long Sent { get; private set; }
+
+        public void Tell(object message, IActorRef coordinator)
+        {
+            Sent++;
+            actor.Tell(message, coordinator);
+        }
+    }
 
     private sealed record LoadCompleted(CoordinatorLoader<TRecord, TReply> Load, ICoordinatorLog Log, LoadedCores<TRecord, TReply> Found, TimeSpan Took);
 
@@ -101,7 +135,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         directory.MarkUnloaded(partition);
         load?.Cancel();
         Refuse(leadership.Abandon(), CoordinatorError.CoordinatorNotAvailable);
-        resting.Clear();
+        ForgetAll();
         CountAsLoading(false);
     }
 
@@ -118,11 +152,14 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
             case CoreRemoved removed:
                 OnRemoved(removed);
                 break;
-            case CoreRests<TRecord> rests:
+            case CoreRests rests:
                 OnRests(rests);
                 break;
             case LookWhoRests:
                 OnLookWhoRests();
+                break;
+            case WakePending:
+                OnWakePending();
                 break;
             case CoreInDoubt doubt:
                 OnDoubt(doubt);
@@ -208,32 +245,37 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
 
     private void PassOn(CoordinatorCall<TReply> call)
     {
-        if (owners.TryGetValue(call.Id, out var owner))
+        if ((owners.GetValueOrDefault(call.Id) ?? TryWake(call.Id)) is { } owner)
         {
             owner.Tell(call, Self);
-        }
-        else if (resting.TryWake(call.Id, out var core))
-        {
-            GoOn(core).Tell(call, Self);
         }
         else if (setup.Kind.ReplyWhenAbsent(call.Request) is { } reply)
         {
             call.Complete(reply);
         }
+        else if (setup.Memory.TryAdmit(call.Request.Creator, ActiveBytes, logger) is { } holder)
+        {
+            Start(setup.Kind.Create(call.Id), holder).Tell(call, Self);
+        }
         else
         {
-            Start(setup.Kind.Create(call.Id)).Tell(call, Self);
+            call.Complete(setup.Kind.Refuse(call.Request, CoordinatorError.PolicyViolation));
         }
     }
 
-    private IActorRef Start(CoordinatorCore<TRecord, TReply> core)
+    private Owner Start(CoordinatorCore<TRecord, TReply> core, MemoryHolder holder, RestingId? woken = null)
     {
         // A predecessor of the same id may still be stopping.
         var name = $"{Uri.EscapeDataString(core.Id)}.{++incarnations}";
-        var (log, needed) = (this.log!, this.needed);
-        var props = ActorProps.Of(() => new CoordinatedActor<TRecord, TReply>(core, setup, log, needed, directory, clocks));
-        var owner = Context.ActorOf(setup.WithDispatcher(props), name);
+        var (log, needed, clock) = (this.log!, this.needed, this.clock);
+        var isEager = setup.RestInterval is not null && owners.Count >= MaxLingering;
+        var props = ActorProps.Of(() => new CoordinatedActor<TRecord, TReply>(core, setup, log, needed, directory, clocks)
+        {
+            Woken = woken, CoordinatorClock = clock, RestsEagerly = isEager,
+        });
+        var owner = new Owner(Context.ActorOf(setup.WithDispatcher(props), name), holder, ActiveBytes + (woken?.Bytes ?? 0));
         owners.Add(core.Id, owner);
+        holder.Add(owner.Bytes);
         if (setup.RestInterval is { } interval && !Timers.IsTimerActive(nameof(LookWhoRests)))
         {
             Timers.StartSingleTimer(nameof(LookWhoRests), new LookWhoRests(), interval);
@@ -242,12 +284,57 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         return owner;
     }
 
-    /// <summary>Starts a core that has applied its records.</summary>
-    private IActorRef GoOn(CoordinatorCore<TRecord, TReply> core)
+    private Owner? TryWake(string id)
     {
-        var owner = Start(core);
+        if (!resting.TryTake(id, out var idle, out var events))
+        {
+            return null;
+        }
+
+        var core = setup.Kind.Create(idle.Id);
+        idle.Restore(core, clock.LagMs);
+        var owner = Start(core, idle.Holder!, idle);
         owner.Tell(new CoordinatorEvent.Loaded(), Self);
+        Array.ForEach(events, happened => owner.Tell(happened, Self));
         return owner;
+    }
+
+    /// <summary>Wakes a few ids at a time, so that a mass expiry needs little memory.</summary>
+    private void OnWakePending()
+    {
+        foreach (var id in resting.Pending.Take(Math.Max(1, wakeLimit - owners.Count)).ToList())
+        {
+            TryWake(id);
+        }
+
+        if (resting.Pending.Count > 0)
+        {
+            Timers.StartSingleTimer(nameof(WakePending), new WakePending(), WakeInterval);
+        }
+    }
+
+    /// <summary>Removes an id's actor, unless all ids have been loaded again since it sent its message.</summary>
+    private Owner? TryRemove(string id, IActorRef actor)
+    {
+        if (owners.GetValueOrDefault(id) is not { } owner || !owner.Actor.Equals(actor))
+        {
+            return null;
+        }
+
+        owners.Remove(id);
+        owner.Holder.Add(-owner.Bytes);
+        return owner;
+    }
+
+    private void ForgetAll()
+    {
+        foreach (var owner in owners.Values)
+        {
+            owner.Holder.Add(-owner.Bytes);
+        }
+
+        owners.Clear();
+        resting.Clear();
     }
 
     private void OnLookWhoRests()
@@ -263,42 +350,39 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         }
     }
 
-    private void OnRests(CoreRests<TRecord> rests)
+    private void OnRests(CoreRests rests)
     {
-        // Not what a coordinator before this one passed on: all was loaded again since.
-        if (owners.TryGetValue(rests.Id, out var current) && current.Equals(rests.Owner))
+        // A message in flight voids the offer. After a resignation, that is the one which unloads the core.
+        var idle = (RestingCore<TRecord, TReply>)rests.Resting;
+        if (owners.GetValueOrDefault(idle.Id)?.Sent == rests.Received && TryRemove(idle.Id, rests.Owner) is { } owner)
         {
-            owners.Remove(rests.Id);
-            resting.Keep(rests);
+            idle.Holder = owner.Holder;
+            resting.Keep(idle);
+            directory.Forget(idle.Id, rests.Owner);
+            Context.Stop(rests.Owner);
         }
-
-        rests.Owner.Tell(PoisonPill.Instance, Self);
     }
 
     private void OnRemoved(CoreRemoved removed)
     {
         // What was passed on before is refused by the core; what comes from now on finds none, or a new one.
-        if (owners.TryGetValue(removed.Id, out var current) && current.Equals(removed.Owner))
-        {
-            owners.Remove(removed.Id);
-        }
-
+        TryRemove(removed.Id, removed.Owner);
         removed.Owner.Tell(PoisonPill.Instance, Self);
     }
 
     private void TellAll(CoordinatorEvent happened)
     {
-        if (happened is CoordinatorEvent.Sweep)
-        {
-            foreach (var core in resting.WakeAll())
-            {
-                GoOn(core);
-            }
-        }
-
         foreach (var owner in owners.Values)
         {
             owner.Tell(happened, Self);
+        }
+
+        var wasWaking = resting.Pending.Count > 0;
+        resting.Offer(happened, clocks.Policy.GetUtcNow().ToUnixTimeMilliseconds() - clock.LagMs);
+        if (!wasWaking && resting.Pending.Count > 0)
+        {
+            wakeLimit = owners.Count + (2 * MaxLingering);
+            OnWakePending();
         }
     }
 
@@ -334,8 +418,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         CountAsLoading(false);
         Refuse(leadership.Abandon(), CoordinatorError.NotCoordinator);
         TellAll(new CoordinatorEvent.Unload()); // each answers that it is removed, and is stopped then
-        owners.Clear();
-        resting.Clear();
+        ForgetAll();
         missed.Clear();
         log = null;
     }
@@ -343,7 +426,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
     /// <summary>Only a load tells what the next coordinator would know.</summary>
     private void OnDoubt(CoreInDoubt doubt)
     {
-        if (owners.ContainsValue(doubt.Owner))
+        if (owners.Values.Any(owner => owner.Actor.Equals(doubt.Owner)))
         {
             var epoch = this.epoch;
             OnResign();
@@ -361,7 +444,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         }
 
         // Reading blocks: not on a thread that runs actors.
-        var load = this.load = new CoordinatorLoader<TRecord, TReply>(found, setup);
+        var load = this.load = new CoordinatorLoader<TRecord, TReply>(found, setup) { Logger = logger };
         var startedAt = clocks.Waits.GetTimestamp();
         Task.Factory.StartNew(load.Load, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
             .PipeTo(Self, Self,
@@ -379,11 +462,15 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
             Timers.StartPeriodicTimer(nameof(Prune), new Prune(), interval);
         }
 
+        clock = new(clocks.Policy);
+        resting.Adopt(completed.Found.Resting);
         unlisted = completed.Found.Cores.Count;
         var barrier = new ListingBarrier(completed.Load);
         foreach (var core in completed.Found.Cores)
         {
-            GoOn(core).Tell(barrier, Self);
+            var owner = Start(core, setup.Memory.OfNode);
+            owner.Tell(new CoordinatorEvent.Loaded(), Self);
+            owner.Tell(barrier, Self);
         }
 
         ActivateIfListed();
@@ -394,8 +481,9 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
 
         if (completed.Found.Records > 0)
         {
+            var ids = completed.Found.Cores.Count + completed.Found.Resting.Count;
             CoordinatorTrace.Loaded(
-                logger, setup.Topic, partition, completed.Found.Cores.Count, completed.Found.Records, completed.Found.Bytes, (long)completed.Took.TotalMilliseconds);
+                logger, setup.Topic, partition, ids, completed.Found.Records, completed.Found.Bytes, (long)completed.Took.TotalMilliseconds);
         }
     }
 

@@ -1,8 +1,10 @@
 using ActorBroker.Coordination;
 using ActorBroker.InternalTopics;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Protocol;
 using ActorBroker.Records;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Coordinators;
 
@@ -15,6 +17,9 @@ public sealed record LoadedCores<TRecord, TReply>(IReadOnlyList<CoordinatorCore<
 {
     /// <summary>Where the records of each id begin that still count.</summary>
     public required IReadOnlyDictionary<string, Offset> Needed { get; init; }
+
+    /// <summary>Gets the idle ids, which are not among the cores. Only a kind with a rest interval has any.</summary>
+    internal Dictionary<string, RestingCore<TRecord, TReply>> Resting { get; init; } = [];
 }
 
 /// <summary>
@@ -28,22 +33,46 @@ public sealed class CoordinatorLoader<TRecord, TReply>(ICoordinatorLog log, Coor
     /// <summary>Batches that say they decompress to more than this are corrupt.</summary>
     private const int MaxDecompressedBytes = 256 * 1024 * 1024;
 
+    /// <summary>The number of cores above which a load folds the idle ones into their compact form.</summary>
+    private const int MinCoresToFold = 64;
+    private const int LargeIdBytes = 4 << 10;
+
     private readonly Dictionary<string, CoordinatorCore<TRecord, TReply>> cores = [];
+    private readonly Dictionary<string, RestingCore<TRecord, TReply>> resting = [];
+    private readonly MemoryHolder holder = setup.Memory.OfNode;
 
     /// <summary>The cores that have records of transactions which are not decided yet, by producer.</summary>
     private readonly Dictionary<ProducerId, HashSet<CoordinatorCore<TRecord, TReply>>> undecided = [];
 
     private readonly Dictionary<string, Offset> needed = [];
+    private int coresToFold = MinCoresToFold;
+    private long restingBytes;
     private long records;
     private long bytes;
     private long passedOver;
     private string? firstPassedOver;
     private volatile bool isCancelled;
 
+    internal ILogger? Logger { get; init; }
+
     /// <exception cref="InvalidDataException">The log holds something that is not even a batch.</exception>
     /// <exception cref="IOException">The log cannot be read.</exception>
     /// <exception cref="OperationCanceledException">It was cancelled.</exception>
     public LoadedCores<TRecord, TReply> Load()
+    {
+        using var lease = new MemoryLease(holder);
+        setup.Memory.CountLoads(1);
+        try
+        {
+            return Load(lease);
+        }
+        finally
+        {
+            setup.Memory.CountLoads(-1);
+        }
+    }
+
+    private LoadedCores<TRecord, TReply> Load(MemoryLease lease)
     {
         var next = log.LogStartOffset;
         var end = log.LogEndOffset;
@@ -54,13 +83,15 @@ public sealed class CoordinatorLoader<TRecord, TReply>(ICoordinatorLog log, Coor
                 throw new OperationCanceledException();
             }
 
-            var bytes = log.Read(next, setup.LoadBufferBytes);
+            var bytes = log.Read(next, setup.Memory.FitLoadBuffer(setup.LoadBufferBytes));
             if (bytes.Length == 0)
             {
                 break; // what was below the end has been compacted away
             }
 
             next = new Offset(TakeIn(bytes, next.Value));
+            lease.Set(restingBytes + bytes.Length);
+            setup.Memory.CheckLoad(Logger);
         }
 
         foreach (var (id, core) in cores)
@@ -71,7 +102,56 @@ public sealed class CoordinatorLoader<TRecord, TReply>(ICoordinatorLog log, Coor
             }
         }
 
-        return new LoadedCores<TRecord, TReply>([.. cores.Values.Where(core => !core.IsUnused)], records, this.bytes, passedOver, firstPassedOver) { Needed = needed };
+        Fold();
+        return new([.. cores.Values.Where(core => !core.IsUnused)], records, this.bytes, passedOver, firstPassedOver)
+        {
+            Needed = needed, Resting = resting,
+        };
+    }
+
+    /// <summary>Drops the deleted ids and compacts the idle ones, so that a load needs no more memory than its result.</summary>
+    private void Fold()
+    {
+        foreach (var (id, core) in cores)
+        {
+            if (core.IsBlank)
+            {
+                cores.Remove(id);
+            }
+            else if (setup.RestInterval is not null && core.TryRest(0) is { } idle)
+            {
+                cores.Remove(id);
+                resting.Add(id, idle);
+                idle.Holder = holder;
+                restingBytes += idle.Bytes;
+            }
+        }
+
+        coresToFold = Math.Max(coresToFold, 2 * cores.Count);
+    }
+
+    private CoordinatorCore<TRecord, TReply> CoreOf(string id)
+    {
+        if (cores.TryGetValue(id, out var core))
+        {
+            return core;
+        }
+
+        if (cores.Count >= coresToFold)
+        {
+            Fold();
+        }
+
+        cores.Add(id, core = setup.Kind.Create(id));
+        if (resting.Remove(id, out var idle))
+        {
+            // Large ids whose records alternate must not be folded and restored for each of them.
+            coresToFold += idle.Bytes > LargeIdBytes ? 1 : 0;
+            restingBytes -= idle.Bytes;
+            idle.Restore(core, 0);
+        }
+
+        return core;
     }
 
     /// <summary>Ends the load soon. From any thread.</summary>
@@ -159,11 +239,7 @@ public sealed class CoordinatorLoader<TRecord, TReply>(ICoordinatorLog log, Coor
     private void TakeIn(TRecord record, ProducerId? transaction)
     {
         var id = setup.Codec.IdOf(record);
-        if (!cores.TryGetValue(id, out var core))
-        {
-            cores.Add(id, core = setup.Kind.Create(id));
-        }
-
+        var core = CoreOf(id);
         if (transaction is not { } producer)
         {
             Try(id, () => core.Apply(record));

@@ -1,6 +1,7 @@
 using ActorBroker.Coordination;
 using ActorBroker.InternalTopics;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using Akka.Actor;
 
 namespace ActorBroker.Coordinators;
@@ -27,7 +28,7 @@ public sealed record CoordinatorSetup<TRecord, TReply>(string Topic, Coordinator
     /// <summary>How often records are deleted that no id needs any more; null for a topic that is compacted.</summary>
     public TimeSpan? PruneInterval { get; init; }
 
-    /// <summary>Bytes of the log that a load reads at once. A larger batch is still read whole.</summary>
+    /// <summary>Bytes of the log that the loads of a node read at once, together. A larger batch is still read whole.</summary>
     public int LoadBufferBytes { get; init; } = 5 * 1024 * 1024;
 
     /// <summary>The pause after a load that failed; doubles with each further one.</summary>
@@ -38,6 +39,8 @@ public sealed record CoordinatorSetup<TRecord, TReply>(string Topic, Coordinator
 
     /// <summary>Gets the dispatcher of the coordinators' and the cores' actors; null for the default one.</summary>
     internal string? Dispatcher { get; init; }
+
+    internal CoordinatorMemory Memory { get; init; } = new(MemoryUse.Groups);
 
     internal Backoff LoadBackoff => new((long)LoadRetryPause.TotalMilliseconds, (long)LoadRetryMaxPause.TotalMilliseconds);
 

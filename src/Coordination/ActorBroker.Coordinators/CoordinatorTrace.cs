@@ -20,6 +20,14 @@ internal static partial class CoordinatorTrace
         "The coordinator of {Topic}-{Partition} has violated an invariant; reloading the partition. This is a bug: please report it")]
     public static partial void InvariantViolated(ILogger logger, Exception exception, string topic, int partition);
 
+    [LoggerMessage(6004, LogLevel.Warning, "New '{Use}' of client {ClientId} at {Host} get POLICY_VIOLATION: {Reason}")]
+    public static partial void Denied(ILogger logger, string use, string clientId, string host, string reason);
+
+    [LoggerMessage(6005, LogLevel.Error,
+        "The stored '{Use}' need at least {Needed}, but the node has {Shared} of shared memory, so it may run out of memory. Give it "
+        + "at least {Limit} (limits.memory)")]
+    public static partial void ShortOfMemory(ILogger logger, string use, string needed, string shared, string limit);
+
     [LoggerMessage(6093, LogLevel.Error, "Assignor {Assignor} failed for group {GroupId} in epoch {Epoch}; the members keep their assignments, and the next heartbeat retries")]
     public static partial void AssignorFailed(ILogger logger, Exception exception, string assignor, string groupId, int epoch);
 

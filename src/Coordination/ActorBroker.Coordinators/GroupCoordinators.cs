@@ -37,6 +37,7 @@ public sealed class GroupCoordinators(ClusterState cluster, LocalPartitions part
             },
             WriteTimeout = TimeSpan.FromMilliseconds(options.Groups.OffsetsCommitTimeoutMs),
             SweepInterval = DurationLimit.ToTimeSpan(options.Groups.OffsetsRetentionCheckIntervalMs),
+            RestInterval = TimeSpan.FromSeconds(4),
             LoadBufferBytes = options.Groups.OffsetsLoadBufferBytes,
             LoadRetryMaxPause = TimeSpan.FromMilliseconds(options.Groups.OffsetsLoadRetryMaxPauseMs),
         };

@@ -28,6 +28,8 @@ public class PartitionCoordinators<TRecord, TReply>(
     /// <summary>The actor that starts and ends the coordinators of this node.</summary>
     public Props Manager => ActorProps.Of(() => new CoordinatorManagerActor<TRecord, TReply>(this));
 
+    internal CoordinatorMemory Memory => setup.Memory;
+
     internal string Topic => setup.Topic;
 
     internal TimeSpan SweepInterval => setup.SweepInterval;

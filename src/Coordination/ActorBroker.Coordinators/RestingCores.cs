@@ -1,54 +1,94 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Coordination;
-using Akka.Actor;
 
 namespace ActorBroker.Coordinators;
 
-/// <summary>Ids of a coordinator that need no actor for now: one record tells all of each (<see cref="CoordinatorCore{TRecord, TReply}.AtRest"/>).</summary>
-internal sealed class RestingCores<TRecord, TReply>(CoordinatorKind<TRecord, TReply> kind, CoordinatorDirectory directory, IActorRef coordinator)
+/// <summary>The idle ids of one coordinator, with the events that they have yet to receive. Not thread-safe.</summary>
+internal sealed class RestingCores<TRecord, TReply>(CoordinatorDirectory directory)
     where TRecord : class
     where TReply : class
 {
-    private readonly Dictionary<string, TRecord> records = [];
+    private readonly Dictionary<string, CoordinatorEvent[]> pending = [];
+    private Dictionary<string, RestingCore<TRecord, TReply>> byId = [];
 
-    /// <summary>Lists show the id as before.</summary>
-    public void Keep(CoreRests<TRecord> rests)
+    /// <summary>Gets the ids that must wake up for an event.</summary>
+    public IReadOnlyCollection<string> Pending => pending.Keys;
+
+    /// <summary>Takes over the idle ids of a load. It must have no others.</summary>
+    public void Adopt(Dictionary<string, RestingCore<TRecord, TReply>> loaded)
     {
-        directory.Hand(rests.Id, rests.Owner, coordinator);
-        records[rests.Id] = rests.Record;
+        byId = loaded;
+        foreach (var resting in byId.Values)
+        {
+            List(resting);
+        }
     }
 
-    /// <summary>Makes the core again.</summary>
-    public bool TryWake(string id, [NotNullWhen(true)] out CoordinatorCore<TRecord, TReply>? core)
+    public void Keep(RestingCore<TRecord, TReply> resting)
     {
-        core = null;
-        if (records.Remove(id, out var record))
+        byId.Add(resting.Id, resting);
+        List(resting);
+    }
+
+    /// <summary>Removes an id that needs an actor again. The directory lists it until the actor replaces or removes it.</summary>
+    /// <param name="missed">The events that the new core must receive before any request.</param>
+    public bool TryTake(string id, [NotNullWhen(true)] out RestingCore<TRecord, TReply>? resting, out CoordinatorEvent[] missed)
+    {
+        missed = pending.Remove(id, out var events) ? events : [];
+        if (!byId.Remove(id, out resting))
         {
-            core = kind.Create(id);
-            core.Apply(record);
+            return false;
         }
 
-        return core is not null;
+        resting.Holder?.Add(-resting.Bytes);
+        return true;
     }
 
-    public IEnumerable<CoordinatorCore<TRecord, TReply>> WakeAll()
+    /// <summary>Queues an event for the ids that it may change.</summary>
+    public void Offer(CoordinatorEvent happened, long nowMs)
     {
-        foreach (var id in records.Keys.ToList())
+        if (happened is not (CoordinatorEvent.Sweep or CoordinatorEvent.TopicsDeleted))
         {
-            if (TryWake(id, out var core))
+            return;
+        }
+
+        CoordinatorEvent[] single = [happened];
+        foreach (var resting in byId.Values)
+        {
+            if (happened is CoordinatorEvent.TopicsDeleted deleted ? resting.Uses(deleted.Topics) : TrimAndCheck(resting, nowMs))
             {
-                yield return core;
+                pending[resting.Id] = pending.TryGetValue(resting.Id, out var earlier) ? [.. earlier.Union(single)] : single;
             }
         }
     }
 
     public void Clear()
     {
-        foreach (var id in records.Keys)
+        foreach (var resting in byId.Values)
         {
-            directory.Forget(id, coordinator);
+            directory.Forget(resting);
+            resting.Holder?.Add(-resting.Bytes);
         }
 
-        records.Clear();
+        byId = [];
+        pending.Clear();
+    }
+
+    private static bool TrimAndCheck(RestingId resting, long nowMs)
+    {
+        var before = resting.Bytes;
+        resting.Trim(nowMs);
+        if (resting.Bytes != before)
+        {
+            resting.Holder?.Add(resting.Bytes - before);
+        }
+
+        return resting.IsDue(nowMs);
+    }
+
+    private void List(RestingId resting)
+    {
+        directory.Show(resting);
+        resting.Holder?.Add(resting.Bytes);
     }
 }

@@ -10,25 +10,13 @@ internal static class WallClockTimes
     public static T Shift<T>(T value, long lagMs)
         where T : class => lagMs == 0 ? value : (T)ShiftTimes(value, lagMs);
 
-    private static object ShiftTimes(object value, long lagMs)
+    private static object ShiftTimes(object value, long lagMs) => value switch
     {
-        return value switch
-        {
-            GroupRecord.Metadata group => group with { Snapshot = Shift(group.Snapshot, lagMs) },
-            GroupSnapshot group => group with { StateTimestampMs = Move(group.StateTimestampMs) },
-            GroupRecord.OffsetCommit commit => commit with { Offset = Shift(commit.Offset, lagMs) },
-            CommittedOffset offset => offset with
-            {
-                CommitTimestampMs = Move(offset.CommitTimestampMs),
-                ExpireTimestampMs = offset.ExpireTimestampMs + lagMs,
-            },
-            TransactionRecord { Snapshot: { } snapshot } record => record with { Snapshot = Shift(snapshot, lagMs) },
-            TransactionReply.Describe { Snapshot: { } snapshot } reply => reply with { Snapshot = Shift(snapshot, lagMs) },
-            TransactionSnapshot snapshot => snapshot with { StartMs = Move(snapshot.StartMs), LastUpdateMs = Move(snapshot.LastUpdateMs) },
-            TransactionOverview overview => overview with { StartMs = Move(overview.StartMs) },
-            _ => value,
-        };
-
-        long Move(long timeMs) => timeMs < 0 ? timeMs : timeMs + lagMs;
-    }
+        GroupRecord.Metadata group => group with { Snapshot = group.Snapshot.Shift(lagMs) },
+        GroupRecord.OffsetCommit commit => commit with { Offset = commit.Offset.Shift(lagMs) },
+        TransactionRecord { Snapshot: { } snapshot } record => record with { Snapshot = snapshot.Shift(lagMs) },
+        TransactionReply.Describe { Snapshot: { } snapshot } reply => reply with { Snapshot = snapshot.Shift(lagMs) },
+        TransactionOverview { StartMs: >= 0 } overview => overview with { StartMs = overview.StartMs + lagMs },
+        _ => value,
+    };
 }

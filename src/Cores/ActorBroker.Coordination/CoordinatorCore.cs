@@ -27,6 +27,9 @@ public abstract class CoordinatorCore<TRecord, TReply>(string id)
     /// <summary>What will be applied when the transaction that it is part of is committed.</summary>
     public UndecidedRecords<TRecord> Undecided { get; } = new();
 
+    /// <summary>Gets whether a new core would be the same, so that a load can drop this one before the log's end.</summary>
+    internal virtual bool IsBlank => false;
+
     protected CoordinatorEffects<TRecord, TReply> Effects { get; } = new();
 
     /// <summary>While a record is applied that counts since its transaction ended: its place in the log (<see cref="UndecidedRecords{TRecord}.NextPlace"/>), where newer records may have come behind it. Null for one that
@@ -100,6 +103,10 @@ public abstract class CoordinatorCore<TRecord, TReply>(string id)
         AfterStep();
         return Effects.Take();
     }
+
+    /// <summary>Returns the compact form of a core that waits for nothing, after a step or during a load; otherwise null.</summary>
+    /// <param name="shiftMs">Is added to the times that decide an expiry.</param>
+    internal virtual RestingCore<TRecord, TReply>? TryRest(long shiftMs) => null;
 
     /// <summary>A request, or one of the events that concern everybody.</summary>
     protected abstract void On(CoordinatorEvent happened, long nowMs);

@@ -34,7 +34,11 @@ public abstract record CoordinatorEffect<TRecord, TReply>
 public abstract record CoordinatorTask;
 
 /// <summary>One line of a list of what is coordinated; each kind has its own.</summary>
-public abstract record CoordinatorOverview;
+public abstract record CoordinatorOverview
+{
+    /// <summary>Returns the line without what identifies its id, by which metrics count the ids.</summary>
+    internal virtual CoordinatorOverview ToCategory() => this;
+}
 
 /// <summary>A reply that is sent when the records that it tells of are committed.</summary>
 public readonly record struct PromisedReply<TReply>(RequestToken Token, TReply Reply);

@@ -84,4 +84,7 @@ public enum CoordinatorError
     StreamsInvalidTopology,
 
     UnknownServerError,
+
+    /// <summary>The node's memory budget, or the user's quota, has no room for a new id.</summary>
+    PolicyViolation,
 }

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 
 namespace ActorBroker.Coordination;
 
@@ -19,6 +20,9 @@ public abstract record CoordinatorEvent
 
         /// <summary>Gets whether a client may continue from the response, so that a replaced coordinator must not give it.</summary>
         internal virtual bool ReturnsPosition => false;
+
+        /// <summary>Gets the client of a request that may create its id. The node's own requests have none, and are never denied.</summary>
+        internal Creator? Creator { get; init; }
     }
 
     /// <summary>A write ended. Those that succeed do so in the order in which they were asked for.</summary>

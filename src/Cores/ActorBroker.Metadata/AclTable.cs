@@ -30,6 +30,9 @@ public sealed class AclTable
     /// <summary>All ACLs, by the ids that the controller gave them.</summary>
     public ImmutableDictionary<Guid, Acl> ById { get; }
 
+    /// <summary>Gets the estimated memory.</summary>
+    internal long Bytes { get; private init; }
+
     public bool Contains(Acl acl) => RulesOf(acl.Pattern, acl.Principal).Any(rule => rule.Value == acl);
 
     /// <summary>The patterns with ACLs that count for a resource.</summary>
@@ -70,6 +73,8 @@ public sealed class AclTable
         (filter.IsExact ? RulesOf(new AclPattern(filter.ResourceType, filter.PatternType, filter.ResourceName!), filter.Principal!) : (IEnumerable<KeyValuePair<Guid, Acl>>)ById)
         .Where(rule => filter.Matches(rule.Value));
 
+    internal static long EstimateBytes(Acl acl) => 600 + (2L * (acl.ResourceName.Length + acl.Principal.Length + acl.Host.Length));
+
     internal AclTable Add(Guid id, Acl acl)
     {
         if (ById.ContainsKey(id))
@@ -82,7 +87,10 @@ public sealed class AclTable
             ById.Add(id, acl),
             rules.SetItem((acl.Pattern, acl.Principal), RulesOf(acl.Pattern, acl.Principal).Add(KeyValuePair.Create(id, acl))),
             patterns.SetItem(acl.Pattern, count + 1),
-            isNew && acl.PatternType == AclPatternType.Prefixed ? Count(acl.ResourceName.Length, 1) : prefixLengths);
+            isNew && acl.PatternType == AclPatternType.Prefixed ? Count(acl.ResourceName.Length, 1) : prefixLengths)
+        {
+            Bytes = Bytes + EstimateBytes(acl),
+        };
     }
 
     /// <summary>The same table when there is no such ACL.</summary>
@@ -99,7 +107,10 @@ public sealed class AclTable
             ById.Remove(id),
             left.IsEmpty ? rules.Remove((acl.Pattern, acl.Principal)) : rules.SetItem((acl.Pattern, acl.Principal), left),
             isLast ? patterns.Remove(acl.Pattern) : patterns.SetItem(acl.Pattern, patterns[acl.Pattern] - 1),
-            isLast && acl.PatternType == AclPatternType.Prefixed ? Count(acl.ResourceName.Length, -1) : prefixLengths);
+            isLast && acl.PatternType == AclPatternType.Prefixed ? Count(acl.ResourceName.Length, -1) : prefixLengths)
+        {
+            Bytes = Bytes - EstimateBytes(acl),
+        };
     }
 
     private ImmutableSortedDictionary<int, int> Count(int length, int change) =>

@@ -204,7 +204,10 @@ public sealed class LogDirectory : IDisposable
         lock (checkpointGate)
         {
             // Taken and written in one go: a recovery point that was moved back must not be written over by an older one.
-            WriteCheckpoint(LogFileNames.RecoveryPointCheckpoint, [.. logs.Select(log => KeyValuePair.Create(log.Partition, log.TakeCheckpoint()))]);
+            List<(PartitionLog Log, Offset Point)> points = [.. logs.Select(static log => (log, log.TakeCheckpoint()))];
+            points.ForEach(static one => one.Log.StoredRecoveryPoint = Offset.Unknown);
+            WriteCheckpoint(LogFileNames.RecoveryPointCheckpoint, points.ConvertAll(one => KeyValuePair.Create(one.Log.Partition, one.Point)));
+            points.ForEach(static one => one.Log.StoredRecoveryPoint = one.Point);
         }
 
         WriteCheckpoint(

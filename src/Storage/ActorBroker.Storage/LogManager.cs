@@ -502,6 +502,7 @@ public sealed class LogManager : IDisposable
             var state = new DirectoryState(Path.GetFullPath(path), handles, options.ClockMs)
             {
                 FlushTimes = FlushTimes,
+                ProducerMemory = options.ProducerMemory,
                 Reserve = Array.Find(reserves, reserve => reserve.Directory == Path.GetFullPath(path)),
             };
             state.RequestFlush = log => flushes.RequestFlush(log, listener: null);

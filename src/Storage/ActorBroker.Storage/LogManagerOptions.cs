@@ -43,6 +43,9 @@ public sealed record LogManagerOptions
 
     /// <summary>Milliseconds since 1970.</summary>
     public Func<long> ClockMs { get; init; } = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
+    /// <inheritdoc cref="DirectoryState.ProducerMemory"/>
+    internal ProducerMemory? ProducerMemory { get; init; }
 }
 
 /// <summary>Hears what happens to log directories. Called on any thread.</summary>

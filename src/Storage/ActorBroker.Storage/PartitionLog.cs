@@ -40,6 +40,7 @@ public sealed class PartitionLog : ICommittable
     private ReadOnlyMemory<byte>[]? one;
 
     private LogConfig config;
+    private long storedRecoveryPoint = Offset.Unknown.Value;
     private bool closed;
 
     private PartitionLog(LogOpening opening, TopicPartition partition, LogConfig config)
@@ -413,6 +414,13 @@ public sealed class PartitionLog : ICommittable
 
     void ICommittable.NoteCommitted(in LogTail tail) => flusher.NoteCommitted(tail);
 
+    /// <summary>Gets or sets the recovery point that the checkpoint is known to have; unknown during a write. Any thread.</summary>
+    internal Offset StoredRecoveryPoint
+    {
+        get => new(Volatile.Read(ref storedRecoveryPoint));
+        set => Volatile.Write(ref storedRecoveryPoint, value.Value);
+    }
+
     /// <inheritdoc cref="LogFlusher.TakeCheckpoint"/>
     internal Offset TakeCheckpoint() => flusher.TakeCheckpoint();
 
@@ -522,6 +530,7 @@ public sealed class PartitionLog : ICommittable
         if (!flusher.HasStopped)
         {
             closed = true;
+            producers.Table.Memory = null;
             published.IsDeleted = true;
             Placement.Delete(config.FileDeleteDelayMs);
             Publish();
@@ -534,6 +543,7 @@ public sealed class PartitionLog : ICommittable
         if (!flusher.HasStopped)
         {
             closed = true;
+            producers.Table.Memory = null;
             Placement.MarkStray();
             Publish();
         }
@@ -579,6 +589,7 @@ public sealed class PartitionLog : ICommittable
 
     private void CloseFiles()
     {
+        producers.Table.Memory = null;
         foreach (var file in View.Content.Segments.SelectMany(segment => segment.Files))
         {
             file.Close();
@@ -610,7 +621,7 @@ public sealed class PartitionLog : ICommittable
         segments.DeleteRemoved(config.FileDeleteDelayMs);
         if (hasOtherSegments)
         {
-            Manifest.Write();
+            Manifest.WriteIfDue();
         }
 
         if (segments.TakeClosed())

@@ -41,6 +41,38 @@ public sealed class LogManagerTests : IDisposable
     }
 
     [Fact]
+    public void Compactions_share_a_checkpoint_that_covers_their_segments()
+    {
+        using var manager = Open();
+        var config = LogConfig.Default with { CleanupPolicy = CleanupPolicy.Compact };
+        var logs = Enumerable.Range(0, 3).Select(index => manager.GetOrCreate(new("orders", index), Id, config)).ToList();
+        void Write(PartitionLog log, bool rolls)
+        {
+            log.Append(Batches.Keyed(1, ("a", "1")), new LeaderEpoch(1), 0);
+            log.SetHighWatermark(log.View.LogEndOffset);
+            if (rolls)
+            {
+                log.Roll();
+                log.Flush();
+            }
+        }
+
+        string Compact(PartitionLog log)
+        {
+            log.TryBeginCompaction(new(), 1000)!.Run(default);
+            return File.ReadAllText(Path.Combine(root, LogFileNames.RecoveryPointCheckpoint));
+        }
+
+        logs.ForEach(log => Write(log, rolls: true));
+        var first = Compact(logs[0]);
+        Write(logs[1], rolls: false);
+        Write(logs[2], rolls: true);
+
+        Assert.Equal(first, Compact(logs[1]));
+        Assert.Contains("orders 2 2", Compact(logs[2]), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_crash_is_recovered_and_reported()
     {
         using (var manager = Open())

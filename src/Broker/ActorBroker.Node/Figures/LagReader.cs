@@ -10,15 +10,49 @@ namespace ActorBroker.Node.Figures;
 /// <summary>Finds out how far the groups are behind that this node coordinates.</summary>
 internal sealed class LagReader(ClusterState cluster, LocalPartitions partitions, GroupCoordinators groups, ShareProgress shares, NodePeers peers)
 {
+    /// <summary>The history has room for about as many series.</summary>
+    private const int MaxIdleGroups = 2_000;
+
+    private (long Version, RestingGroup[] Groups) idle = (0, []);
+
+    /// <summary>Returns the lag of the active groups, and of the idle ones that were used last.</summary>
     public async Task<IReadOnlyList<GroupFigures>> LookAsync()
     {
-        var all = groups.Directory.All<GroupOverview>().ToArray();
-        return all.Length == 0 ? [] : await LookAsync(all).ConfigureAwait(false);
+        var active = groups.Directory.Active<GroupOverview>().DistinctBy(static group => group.GroupId).ToList();
+        var ids = active.Select(static group => group.GroupId).ToHashSet();
+        var resting = FindRecentIdle().Where(group => ids.Add(group.Id)).ToLookup(static group => group.Type == GroupType.Share);
+        GroupOverview[] all = [.. active, .. resting[true].Select(static group => (GroupOverview)group.Overview)];
+        return ids.Count == 0 ? [] : await LookAsync(all, [.. resting[false].Select(ReadOf)]).ConfigureAwait(false);
     }
 
-    private async Task<IReadOnlyList<GroupFigures>> LookAsync(GroupOverview[] all)
+    private static ReadGroup ReadOf(RestingGroup idle) =>
+        new(idle.Id, [.. from one in idle.Positions where one.Offset.Value >= 0 select new ReadPartition(one.Partition, one.Offset.Value)]);
+
+    private RestingGroup[] FindRecentIdle()
     {
-        var read = new List<ReadGroup>();
+        if (groups.Directory.RestingVersion is var version && version != idle.Version)
+        {
+            var recent = new PriorityQueue<RestingGroup, long>();
+            foreach (var group in groups.Directory.Resting.Cast<RestingGroup>())
+            {
+                if (recent.Count < MaxIdleGroups)
+                {
+                    recent.Enqueue(group, group.Recency);
+                }
+                else
+                {
+                    recent.EnqueueDequeue(group, group.Recency);
+                }
+            }
+
+            idle = (version, [.. recent.UnorderedItems.Select(static item => item.Element)]);
+        }
+
+        return idle.Groups;
+    }
+
+    private async Task<IReadOnlyList<GroupFigures>> LookAsync(GroupOverview[] all, List<ReadGroup> read)
+    {
         foreach (var group in all.Where(static group => group.Type != GroupType.Share))
         {
             var reply = await groups.AskAsync<GroupReply.FetchOffsets>(group.GroupId, new GroupRequest.FetchOffsets(CoordinatorCall.NextToken(), null)).ConfigureAwait(false);

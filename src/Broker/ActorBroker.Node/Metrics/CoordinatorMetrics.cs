@@ -25,15 +25,15 @@ internal static class CoordinatorMetrics
             },
             description: "Delayed operations, by delayedOperation: fetches waiting for records, "
             + "and appends waiting for replicas or the disk");
-        DeclareGroups(meter, () => groups.Directory.All<GroupOverview>());
+        DeclareGroups(meter, groups.Directory.Count<GroupOverview>);
         meter.CreateObservableGauge(
             "actorbroker.transactions",
-            () => transactions.Directory.All<TransactionOverview>().CountBy(static one => one.State)
-                .Select(static states => new Measurement<int>(states.Value, new KeyValuePair<string, object?>("state", states.Key.ToString()))),
+            () => transactions.Directory.Count<TransactionOverview>()
+                .Select(static one => new Measurement<int>(one.Count, new KeyValuePair<string, object?>("state", $"{one.Category.State}"))),
             "{transaction}", "Transactional ids that the node coordinates, by the state of their last transaction");
     }
 
-    private static void DeclareGroups(Meter meter, Func<IEnumerable<GroupOverview>> groups)
+    private static void DeclareGroups(Meter meter, Func<IEnumerable<(GroupOverview Category, int Count)>> groups)
     {
         Classic("kafka.coordinator.group.groupmetadatamanager.numgroups", static _ => true, "Classic groups that the node coordinates");
         Classic("kafka.coordinator.group.groupmetadatamanager.numgroupspreparingrebalance",
@@ -46,11 +46,13 @@ internal static class CoordinatorMetrics
             "Empty classic groups");
         meter.CreateObservableGauge(
             "kafka.server.group_coordinator_metrics.group_count",
-            () => groups().CountBy(static group => (group.Type, group.State)).Select(static counted => new Measurement<int>(
-                counted.Value, new("protocol", counted.Key.Type.ToString().ToLowerInvariant()), new KeyValuePair<string, object?>("state", counted.Key.State.ToString().ToLowerInvariant()))),
+            () => groups().Select(static one => new Measurement<int>(
+                one.Count, new("protocol", GroupTypeNames.Of(one.Category.Type)), new("state", $"{one.Category.State}".ToLowerInvariant()))),
             description: "Groups that the node coordinates, by protocol and state");
 
         void Classic(string name, Func<GroupState, bool> wanted, string description) =>
-            meter.CreateObservableGauge(name, () => groups().Count(group => group.Type == GroupType.Classic && wanted(group.State)), description: description);
+            meter.CreateObservableGauge(
+                name, () => groups().Sum(one => one.Category.Type == GroupType.Classic && wanted(one.Category.State) ? one.Count : 0),
+                description: description);
     }
 }

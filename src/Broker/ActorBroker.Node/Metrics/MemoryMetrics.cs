@@ -27,6 +27,8 @@ internal static class MemoryMetrics
             description: "File descriptors of the users with the most connections, by user");
         meter.CreateObservableCounter("actorbroker.memory.denials", () => budget.Denials,
             description: "Times that a holder had to wait for memory or was refused");
+        meter.CreateObservableCounter("actorbroker.memory.forgotten.producers", () => budget.ForgottenProducers,
+            description: "Times that a partition forgot an idle producer early, because memory was short");
 
         IEnumerable<Measurement<long>> ByUse() => Enum.GetValues<MemoryUse>()
             .Select(use => new Measurement<long>(budget.BytesOf(use), Label("use", $"{use}".ToLowerInvariant())));

@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Server.Access;
@@ -13,6 +14,7 @@ namespace ActorBroker.Server.Network;
 public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint remote, CancellationToken stopping)
 {
     private readonly Lock gate = new();
+    private Tuple<Principal, Creator>? creator;
     private Action? closed;
     private volatile bool isClosed;
     private bool hasProgress;
@@ -102,4 +104,9 @@ public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint
     }
 
     public override string ToString() => $"{Remote} (listener {Listener.Name}, connection {Id})";
+
+    /// <summary>Returns this connection's client. It is cached, because each commit and heartbeat needs it.</summary>
+    internal Creator CreatorOf(string clientId) => creator is var (user, known) && user == Principal && known.ClientId == clientId
+        ? known
+        : (creator = new(Principal, new($"{Principal}", clientId, $"{Remote.Address}"))).Item2;
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Model;
 using System.Diagnostics;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Protocol;
 using ActorBroker.Server.Access;
 
@@ -53,6 +54,9 @@ public sealed partial class RequestContext
 
     /// <summary>Null when the client gave none.</summary>
     public string? ClientId { get; }
+
+    /// <summary>Gets the client, for whom a new group or id counts.</summary>
+    internal Creator Creator => Connection.CreatorOf(ClientId ?? "");
 
     public ConnectionInfo Connection => connection.Info;
 

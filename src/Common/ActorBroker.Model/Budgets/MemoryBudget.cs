@@ -13,7 +13,7 @@ internal sealed class MemoryBudget(MemoryPlan plan, TimeProvider time, int exemp
     /// <summary>The holder of what belongs to no user.</summary>
     public const string Node = "node";
 
-    public const int UseCount = (int)MemoryUse.Connectors + 1;
+    public const int UseCount = (int)MemoryUse.Acls + 1;
 
     private const int MinAccountsToSweep = 1024;
 
@@ -28,6 +28,7 @@ internal sealed class MemoryBudget(MemoryPlan plan, TimeProvider time, int exemp
     private int accountsToSweep = MinAccountsToSweep;
     private long usedBytes;
     private long denials;
+    private long forgottenProducers;
 
     /// <summary>Gets a budget for services that run outside a node.</summary>
     public static MemoryBudget Unlimited { get; } = new(new(1L << 55), TimeProvider.System);
@@ -42,6 +43,9 @@ internal sealed class MemoryBudget(MemoryPlan plan, TimeProvider time, int exemp
     /// <summary>Gets how often a holder had to wait or was refused.</summary>
     public long Denials => Volatile.Read(ref denials);
 
+    /// <summary>Gets how often a log has forgotten an idle producer before it expired.</summary>
+    public long ForgottenProducers => Volatile.Read(ref forgottenProducers);
+
     /// <summary>Gets or sets the lookup of a principal's quota. Set a new delegate when the quotas change.</summary>
     public Func<string, long?>? Quotas { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
@@ -50,6 +54,9 @@ internal sealed class MemoryBudget(MemoryPlan plan, TimeProvider time, int exemp
 
     /// <summary>Gets the memory of each child process, which this process cannot see in its own statistics.</summary>
     public ConcurrentDictionary<MemoryLease, long> Children { get; } = [];
+
+    /// <summary>Gets the clients that have created the most groups, transactional ids and producer ids.</summary>
+    public CreatorTally Creators { get; } = new();
 
     public long NowMs => time.NowMs();
 
@@ -105,6 +112,10 @@ internal sealed class MemoryBudget(MemoryPlan plan, TimeProvider time, int exemp
         lastHeldBack[(int)holder.Use] = holder;
         Interlocked.Increment(ref denials);
     }
+
+    public void CountForgottenProducers(int count) => Interlocked.Add(ref forgottenProducers, count);
+
+    public bool WasHeldBack(MemoryUse use) => lastHeldBack[(int)use] is { IsHeldBack: true };
 
     public bool TryBeginOverdraft(MemoryUse use)
     {

@@ -22,13 +22,24 @@ internal sealed record MemoryReport(
     private const int MaxHolders = 50;
     private const int MaxNamed = 5;
 
+    /// <summary>Gets the clients that have created most objects of the large uses.</summary>
+    private IReadOnlyList<string> Leaks { get; init; } = [];
+
     public static MemoryReport Of(MemoryBudget budget) => new(
         budget.Plan.LimitBytes, budget.Plan.ReservedBytes, budget.SharedBytes, budget.UsedBytes,
         [.. budget.ListAccounts().SelectMany(static account => account.Holders)
             .Where(static holder => holder.Bytes > 0 || holder.IsHeldBack)
             .OrderByDescending(static holder => (holder.IsHeldBack, holder.Bytes))
             .Take(MaxHolders)
-            .Select(static holder => new MemoryShare(holder.Account.Principal, holder.UseName, holder.Bytes, holder.IsHeldBack))]);
+            .Select(static holder => new MemoryShare(holder.Account.Principal, holder.UseName, holder.Bytes, holder.IsHeldBack))])
+    {
+        Leaks =
+        [
+            .. new[] { MemoryUse.Groups, MemoryUse.Transactions, MemoryUse.Producers }
+                .Where(use => budget.BytesOf(use) > budget.SharedBytes / 8 || budget.WasHeldBack(use))
+                .Select(budget.Creators.Describe).OfType<string>(),
+        ],
+    };
 
     public static string Format(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / (double)(1 << 20):0.#} MiB");
 
@@ -40,7 +51,7 @@ internal sealed record MemoryReport(
             var named = Holders.Take(MaxNamed).Union(Holders.OrderByDescending(static one => one.Bytes).Take(MaxNamed)).Select(static one =>
                 $"{one.User} holds {Format(one.Bytes)} for '{one.Use}'{(one.IsHeldBack ? " and is held back" : "")}");
             yield return $"{ProblemPrefix}node {nodeId} uses {Format(UsedBytes)} of its {Format(SharedBytes)} of shared memory: "
-                + string.Join(", ", named);
+                + string.Join("; ", Leaks.Prepend(string.Join(", ", named)));
         }
     }
 }

@@ -47,4 +47,16 @@ internal enum MemoryUse
 
     /// <summary>The tasks of connectors.</summary>
     Connectors,
+
+    /// <summary>Groups of every type, with their offsets.</summary>
+    Groups,
+
+    /// <summary>Transactional ids.</summary>
+    Transactions,
+
+    /// <summary>What the logs remember of idempotent producers.</summary>
+    Producers,
+
+    /// <summary>The cluster's ACLs.</summary>
+    Acls,
 }

@@ -39,7 +39,7 @@ public sealed record GroupOptions
     [NodeSetting("offsets-commit-timeout", Min = 1, Kafka = "offsets.commit.timeout.ms")]
     public int OffsetsCommitTimeoutMs { get; init; } = 5_000;
 
-    /// <summary>The read size when a coordinator loads a partition of __consumer_offsets. A larger batch is still read in full.</summary>
+    /// <summary>The read size that concurrent loads of __consumer_offsets share. A larger batch is still read in full.</summary>
     [NodeSetting("offsets-load-buffer-bytes", Min = 1, Kafka = "offsets.load.buffer.size")]
     public int OffsetsLoadBufferBytes { get; init; } = 5 * 1024 * 1024;
 

@@ -79,7 +79,7 @@ public sealed record ShareOptions : HeartbeatGroupOptions
     [NodeSetting("state-write-timeout", Min = 1, Kafka = "share.coordinator.write.timeout.ms")]
     public int StateWriteTimeoutMs { get; init; } = 5_000;
 
-    /// <summary>The read size when a coordinator loads a partition of __share_group_state. A larger batch is still read in full.</summary>
+    /// <summary>The read size that concurrent loads of __share_group_state share. A larger batch is still read in full.</summary>
     [NodeSetting("state-load-buffer-bytes", Min = 1, Kafka = "share.coordinator.load.buffer.size")]
     public int StateLoadBufferBytes { get; init; } = 5 * 1024 * 1024;
 

@@ -53,7 +53,7 @@ public sealed record TransactionOptions
     [NodeSetting("node-timeout", Min = 10)]
     public int NodeTimeoutMs { get; init; } = 4_000;
 
-    /// <summary>The read size when a coordinator loads a partition of __transaction_state. A larger batch is still read in full.</summary>
+    /// <summary>The read size that concurrent loads of __transaction_state share. A larger batch is still read in full.</summary>
     [NodeSetting("state-load-buffer-bytes", Min = 1, Kafka = "transaction.state.log.load.buffer.size")]
     public int StateLoadBufferBytes { get; init; } = 5 * 1024 * 1024;
 

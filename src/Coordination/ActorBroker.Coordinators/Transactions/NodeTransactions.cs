@@ -45,6 +45,7 @@ public sealed class NodeTransactions : ITransactionPartitions
         var peers = new TransactionPeers(cluster, Find, TimeSpan.FromMilliseconds(options.NodeTimeoutMs), clocks.Waits);
         var endActor = await startPart(ActorProps.Of(() => new TransactionEndActor(peers)), "transaction-ends").ConfigureAwait(false);
         var coordinators = new TransactionCoordinators(cluster, partitions, self, options, newProducerId, endActor, clocks);
+        coordinators.Memory.Budget = groups.Memory.Budget;
         var ends = new TransactionEndWriter(partitions, groups, clocks.Policy);
         await startPart(ActorProps.Of(() => new TransactionServiceActor(ends.WriteAsync, coordinators, clocks.Waits)), ServiceName).ConfigureAwait(false);
         var questions = await startPart(ActorProps.Of(() => new CoordinatorQuestionActor(peers)), "transaction-questions").ConfigureAwait(false);

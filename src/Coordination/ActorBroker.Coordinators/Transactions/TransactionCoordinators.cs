@@ -3,6 +3,7 @@ using ActorBroker.Coordination.Transactions;
 using ActorBroker.InternalTopics;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Options;
 using ActorBroker.Replicas.Partitions;
 using Akka.Actor;
@@ -43,6 +44,7 @@ public sealed class TransactionCoordinators(
             Tasks = (task, epoch, owner) => ends.Tell(new EndTransaction((WriteMarkers)task, epoch, owner), owner),
             SweepInterval = TimeSpan.FromMilliseconds(options.IdExpirationCheckIntervalMs),
             RestInterval = TimeSpan.FromSeconds(2),
+            Memory = new(MemoryUse.Transactions),
             LoadBufferBytes = options.StateLoadBufferBytes,
         };
     }

@@ -21,7 +21,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
     /// <summary>The places in the log of offsets that were committed or deleted while transactions were open.</summary>
     private readonly Dictionary<TopicPartition, long> newest = [];
 
-    private readonly RebalanceHistory history = new();
+    private RebalanceHistory history = new();
     private ClassicGroup group;
     private GroupMembership membership;
     private ClassicOffsetRules classicRules;
@@ -69,6 +69,13 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
     public override bool IsUnused => stored.IsEmpty && modern is not { IsStored: true } && Undecided.IsEmpty && !Effects.HasWritesInFlight
         && group is { State: GroupState.Empty, Generation: 0, ProtocolType: null, PendingMembers.Count: 0 };
 
+    internal override bool IsBlank => IsUnused && modern is null;
+
+    /// <summary>Gets whether the group has no members and no pending work, and the log has all of its state.</summary>
+    private bool IsIdle => group is { State: GroupState.Empty, PendingMembers.Count: 0 } && stored.Snapshot is not { Members.Count: > 0 }
+        && (group.Generation == 0 || group.Generation == stored.Snapshot?.Generation) && (living is null || living == modern)
+        && !isRemoved && Undecided.IsEmpty && !Effects.HasWritesInFlight && !conversions.IsUnderWay;
+
     /// <summary>Nor is one on its way.</summary>
     private bool HasNoMembers => group.State == GroupState.Empty && modern is not { HasMembers: true } && !Effects.InFlight.Any(static record => record is ModernGroupRecord);
 
@@ -87,6 +94,22 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
             default:
                 stored.Apply(record);
                 break;
+        }
+    }
+
+    internal override RestingCore<GroupRecord, GroupReply>? TryRest(long shiftMs) =>
+        IsIdle && modern?.TryRest() is var idle && (modern is null || idle is not null)
+            ? new RestingGroup(Id, stored, idle, history.LastChangeMs is null ? null : history, settings.OffsetsRetentionMs, shiftMs)
+            : null;
+
+    /// <summary>Takes over what a <see cref="RestingGroup"/> has beyond its records.</summary>
+    internal void Restore(IdleGroup? idle, RebalanceHistory? earlier)
+    {
+        history = earlier ?? history;
+        if (idle is not null)
+        {
+            modern = conversions.Find(idle.Type)!.Create(Id, Effects);
+            modern.Restore(idle);
         }
     }
 
@@ -196,7 +219,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
         }
 
         var now = modern is { IsStored: true } members
-            ? new GroupOverview(Id, members.Type.ToString().ToLowerInvariant(), members.State, members.Type)
+            ? new GroupOverview(Id, GroupTypeNames.Of(members.Type), members.State, members.Type)
             : new GroupOverview(Id, group.ProtocolType ?? "", group.State);
         Observe(now);
         if (!isRemoved && now != shown)

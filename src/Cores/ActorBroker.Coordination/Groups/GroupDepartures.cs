@@ -3,24 +3,35 @@ namespace ActorBroker.Coordination.Groups;
 /// <summary>
 /// Has the log forget who left, so that a coordinator that takes over before the next generation is written does not take them for
 /// members until their sessions end. While one record is on its way the next departures gather: a large group that ends at once writes few.
+/// A record has all members, so a large group writes one only after an eighth of them have left.
 /// </summary>
 internal sealed class GroupDepartures(ClassicGroup group, CoordinatorEffects<GroupRecord, GroupReply> effects)
 {
+    private const int MaxSmallGroup = 32;
+    private const int LargeGroupFraction = 8;
+
     /// <summary>Replies to members that left since the last record of departures.</summary>
     private List<PromisedReply<GroupReply>> leaving = [];
 
-    private bool isBehind;
+    /// <summary>The members that have left since the last record.</summary>
+    private int unwritten;
+
+    /// <summary>The generation of the last record. Its first departure is always written, which marks the generation as ended.</summary>
+    private int writtenGeneration = -1;
 
     /// <summary>The record that is on its way to the log.</summary>
     private GroupSnapshot? written;
 
-    /// <summary>A member leaves. Of one that was in no generation yet the log knows nothing.</summary>
-    public void Add(GroupMember member) => isBehind |= !member.IsNew;
+    private bool IsBehind => unwritten > 0
+        && (group.Count <= MaxSmallGroup || group.Generation != writtenGeneration || unwritten >= group.Count / LargeGroupFraction);
 
-    /// <summary>Answers when the log no longer knows who left.</summary>
+    /// <summary>A member leaves. Of one that was in no generation yet the log knows nothing.</summary>
+    public void Add(GroupMember member) => unwritten += member.IsNew ? 0 : 1;
+
+    /// <summary>Responds when the departure is stored, or immediately if no record is due.</summary>
     public void Reply(RequestToken token, GroupReply reply)
     {
-        if (isBehind)
+        if (IsBehind || leaving.Count > 0)
         {
             leaving.Add(new PromisedReply<GroupReply>(token, reply));
             Persist();
@@ -33,7 +44,7 @@ internal sealed class GroupDepartures(ClassicGroup group, CoordinatorEffects<Gro
 
     public void Persist()
     {
-        if (isBehind && written is null)
+        if ((IsBehind || leaving.Count > 0) && written is null)
         {
             Write();
         }
@@ -65,9 +76,10 @@ internal sealed class GroupDepartures(ClassicGroup group, CoordinatorEffects<Gro
     {
         var told = leaving;
         leaving = [];
-        isBehind = false;
+        unwritten = 0;
         if (group.State is GroupState.PreparingRebalance or GroupState.CompletingRebalance)
         {
+            writtenGeneration = group.Generation;
             written = group.SnapshotBetweenGenerations();
             effects.Write([new GroupRecord.Metadata(group.GroupId, written)], told);
         }

@@ -19,7 +19,12 @@ public abstract record GroupRecord(string GroupId)
 /// <param name="ProtocolType">Empty for none.</param>
 /// <param name="StateTimestampMs">When the group came into its state; -1 unknown.</param>
 public sealed record GroupSnapshot(
-    string ProtocolType, int Generation, string? Protocol, string? Leader, long StateTimestampMs, IReadOnlyList<MemberSnapshot> Members);
+    string ProtocolType, int Generation, string? Protocol, string? Leader, long StateTimestampMs, IReadOnlyList<MemberSnapshot> Members)
+{
+    /// <summary>Returns the snapshot with its time moved to another clock.</summary>
+    internal GroupSnapshot Shift(long byMs) =>
+        byMs == 0 || StateTimestampMs < 0 ? this : this with { StateTimestampMs = StateTimestampMs + byMs };
+}
 
 /// <param name="Subscription">The member's metadata for the chosen protocol.</param>
 public readonly record struct MemberSnapshot(
@@ -38,4 +43,11 @@ public sealed record CommittedOffset(
 {
     /// <summary>Zero when it was committed by the topic's name only.</summary>
     public TopicId TopicId { get; init; }
+
+    /// <summary>Returns the offset with its times moved to another clock.</summary>
+    internal CommittedOffset Shift(long byMs) => byMs == 0 ? this : this with
+    {
+        CommitTimestampMs = CommitTimestampMs < 0 ? CommitTimestampMs : CommitTimestampMs + byMs,
+        ExpireTimestampMs = ExpireTimestampMs + byMs,
+    };
 }

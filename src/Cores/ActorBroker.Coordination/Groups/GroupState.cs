@@ -29,4 +29,7 @@ public enum GroupState
 }
 
 /// <summary>One line of a list of groups.</summary>
-public sealed record GroupOverview(string GroupId, string ProtocolType, GroupState State, GroupType Type = GroupType.Classic) : CoordinatorOverview;
+public sealed record GroupOverview(string GroupId, string ProtocolType, GroupState State, GroupType Type = GroupType.Classic) : CoordinatorOverview
+{
+    internal override CoordinatorOverview ToCategory() => new GroupOverview("", "", State, Type);
+}

@@ -39,6 +39,12 @@ internal abstract class ModernGroup : IOffsetRules
     /// <exception cref="ArgumentException">It contradicts those before it.</exception>
     public abstract void Apply(ModernGroupRecord record);
 
+    /// <summary>Returns the state of a stored group that has neither members nor pending work; otherwise null.</summary>
+    public abstract IdleGroup? TryRest();
+
+    /// <summary>Gives a new group the state that <see cref="TryRest"/> returned.</summary>
+    public abstract void Restore(IdleGroup idle);
+
     /// <summary>What is not durable begins: after a load, or when a classic group became this one.</summary>
     public abstract void Begin(long nowMs);
 

@@ -28,6 +28,14 @@ internal sealed class RebalanceHistory
     /// <summary>Those that are the cause of none of the rebalances, newest first.</summary>
     public IReadOnlyList<PastDeparture> Departures => [.. alone.Concat(rebalances.SelectMany(Unsaid)).OrderByDescending(static one => one.AtMs).Take(Kept)];
 
+    /// <summary>Gets the time of the latest entry; null if there is none.</summary>
+    public long? LastChangeMs => rebalances.First?.Value.BeganMs is var beganMs && !(beganMs > alone.First?.Value.AtMs)
+        ? alone.First?.Value.AtMs ?? beganMs
+        : beganMs;
+
+    /// <summary>Gets the estimated memory.</summary>
+    public int Bytes => 160 + (200 * alone.Count) + rebalances.Sum(static rebalance => 300 + (150 * rebalance.After.Count));
+
     /// <summary>Members went, and no rebalance began with that.</summary>
     public void Add(IReadOnlyList<Departure> gone, long nowMs)
     {

@@ -33,6 +33,15 @@ internal abstract class HeartbeatGroup<TState>(string groupId, TState initial, C
         OnApplied();
     }
 
+    public override IdleGroup? TryRest() =>
+        IsStored && !HasMembers && written is null && waiting.Count == 0 && told.Count == 0 ? new(Type, Log) : null;
+
+    public override void Restore(IdleGroup idle)
+    {
+        Log = (TState)idle.Log;
+        OnApplied();
+    }
+
     public sealed override void Begin(long nowMs)
     {
         Deadlines.Clear();

@@ -15,7 +15,7 @@ namespace ActorBroker.Coordination.ShareGroups;
 internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, ITopicCatalog topics, CoordinatorEffects<GroupRecord, GroupReply> effects)
     : HeartbeatGroup<ShareGroupLog>(groupId, ShareGroupLog.Empty, effects)
 {
-    private readonly AddedPartitions added = new(topics);
+    private AddedPartitions added = new(topics);
 
     /// <summary>
     /// The state epoch of the first attempt to initialize each pending partition. Retries reuse it, because a late retry
@@ -76,6 +76,15 @@ internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, IT
     public override bool IsSubscribed(string topic) => Log.Members.Values.Any(member => member.Topics.Contains(topic));
 
     public override void DropDeletedTopics(long nowMs) => On(new CheckDeletedTopics(), nowMs);
+
+    public override IdleGroup? TryRest() =>
+        base.TryRest() is not null && Log.States.Beginning.Count == 0 ? new IdleShareGroup(Log, added, topics) : null;
+
+    public override void Restore(IdleGroup idle)
+    {
+        added = ((IdleShareGroup)idle).Added;
+        base.Restore(idle);
+    }
 
     protected override void OnApplied()
     {
@@ -252,4 +261,12 @@ internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, IT
     private void HeardOf(string memberId, long nowMs) => Deadlines.Set(memberId, MemberDuty.Heartbeat, nowMs + Config.SessionTimeoutMs);
 
     private sealed record CheckDeletedTopics : ModernGroupEvent;
+
+    private sealed record IdleShareGroup(ShareGroupLog Stored, AddedPartitions Added, ITopicCatalog Topics)
+        : IdleGroup(GroupType.Share, Stored)
+    {
+        public override bool HasDeletedTopics => Stored.States.Names.Keys.Any(id => Topics.Find(id) is null);
+
+        public override int Bytes => 800 + (300 * Stored.States.Names.Count);
+    }
 }

@@ -4,7 +4,10 @@ namespace ActorBroker.Coordination.Transactions;
 
 /// <summary>A transactional id as lists show it.</summary>
 /// <param name="StartMs">When its transaction began, ms since 1970; -1 when none is open.</param>
-public sealed record TransactionOverview(string TransactionalId, ProducerId ProducerId, TransactionState State, long StartMs) : CoordinatorOverview;
+public sealed record TransactionOverview(string TransactionalId, ProducerId ProducerId, TransactionState State, long StartMs) : CoordinatorOverview
+{
+    internal override CoordinatorOverview ToCategory() => new TransactionOverview("", ProducerId.None, State, -1);
+}
 
 /// <summary>Have the leaders of these partitions write that the transaction ended, until each has done it; answer with <see cref="MarkerEvent"/>s.</summary>
 /// <param name="Producer">With the epoch that the partitions know from then on.</param>

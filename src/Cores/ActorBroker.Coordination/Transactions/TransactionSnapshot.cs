@@ -45,6 +45,13 @@ public sealed record TransactionSnapshot
 
     public static bool IsExhausted(ProducerEpoch epoch) => epoch.Value >= LastOrdinaryEpoch;
 
+    /// <summary>Returns the snapshot with its times moved to another clock.</summary>
+    internal TransactionSnapshot Shift(long byMs) => byMs == 0 ? this : this with
+    {
+        StartMs = StartMs < 0 ? StartMs : StartMs + byMs,
+        LastUpdateMs = LastUpdateMs < 0 ? LastUpdateMs : LastUpdateMs + byMs,
+    };
+
     /// <summary>What is true when all partitions know of the end.</summary>
     public TransactionSnapshot Completed(long nowMs) => this with
     {

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
@@ -25,7 +24,7 @@ internal sealed record LeaderLog(TopicIdPartition Partition, LeaderEpoch LeaderE
     public required LeaderEpochCache Epochs { get; init; }
 
     /// <summary>Gets the segments that remain to be copied, oldest first.</summary>
-    public required ImmutableArray<UncopiedSegment> Uncopied { get; init; }
+    public required IReadOnlyList<UncopiedSegment> Uncopied { get; init; }
 
     /// <summary>Gets the bytes of the active segment after the end of the remote log.</summary>
     public required long ActiveBytes { get; init; }

@@ -8,6 +8,8 @@ namespace ActorBroker.Tiering.Copying;
 /// <summary>Reads the input of <see cref="CopyRules"/> from a replica and the image.</summary>
 internal sealed class LeaderLogReader(TieringContext context, TopicIdPartition id, LeaderEpoch epoch)
 {
+    private volatile Backlog? backlog;
+
     /// <summary>Gets the replica; null unless it serves as the leader in this epoch.</summary>
     public Partition? Leader =>
         context.Partitions.Find(id) is { } replica && replica.LeaderEpoch == epoch && replica.IsServing
@@ -41,7 +43,17 @@ internal sealed class LeaderLogReader(TieringContext context, TopicIdPartition i
         long NewBytes(Offset from, Offset end, long size) =>
             copied <= from || copied < view.LogStartOffset ? size : Math.Clamp(view.BytesBetween(copied, end), 0, size);
 
-        var closed = view.ClosedSegments.ToList();
+        var from = Offset.Max(copied, view.LogStartOffset);
+        var uncopied = backlog?.TryAdvance(view, from) ?? new(view.Content.Segments, from, view.ClosedSegments
+            .Where(segment => segment.Size > 0 && segment.EndOffset > from)
+            .Select(segment => new UncopiedSegment(
+                segment.BaseOffset,
+                segment.EndOffset,
+                segment.Size,
+                NewBytes(segment.BaseOffset, segment.EndOffset, segment.Size),
+                segment.RetentionTimestampMs))
+            .ToArray());
+        backlog = uncopied.Segments.Count > 0 ? uncopied : null;
         return new LeaderLog(id, epoch, replica.Config, remote)
         {
             StartOffset = view.LogStartOffset,
@@ -49,19 +61,28 @@ internal sealed class LeaderLogReader(TieringContext context, TopicIdPartition i
             HighWatermark = view.HighWatermark,
             EndOffset = view.LogEndOffset,
             Epochs = view.LeaderEpochs,
-            Uncopied = [.. closed
-                .Where(segment => segment.Size > 0 && segment.EndOffset > Offset.Max(copied, view.LogStartOffset))
-                .Select(segment => new UncopiedSegment(
-                    segment.BaseOffset,
-                    segment.EndOffset,
-                    segment.Size,
-                    NewBytes(segment.BaseOffset, segment.EndOffset, segment.Size),
-                    segment.RetentionTimestampMs))],
-            ActiveBytes = NewBytes(
-                view.ActiveSegmentBaseOffset, view.LogEndOffset, view.SizeInBytes - closed.Sum(static segment => (long)segment.Size)),
+            Uncopied = uncopied.Segments,
+            ActiveBytes = NewBytes(view.ActiveSegmentBaseOffset, view.LogEndOffset, view.Content.ActiveSize),
             HeldFrom = replica.FindHeldOffset(),
             RequiredFrom = replica.RequiredFrom,
             IsMirror = replica.MirrorLink is not null,
         };
+    }
+
+    /// <summary>The last list of uncopied segments. An upload only shortens it, so a long backlog is not listed again for each.</summary>
+    /// <param name="Source">The log's segments, which it replaces whenever one is added or removed.</param>
+    private sealed record Backlog(object Source, Offset From, ArraySegment<UncopiedSegment> Segments)
+    {
+        /// <summary>Returns the list from a later segment's start; null if it has to be read again.</summary>
+        public Backlog? TryAdvance(LogView view, Offset from)
+        {
+            if (!ReferenceEquals(Source, view.Content.Segments) || from < From)
+            {
+                return null;
+            }
+
+            var rest = Segments[Segments.TakeWhile(segment => segment.EndOffset <= from).Count()..];
+            return rest is [var first, ..] && first.BaseOffset >= from && first.NewBytes == first.SizeBytes ? new(Source, from, rest) : null;
+        }
     }
 }

@@ -152,7 +152,7 @@ internal sealed class PartitionCopier(TieringContext context, TopicKey topic, in
 
     private async Task UploadAsync(RemoteSegment segment, LogView view, CancellationToken cancellation)
     {
-        var local = view.ClosedSegments.First(closed => closed.BaseOffset == segment.BaseOffset);
+        var local = view.ClosedSegmentAt(segment.BaseOffset);
         var key = new SegmentKey(topic, index, segment.BaseOffset, segment.Id);
         var file = local.Open();
         try
@@ -221,8 +221,8 @@ internal sealed class PartitionCopier(TieringContext context, TopicKey topic, in
     private (LeaderLog Log, LogView View)? Read()
     {
         var state = reader.Read();
-        var due = state is var (log, _) ? CopyRules.DueSegments(log, NowMs).ToList() : [];
-        (LagSegments, LagBytes) = (due.Count, due.Sum(static segment => segment.NewBytes));
+        var due = state is var (log, _) ? CopyRules.DueSegments(log, NowMs) : [];
+        (LagSegments, LagBytes) = due.Aggregate((0L, 0L), static (lag, segment) => (lag.Item1 + 1, lag.Item2 + segment.NewBytes));
         return state;
     }
 }

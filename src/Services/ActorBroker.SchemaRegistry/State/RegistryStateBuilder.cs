@@ -10,6 +10,7 @@ namespace ActorBroker.SchemaRegistry.State;
 internal sealed class RegistryStateBuilder(RegistryState start)
 {
     private const int MaxReported = 100;
+    private const int VersionBytes = 1024;
 
     private readonly ImmutableSortedSet<StoredVersion>.Builder bySubject = start.BySubject.ToBuilder();
     private readonly ImmutableSortedSet<StoredVersion>.Builder byId = start.ById.ToBuilder();
@@ -161,9 +162,12 @@ internal sealed class RegistryStateBuilder(RegistryState start)
 
     private void ApplyVersion(StoredVersion version, RegistryRecord record, bool isLost)
     {
-        var holder = version.Id > byId.Max?.Id
-            ? null
-            : byId.Range(other => VersionIndex.Compare(other, version.Id, version.Name.Context, null)).FirstOrDefault();
+        var holder = WithSameId(version).FirstOrDefault();
+        if (WithSameId(version).FirstOrDefault(other => other.Content.Text == version.Content.Text) is { } equal)
+        {
+            version = version with { Content = version.Content with { Text = equal.Content.Text } };
+        }
+
         if (isLost)
         {
             Shadow(version);
@@ -261,10 +265,20 @@ internal sealed class RegistryStateBuilder(RegistryState start)
     private void Shadow(StoredVersion version) =>
         version.Origin.Keys.ForEach(key => shadowed[key] = new(version.Subject, version.Version, version.Id));
 
+    private IEnumerable<StoredVersion> WithSameId(StoredVersion version) =>
+        version.Id > byId.Max?.Id ? [] : byId.Range(other => VersionIndex.Compare(other, version.Id, version.Name.Context, null));
+
+    /// <summary>Returns the memory of a version that is not in the indexes. The versions of an id share their text.</summary>
+    private long CountBytes(StoredVersion version)
+    {
+        var text = version.Content.Text;
+        return VersionBytes + (WithSameId(version).Any(other => ReferenceEquals(other.Content.Text, text)) ? 0 : 2L * text.Length);
+    }
+
     private void Add(StoredVersion version)
     {
         bySubject.Add(version);
-        memoryBytes += version.MemoryBytes;
+        memoryBytes += CountBytes(version);
         byId.Add(version);
         if (!isFullLoad)
         {
@@ -281,8 +295,8 @@ internal sealed class RegistryStateBuilder(RegistryState start)
     private void Remove(StoredVersion version)
     {
         bySubject.Remove(version);
-        memoryBytes -= version.MemoryBytes;
         byId.Remove(version);
+        memoryBytes -= CountBytes(version);
         byGuid.Remove(version);
         bySketch.Remove(version);
         referrers.Remove(version);

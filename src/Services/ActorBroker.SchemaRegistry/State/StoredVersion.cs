@@ -9,8 +9,6 @@ internal sealed record StoredVersion(SubjectName Name, int Version, int Id, Sche
 
     public int Sketch { get; } = SchemaSketch.Of(Content.Format, Content.Text);
 
-    public long MemoryBytes => 1024 + (2L * Content.Text.Length);
-
     public bool Deleted { get; init; }
 
     public long TimestampMs { get; init; }

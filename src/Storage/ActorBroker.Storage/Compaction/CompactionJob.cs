@@ -61,7 +61,11 @@ public sealed class CompactionJob
             // Compaction leaves gaps between segments. Recovery takes a gap for a lost tail, except where the recovery point says that nothing can be
             // lost: it has to be on disk before the first gap is.
             log.Flush();
-            log.Directory.CheckpointRecoveryPoints?.Invoke();
+            if (log.StoredRecoveryPoint < view.ActiveSegmentBaseOffset || log.StoredRecoveryPoint < Estimate.EndOffset)
+            {
+                log.Directory.CheckpointRecoveryPoints?.Invoke();
+            }
+
             if (limits.Finished is { } finished)
             {
                 Result = new QueueCompaction(this, view, finished, producers, limits, nowMs).Run(cancellation);

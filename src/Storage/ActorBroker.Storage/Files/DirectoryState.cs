@@ -32,6 +32,9 @@ public sealed class DirectoryState(string path, FileHandleCache handles, Func<lo
     /// <summary>How long it takes to make a log durable.</summary>
     internal Durations FlushTimes { get; init; } = new();
 
+    /// <summary>Gets the node's allowance for the producers that its logs remember; null for no limit.</summary>
+    internal ProducerMemory? ProducerMemory { get; init; }
+
     /// <summary>Gets the space that the directory owns; null if it has no reserve.</summary>
     internal SpaceReserve? Reserve { get; init; }
 

@@ -34,6 +34,9 @@ internal sealed class ProducerEntry
     /// <summary>First offset of the open transaction; unknown when there is none.</summary>
     public Offset TransactionFirstOffset { get; set; } = Offset.Unknown;
 
+    /// <summary>Gets or sets the offset of the last batch or marker; unknown if a snapshot had no batch of the producer.</summary>
+    public Offset LastWriteOffset { get; set; } = Offset.Unknown;
+
     public bool HasTransaction => TransactionFirstOffset != Offset.Unknown;
 
     /// <summary>The remembered batches, oldest first.</summary>
@@ -69,6 +72,7 @@ internal sealed class ProducerEntry
         }
         batches[count++] = batch;
         LastTimestamp = batch.Timestamp;
+        LastWriteOffset = batch.LastOffset;
     }
 
     /// <summary>The remembered batch with the same sequences, if the given one repeats it.</summary>

@@ -32,7 +32,8 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
         RemoveSnapshots(offset => offset > offsets.End);
         // Kept: where a truncation to a segment's start finds its state, and the newest.
         var newest = snapshots.Count > 0 ? snapshots[^1] : Offset.Unknown;
-        RemoveSnapshots(offset => offset != newest && Array.TrueForAll(segments.All, segment => segment.BaseOffset != offset));
+        var starts = segments.All.Select(static segment => segment.BaseOffset).ToHashSet();
+        RemoveSnapshots(offset => offset != newest && !starts.Contains(offset));
         if (newest > recoveryPoint)
         {
             ReplayFrom(ReadNewestSnapshot(recoveryPoint) ?? segments.BaseOffset);
@@ -260,7 +261,7 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
     private void Replay(BatchHeader header, Segment segment, long position)
     {
         AdvanceTo(header.BaseOffset);
-        if (ApplyStored(header, segment, position) is { } aborted && IsMissing(segment.Aborted, aborted))
+        if (ApplyStored(header, segment, position) is { } aborted && segment.Aborted.EndsBefore(aborted.LastOffset))
         {
             segment.Aborted.Append(aborted);
         }
@@ -291,10 +292,6 @@ internal sealed class ProducerState(DirectoryState state, PartitionDirectory dir
             ArrayPool<byte>.Shared.Return(bytes);
         }
     }
-
-    /// <summary>Whether a crash lost the transaction's entry: entries are in the order of their markers.</summary>
-    private static bool IsMissing(AbortedTransactionIndex index, AbortedTransaction transaction) =>
-        index.ReadAll() is not [.., var last] || last.LastOffset < transaction.LastOffset;
 
     private string SnapshotPath(Offset offset) => directory.Combine(LogFileNames.Segment(offset, LogFileNames.ProducerSnapshotSuffix));
 }

@@ -1,7 +1,8 @@
-using System.Runtime.InteropServices;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Records;
 using ActorBroker.Storage.Contracts;
+using ActorBroker.Storage.Files;
 using ActorBroker.Storage.Segments;
 
 namespace ActorBroker.Storage.Producers;
@@ -13,13 +14,29 @@ internal sealed class ProducerTable
     /// <summary>The <c>transaction.version</c> from which on each transaction has an epoch of its own (KIP-890).</summary>
     private const short FirstVersionWithEpochs = 2;
 
+    /// <summary>A log with at most this many producers forgets none early, however short of memory the node is.</summary>
+    private const int MinKept = 256;
+
     private Dictionary<ProducerId, ProducerEntry>? producers;
+    private MemoryLease? lease;
+    private int nextScanCount;
 
     /// <summary>Null as long as there was none. Any thread reads it.</summary>
     private volatile OpenTransactions? open;
 
     /// <summary>First and last offsets of ended transactions whose marker the high watermark has not passed.</summary>
     private SortedDictionary<Offset, Offset>? undecided;
+
+    /// <summary>Gets or sets where the entries count; null for a temporary table, or after the log has closed.</summary>
+    public ProducerMemory? Memory
+    {
+        get;
+        set
+        {
+            lease?.Dispose();
+            (field, lease) = (value, null);
+        }
+    }
 
     public int Count => producers?.Count ?? 0;
 
@@ -53,6 +70,7 @@ internal sealed class ProducerTable
         producers = null;
         open = null;
         undecided = null;
+        Account();
     }
 
     /// <summary>Judges a batch that a producer sent. Only <see cref="AppendStatus.Appended"/> may be written.</summary>
@@ -132,6 +150,7 @@ internal sealed class ProducerTable
         var entry = GetOrAdd(header.ProducerId);
         entry.MoveToEpoch(header.ProducerEpoch);
         entry.CoordinatorEpoch = marker.CoordinatorEpoch;
+        entry.LastWriteOffset = header.BaseOffset;
         entry.LastTimestamp = header.MaxTimestamp;
         if (!entry.HasTransaction)
         {
@@ -183,6 +202,7 @@ internal sealed class ProducerTable
             return;
         }
 
+        ForgetOldestIfShort();
         List<ProducerId>? expired = null;
         foreach (var (id, entry) in producers)
         {
@@ -205,14 +225,21 @@ internal sealed class ProducerTable
         {
             producers = null;
         }
+
+        Account();
     }
 
-    public void RemoveAllWithoutTransaction() => producers = producers?.Where(static entry => entry.Value.HasTransaction).ToDictionary();
+    public void RemoveAllWithoutTransaction()
+    {
+        producers = producers?.Where(static entry => entry.Value.HasTransaction).ToDictionary();
+        Account();
+    }
 
     /// <summary>Puts back an entry that a snapshot held.</summary>
     public void Restore(ProducerId producerId, ProducerEntry entry)
     {
         (producers ??= [])[producerId] = entry;
+        Account();
         if (entry.HasTransaction)
         {
             NoteOpen(producerId, entry);
@@ -236,7 +263,38 @@ internal sealed class ProducerTable
 
     private ProducerEntry GetOrAdd(ProducerId producerId)
     {
-        ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(producers ??= [], producerId, out _);
-        return entry ??= new ProducerEntry();
+        if (Find(producerId) is { } known)
+        {
+            return known;
+        }
+
+        ForgetOldestIfShort();
+        var entry = (producers ??= [])[producerId] = new();
+        Account();
+        return entry;
+    }
+
+    /// <summary>Forgets the quarter of the idle producers that wrote first. A retry of theirs is then not recognized as a duplicate.</summary>
+    private void ForgetOldestIfShort()
+    {
+        if (Count <= MinKept || Count < nextScanCount || Memory is not { IsShort: true })
+        {
+            return;
+        }
+
+        var oldest = producers!.Where(static producer => !producer.Value.HasTransaction)
+            .OrderBy(static producer => producer.Value.LastWriteOffset).Take(Count / 4).ToList();
+        oldest.ForEach(producer => producers!.Remove(producer.Key));
+
+        // Open transactions cannot go, and must not be scanned again for each new producer.
+        nextScanCount = oldest is [] ? Count + (Count / 4) : 0;
+        Memory.OnForgotten(oldest.Count);
+        Account();
+    }
+
+    private void Account()
+    {
+        lease ??= Count > 0 ? Memory?.Lease() : null;
+        lease?.Set((long)Count * ProducerMemory.EntryBytes);
     }
 }

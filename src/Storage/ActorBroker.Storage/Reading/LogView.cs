@@ -115,6 +115,9 @@ public sealed class LogView
     internal IEnumerable<ClosedSegment> ClosedSegments =>
         Enumerable.Range(0, SegmentCount - 1).Select(index => new ClosedSegment(this, log.Damage, index));
 
+    /// <summary>Returns the one of <see cref="ClosedSegments"/> that has an offset.</summary>
+    internal ClosedSegment ClosedSegmentAt(Offset offset) => new(this, log.Damage, content.SegmentOf(offset));
+
     /// <summary>Returns a view that also reads the batches below the log start offset that the first segment still holds.</summary>
     internal LogView FromFirstSegment() => new(log, content, FirstSegmentBaseOffset, HighWatermark, LastStableOffset);
 
@@ -299,7 +302,7 @@ public sealed class LogView
                 continue;
             }
 
-            foreach (var transaction in content.Segments[i].Aborted.ReadVerified())
+            foreach (var transaction in content.Segments[i].Aborted.ReadVerifiedFrom(from))
             {
                 if (transaction.LastOffset >= from && transaction.FirstOffset < upTo)
                 {

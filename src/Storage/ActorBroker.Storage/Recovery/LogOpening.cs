@@ -50,7 +50,7 @@ internal sealed class LogOpening
         Partition = partition;
         Segments = new LogSegments(state, directory, Offsets);
         Epochs = new EpochHistory(state, directory);
-        Producers = new ProducerState(state, directory, Segments, Offsets);
+        Producers = new ProducerState(state, directory, Segments, Offsets) { Table = { Memory = state.ProducerMemory } };
     }
 
     public DirectoryState State { get; }

@@ -17,8 +17,14 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
     public const int EntrySize = 34;
     private const short Version = 0;
 
+    /// <summary>The entries that a fetch reads and verifies at a time.</summary>
+    private const int BlockEntries = 128;
+
     /// <summary>The number of entries above their checksum, so that readers get both of one moment.</summary>
     private long summary = (long)count << 32;
+
+    /// <summary>For each full block, its last marker and the checksum of all entries up to it. Only the first ones may be in use.</summary>
+    private (Offset LastMarker, uint Checksum)[] blocks = [];
     private bool hasChecksum = count == 0;
     private bool hasStaleTail;
     private volatile bool isDamaged;
@@ -40,7 +46,15 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
     /// <summary>Takes the file's present content as the reference for later reads.</summary>
     public void AdoptChecksum()
     {
-        Publish(Count, Crc32C.Compute(Read(Count)));
+        var (bytes, checksum) = (Read(Count), 0u);
+        for (var at = 0; at < bytes.Length; at += BlockEntries * EntrySize)
+        {
+            var block = bytes.AsSpan(at, Math.Min(BlockEntries * EntrySize, bytes.Length - at));
+            checksum = Crc32C.Append(checksum, block);
+            NoteEntry((at + block.Length) / EntrySize, block, checksum);
+        }
+
+        Publish(Count, checksum);
         hasChecksum = true;
     }
 
@@ -80,6 +94,48 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
         }
     }
 
+    /// <summary>Returns the entries from shortly before the first marker at or after an offset. It reads them lazily. Thread-safe.</summary>
+    /// <exception cref="CorruptSegmentException">The entries that were read are not what was written.</exception>
+    public IEnumerable<AbortedTransaction> ReadVerifiedFrom(Offset from)
+    {
+        var seen = Volatile.Read(ref summary);
+        var (count, known) = ((int)(seen >> 32), Volatile.Read(ref blocks));
+        var (full, previous) = (count / BlockEntries, Offset.Unknown);
+        if (hasChecksum && !IsDamaged && full <= known.Length)
+        {
+            for (var block = FindBlock(known.AsSpan(0, full), from); ; block++)
+            {
+                var bytes = Read(Math.Min(BlockEntries, count - (block * BlockEntries)), block * BlockEntries);
+                if (Crc32C.Append(block == 0 ? 0 : known[block - 1].Checksum, bytes) != (block < full ? known[block].Checksum : (uint)seen))
+                {
+                    break;
+                }
+
+                foreach (var transaction in Parse(bytes))
+                {
+                    previous = transaction.LastOffset;
+                    yield return transaction;
+                }
+
+                if (block == full)
+                {
+                    yield break;
+                }
+            }
+        }
+
+        // Only the whole file tells damage from a concurrent truncation.
+        foreach (var transaction in ReadVerified().Where(transaction => transaction.LastOffset > previous))
+        {
+            yield return transaction;
+        }
+    }
+
+    /// <summary>Returns whether a marker comes after all entries.</summary>
+    public bool EndsBefore(Offset marker) => Count == 0 || (Parse(Read(1, Count - 1)) is [var last]
+        ? last.LastOffset < marker
+        : ReadAll() is not [.., var lastValid] || lastValid.LastOffset < marker);
+
     public void Append(AbortedTransaction transaction)
     {
         Span<byte> entry = stackalloc byte[EntrySize];
@@ -89,16 +145,50 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
         BinaryPrimitives.WriteInt64BigEndian(entry[18..], transaction.LastOffset.Value);
         BinaryPrimitives.WriteInt64BigEndian(entry[26..], transaction.LastStableOffset.Value);
         file.Write(entry, (long)Count * EntrySize);
-        Publish(Count + 1, Crc32C.Append(Checksum, entry));
+        var checksum = Crc32C.Append(Checksum, entry);
+        NoteEntry(Count + 1, entry, checksum);
+        Publish(Count + 1, checksum);
     }
 
     /// <summary>All entries, oldest marker first; the walk ends at the first one that is not in the format.</summary>
     public List<AbortedTransaction> ReadAll() => Parse(Read(Count));
 
-    private byte[] Read(int entries)
+    /// <summary>Returns the first block that may have a marker at or after an offset.</summary>
+    private static int FindBlock(ReadOnlySpan<(Offset LastMarker, uint Checksum)> known, Offset from)
+    {
+        var (low, high) = (0, known.Length);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            (low, high) = known[middle].LastMarker < from ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+
+    /// <summary>Records a block if the first <paramref name="entries"/> end with one.</summary>
+    /// <param name="tail">Bytes that end with the last of those entries.</param>
+    private void NoteEntry(int entries, ReadOnlySpan<byte> tail, uint checksum)
+    {
+        if (entries == 0 || entries % BlockEntries != 0 || tail.Length < EntrySize)
+        {
+            return;
+        }
+
+        var (grown, index) = (blocks, (entries / BlockEntries) - 1);
+        if (index >= grown.Length)
+        {
+            Array.Resize(ref grown, 2 * (index + 1));
+        }
+
+        grown[index] = (new(BinaryPrimitives.ReadInt64BigEndian(tail[^EntrySize..][18..])), checksum);
+        Volatile.Write(ref blocks, grown);
+    }
+
+    private byte[] Read(int entries, int first = 0)
     {
         var bytes = new byte[entries * EntrySize];
-        var length = entries == 0 ? 0 : file.Read(bytes, 0);
+        var length = entries == 0 ? 0 : file.Read(bytes, (long)first * EntrySize);
         return length == bytes.Length ? bytes : bytes[..length];
     }
 

@@ -21,6 +21,9 @@ internal sealed class ManifestFile(DirectoryState state, PartitionDirectory dire
 
     private Offset LogStart { get; set; }
 
+    /// <summary>Gets the number of segments in the file as this process wrote it; zero if it has not, or has dropped the file.</summary>
+    public int WrittenSegments { get; private set; }
+
     /// <summary>Returns whether the file has the log's present start and end.</summary>
     public bool Covers(LogBounds offsets) => LogEnd == offsets.End && LogStart == offsets.Start;
 
@@ -48,6 +51,7 @@ internal sealed class ManifestFile(DirectoryState state, PartitionDirectory dire
             }
 
             (LogStart, LogEnd) = (manifest.LogStart, manifest.LogEnd);
+            WrittenSegments = manifest.Segments.Length;
         }
         catch (IOException)
         {
@@ -64,7 +68,7 @@ internal sealed class ManifestFile(DirectoryState state, PartitionDirectory dire
         }
 
         state.FileSystem.DeleteFile(directory.Combine(Name));
-        (Exists, LogEnd) = (false, Offset.Unknown);
+        (Exists, LogEnd, WrittenSegments) = (false, Offset.Unknown, 0);
         if (sync)
         {
             state.FileSystem.SyncDirectory(directory.Path);

@@ -38,6 +38,20 @@ public sealed class PeerRecordTests
         Assert.Equal(["a", "b"], state.BySubject.Select(static version => version.Subject));
     }
 
+    [Fact]
+    public void The_subjects_of_an_id_share_its_text()
+    {
+        var schema = $"{{'type':'fixed','name':'F','size':1,'doc':'{new string('d', 28_000)}'}}";
+        string[] lines = [.. Enumerable.Range(0, 100).Select(tenant => Line($"tenant-{tenant}", 1, schema))];
+
+        var state = Replay(lines);
+
+        Assert.Equal(100, state.BySubject.Count);
+        Assert.All(state.BySubject, version => Assert.Same(state.BySubject[0].Content.Text, version.Content.Text));
+        Assert.InRange(state.MemoryBytes, 56_000, 200_000);
+        Assert.Equal(0, Replay([.. lines, .. lines.Select(static line => line.Split('\t')[0] + "\t")]).MemoryBytes);
+    }
+
     private static string Line(string subject, int id, string schema) =>
         $"{{'keytype':'SCHEMA','subject':'{subject}','version':1,'magic':1}}\t{RegistryScript.Body(schema, $"'id':{id}")}";
 

@@ -152,6 +152,21 @@ internal sealed class GroupHarness
         Step(new CoordinatorEvent.Loaded());
     }
 
+    /// <summary>Replaces the core with one that is restored from its idle form, if it has one.</summary>
+    public bool TryRestAndWake()
+    {
+        if (Core.TryRest(0) is not { } resting)
+        {
+            return false;
+        }
+
+        Core = new GroupCore("g", Settings, kinds);
+        WakeAtMs = long.MaxValue;
+        resting.Restore(Core, 0);
+        Step(new CoordinatorEvent.Loaded());
+        return true;
+    }
+
     public static Func<RequestToken, GroupRequest> Join(
         string memberId = "", string? instance = null, bool requireKnown = false, bool skipping = false, int sessionMs = 10_000,
         int rebalanceMs = 60_000, string type = "consumer", params GroupProtocol[] protocols) => token => new GroupRequest.Join(

@@ -13,8 +13,11 @@ internal sealed class LogFixture
     public static readonly TopicId Id = new(new Guid("0102030405060708090a0b0c0d0e0f10"));
     public static readonly LeaderEpoch Epoch = new(1);
 
-    public LogFixture(LogConfig? config = null, int seed = 0, int maxOpenFiles = 100)
+    private readonly ProducerMemory? memory;
+
+    public LogFixture(LogConfig? config = null, int seed = 0, int maxOpenFiles = 100, ProducerMemory? memory = null)
     {
+        this.memory = memory;
         Disk = new MemoryFileSystem(seed);
         Config = config ?? LogConfig.Default;
         MaxOpenFiles = maxOpenFiles;
@@ -119,6 +122,7 @@ internal sealed class LogFixture
     {
         State = new DirectoryState("/data", new FileHandleCache(Disk, MaxOpenFiles), () => NowMs)
         {
+            ProducerMemory = memory,
             CheckpointRecoveryPoints = () => RecoveryPointCheckpointed?.Invoke(Log.RecoveryPoint),
         };
         Log = PartitionLog.Open(State, Partition, Id, Config, saved, out var report);

@@ -53,7 +53,8 @@ public sealed class ConsumerGroupHeartbeatHandler(Broker broker, GroupCoordinato
             request.ServerAssignor,
             request.TopicPartitions is { } owned ? PartitionSet.Of(owned.SelectMany(static topic => topic.Partitions.Select(partition => new TopicIdPartition(new TopicId(topic.TopicId), partition)))) : null,
             context.IsRestricted ? topic => context.Allows(AclOperation.Describe, Resource.Topic(topic)) : null);
-        groups.Send<ConsumerHeartbeatReply>(request.GroupId, heartbeat, reply => context.Complete(ToResponse(reply)));
+        groups.Send<ConsumerHeartbeatReply>(
+            request.GroupId, heartbeat with { Creator = context.Creator }, reply => context.Complete(ToResponse(reply)));
     }
 
     private (ErrorCode Error, string? Message) Check(RequestContext context, ConsumerGroupHeartbeatRequest request)

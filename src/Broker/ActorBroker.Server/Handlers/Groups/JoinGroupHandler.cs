@@ -34,7 +34,8 @@ public sealed class JoinGroupHandler(GroupCoordinators groups)
             request.ProtocolType,
             // Copies: the members' metadata outlives the request.
             [.. request.Protocols.Select(protocol => new GroupProtocol(protocol.Name, protocol.Metadata.ToArray()))]);
-        groups.Send<GroupReply.Join>(request.GroupId, join, reply => context.Complete(ToResponse(reply, version)));
+        groups.Send<GroupReply.Join>(
+            request.GroupId, join with { Creator = context.Creator }, reply => context.Complete(ToResponse(reply, version)));
     }
 
     private static JoinGroupResponse ToResponse(GroupReply.Join reply, short version) => new()

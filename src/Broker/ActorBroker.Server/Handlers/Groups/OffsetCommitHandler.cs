@@ -68,7 +68,8 @@ public sealed class OffsetCommitHandler(Broker broker, GroupCoordinators groups)
         {
             KnowsMemberEpochs = context.ApiVersion >= FirstVersionWithMemberEpochs,
         };
-        groups.Send<GroupReply.CommitOffsets>(request.GroupId, commit, reply =>
+        groups.Send<GroupReply.CommitOffsets>(
+            request.GroupId, commit with { Creator = context.Creator }, reply =>
         {
             for (var i = 0; i < answers.Count; i++)
             {

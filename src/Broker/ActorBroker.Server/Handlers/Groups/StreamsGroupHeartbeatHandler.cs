@@ -50,7 +50,8 @@ public sealed class StreamsGroupHeartbeatHandler(Broker broker, GroupCoordinator
             TaskOffsets = StreamsRequests.ToOffsets(request.TaskOffsets),
             TaskEndOffsets = StreamsRequests.ToOffsets(request.TaskEndOffsets),
         };
-        groups.Send<StreamsHeartbeatReply>(request.GroupId, heartbeat, reply => context.Complete(ToResponse(context, request, reply)));
+        groups.Send<StreamsHeartbeatReply>(
+            request.GroupId, heartbeat with { Creator = context.Creator }, reply => context.Complete(ToResponse(context, request, reply)));
     }
 
     private (ErrorCode Error, string? Message) Check(RequestContext context, StreamsGroupHeartbeatRequest request)

@@ -25,7 +25,7 @@ public sealed class EndTxnHandler(TransactionCoordinators transactions) : ApiHan
 
     /// <summary>Gets the gate at which commits wait for a backup.</summary>
     internal CommitGate Commits { get; } = new(TimeProvider.System, () => transactions.Directory.IsLoading
-        || transactions.Directory.All<TransactionOverview>().Any(static one => one.State == TransactionState.PrepareCommit));
+        || transactions.Directory.Active<TransactionOverview>().Any(static one => one.State == TransactionState.PrepareCommit));
 
     protected override void Handle(RequestContext context, EndTxnRequest request)
     {

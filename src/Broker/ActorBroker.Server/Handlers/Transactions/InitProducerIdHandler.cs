@@ -3,6 +3,7 @@ using ActorBroker.Coordination.Transactions;
 using ActorBroker.Coordinators;
 using ActorBroker.Coordinators.Transactions;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Protocol;
 using ActorBroker.Server.Access;
@@ -46,7 +47,13 @@ public sealed class InitProducerIdHandler(Broker broker, TransactionCoordinators
             return Refused(ErrorCode.InvalidRequest);
         }
 
-        return request.TransactionalId is null ? await GiveIdAsync().ConfigureAwait(false) : await InitAsync(request, context.ApiVersion >= FirstVersionWithFencing).ConfigureAwait(false);
+        if (request.TransactionalId is not null)
+        {
+            return await InitAsync(request, context.Creator, context.ApiVersion >= FirstVersionWithFencing).ConfigureAwait(false);
+        }
+
+        transactions.Memory.Budget.Creators.Count(MemoryUse.Producers, context.Creator);
+        return await GiveIdAsync().ConfigureAwait(false);
     }
 
     private static InitProducerIdResponse Refused(ErrorCode error) => new() { ErrorCode = error, ProducerEpoch = -1 };
@@ -55,13 +62,13 @@ public sealed class InitProducerIdHandler(Broker broker, TransactionCoordinators
         ? new InitProducerIdResponse { ProducerId = id.Value, ProducerEpoch = 0 }
         : Refused(ErrorCode.CoordinatorLoadInProgress);
 
-    private async ValueTask<InitProducerIdResponse> InitAsync(InitProducerIdRequest request, bool knowsFencing)
+    private async ValueTask<InitProducerIdResponse> InitAsync(InitProducerIdRequest request, Creator creator, bool knowsFencing)
     {
-        var reply = await AskAsync(request).ConfigureAwait(false);
+        var reply = await AskAsync(request, creator).ConfigureAwait(false);
         if (reply.Error == CoordinatorError.CoordinatorLoadInProgress && await broker.ProducerIds.WhenAtHandAsync().ConfigureAwait(false))
         {
             // The coordinator cannot wait for producer ids; it has asked for some.
-            reply = await AskAsync(request).ConfigureAwait(false);
+            reply = await AskAsync(request, creator).ConfigureAwait(false);
         }
 
         return new InitProducerIdResponse
@@ -72,9 +79,10 @@ public sealed class InitProducerIdHandler(Broker broker, TransactionCoordinators
         };
     }
 
-    private Task<TransactionReply.Init> AskAsync(InitProducerIdRequest request)
+    private Task<TransactionReply.Init> AskAsync(InitProducerIdRequest request, Creator creator)
     {
         var known = new ProducerIdentity(new ProducerId(request.ProducerId), new ProducerEpoch(request.ProducerEpoch));
-        return transactions.AskAsync<TransactionReply.Init>(request.TransactionalId!, new TransactionRequest.Init(CoordinatorCall.NextToken(), request.TransactionTimeoutMs, known));
+        var init = new TransactionRequest.Init(CoordinatorCall.NextToken(), request.TransactionTimeoutMs, known) { Creator = creator };
+        return transactions.AskAsync<TransactionReply.Init>(request.TransactionalId!, init);
     }
 }

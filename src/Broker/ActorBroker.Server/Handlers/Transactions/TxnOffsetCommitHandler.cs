@@ -2,6 +2,7 @@ using ActorBroker.Coordination;
 using ActorBroker.Coordination.Groups;
 using ActorBroker.Coordinators;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
@@ -61,7 +62,7 @@ public sealed class TxnOffsetCommitHandler(Broker broker, GroupCoordinators grou
             response.Topics.Add(new() { Name = topic.Name, TopicId = topic.TopicId, Partitions = partitions });
         }
 
-        var errors = offsets.Count == 0 ? [] : await Commit(request, context.ApiVersion, offsets).ConfigureAwait(false);
+        var errors = offsets.Count == 0 ? [] : await Commit(request, context.ApiVersion, context.Creator, offsets).ConfigureAwait(false);
         for (var i = 0; i < answers.Count; i++)
         {
             answers[i].ErrorCode = errors[i] == ErrorCode.CoordinatorLoadInProgress && context.ApiVersion < FirstVersionWithLoading ? ErrorCode.CoordinatorNotAvailable : errors[i];
@@ -81,7 +82,7 @@ public sealed class TxnOffsetCommitHandler(Broker broker, GroupCoordinators grou
     };
 
     /// <returns>For each offset.</returns>
-    private async Task<ErrorCode[]> Commit(TxnOffsetCommitRequest request, short version, List<OffsetToCommit> offsets)
+    private async Task<ErrorCode[]> Commit(TxnOffsetCommitRequest request, short version, Creator creator, List<OffsetToCommit> offsets)
     {
         var producer = new ProducerIdentity(new ProducerId(request.ProducerId), new ProducerEpoch(request.ProducerEpoch));
         var error = await Enter(request.GroupId, new TransactionalWriter(request.TransactionalId, producer, SupportOf(version)))
@@ -96,6 +97,7 @@ public sealed class TxnOffsetCommitHandler(Broker broker, GroupCoordinators grou
             CoordinatorCall.NextToken(), request.GenerationId, request.MemberId, request.GroupInstanceId, RetentionMs: null, offsets, producer)
         {
             KnowsMemberEpochs = hasExactErrors,
+            Creator = creator,
         }).ConfigureAwait(false);
         return [.. reply.Errors.Select(one => ToErrorCode(one, hasExactErrors))];
     }

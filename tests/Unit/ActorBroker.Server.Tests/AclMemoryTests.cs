@@ -1,0 +1,30 @@
+using ActorBroker.Metadata;
+using ActorBroker.Model.Budgets;
+
+namespace ActorBroker.Server.Tests;
+
+public sealed class AclMemoryTests
+{
+    [Fact]
+    public void New_acls_are_rejected_until_others_are_deleted()
+    {
+        var budget = new MemoryBudget(new(8 << 20), TimeProvider.System);
+        var acls = AclTable.Empty;
+        using var memory = new AclMemory(() => acls, budget, TimeProvider.System);
+
+        while (acls.ById.Count < 10_000 && memory.Admit(Create(acls.ById.Count)) is null)
+        {
+            acls = acls.Add(Guid.NewGuid(), Create(acls.ById.Count).Acls[0].Acl);
+        }
+
+        Assert.InRange(acls.ById.Count, 1000, 3000);
+        Assert.Contains("limits.memory", memory.Admit(Create(-1_000_000)), StringComparison.Ordinal);
+        Assert.Null(memory.Admit(Create(0)));
+        acls = acls.ById.Keys.Aggregate(acls, static (left, id) => left.Remove(id));
+        Assert.Null(memory.Admit(Create(-1_000_000)));
+        Assert.Equal(0, acls.Bytes);
+    }
+
+    private static CreateAcls Create(int topic) => new([new(Guid.NewGuid(), new(
+        ResourceType.Topic, $"topic-{topic}", AclPatternType.Literal, "User:red", "*", AclOperation.Read, AclPermission.Allow))]);
+}
