@@ -24,7 +24,7 @@ internal static class MemberContact
                 : !state.Unreachable.Contains(found));
     }
 
-    /// <summary>Returns the least time until this node can be removed. A silence is mutual, but a pulse reports it a little later.</summary>
+    /// <summary>Returns the least time until this node can be removed. A silence is mutual, but a pulse reports it later.</summary>
     public static TimeSpan FindTimeUntilRemoval(ActorSystem system)
     {
         var cluster = AkkaCluster.Get(system);

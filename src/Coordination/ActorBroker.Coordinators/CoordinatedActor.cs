@@ -50,7 +50,7 @@ internal sealed class CoordinatedActor<TRecord, TReply>(
     private bool isBusy = true;
     private long received;
 
-    /// <summary>What has arrived since an offer to rest, which must not change the core until the offer is void. Null without one.</summary>
+    /// <summary>What has arrived since an offer to rest, which waits until the offer is void. Null without an offer.</summary>
     private List<object>? deferred;
     private CoordinatorOverview? shown;
     private ICancelable? writeCheck;

@@ -302,7 +302,7 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
     /// <summary>Wakes a few ids at a time, so that a mass expiry needs little memory.</summary>
     private void OnWakePending()
     {
-        foreach (var id in resting.Pending.Take(Math.Max(1, wakeLimit - owners.Count)).ToList())
+        foreach (var id in resting.Pending.Take(Math.Max(MaxLingering / 4, wakeLimit - owners.Count)).ToList())
         {
             TryWake(id);
         }
@@ -483,7 +483,8 @@ internal sealed class CoordinatorActor<TRecord, TReply>(
         {
             var ids = completed.Found.Cores.Count + completed.Found.Resting.Count;
             CoordinatorTrace.Loaded(
-                logger, setup.Topic, partition, ids, completed.Found.Records, completed.Found.Bytes, (long)completed.Took.TotalMilliseconds);
+                logger, setup.Topic, partition, ids, completed.Found.Records, completed.Found.Bytes,
+                (long)completed.Took.TotalMilliseconds);
         }
     }
 

@@ -40,7 +40,8 @@ public sealed class CoordinatorDirectory
             active[id] = entry.Overview;
         }
 
-        return active.Values.Concat(Resting.Where(one => !active.ContainsKey(one.Id)).Select(static one => one.Overview)).OfType<TOverview>();
+        var idle = Resting.Where(one => !active.ContainsKey(one.Id)).Select(static one => one.Overview);
+        return active.Values.Concat(idle).OfType<TOverview>();
     }
 
     /// <summary>The line of an id; null when nothing is coordinated here under it.</summary>

@@ -55,7 +55,8 @@ internal sealed class CoordinatorMemory(MemoryUse use)
         {
             var needed = Budget.Plan.LimitBytes * (double)bytes / Budget.SharedBytes;
             CoordinatorTrace.ShortOfMemory(
-                log, OfNode.UseName, MemoryReport.Format(bytes), MemoryReport.Format(Budget.SharedBytes), MemoryReport.Format((long)needed));
+                log, OfNode.UseName, MemoryReport.Format(bytes), MemoryReport.Format(Budget.SharedBytes),
+                MemoryReport.Format((long)needed));
         }
     }
 

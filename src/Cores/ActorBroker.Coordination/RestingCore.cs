@@ -2,7 +2,7 @@ using ActorBroker.Model.Budgets;
 
 namespace ActorBroker.Coordination;
 
-/// <summary>The compact form of an idle id, which needs neither a core nor an actor. Its times are those of its coordinator's clock.</summary>
+/// <summary>The compact form of an idle id, without a core or an actor. Its times are those of its coordinator's clock.</summary>
 internal abstract class RestingId(string id)
 {
     /// <summary>The object itself, its id's header, and its entries in the coordinator and the directory.</summary>

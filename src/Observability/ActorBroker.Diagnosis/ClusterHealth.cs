@@ -70,7 +70,8 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
     {
         var emptied = quorum.Voters.Where(static voter => voter.LogEndOffset == 0).Select(static voter => voter.NodeId).ToList();
         var best = quorum.Voters.MaxBy(static voter => voter.LogEndOffset);
-        return quorum.LeaderId >= 0 || 2 * emptied.Count < quorum.Voters.Count || best is not { LogEndOffset: > 0 } ? null : Finding.Problem(
+        return quorum.LeaderId >= 0 || 2 * emptied.Count < quorum.Voters.Count
+            || best is not { LogEndOffset: > 0 } ? null : Finding.Problem(
             $"there is no controller, because controllers {string.Join(", ", emptied)} have returned without their metadata",
             "Mount their earlier disks. If those are lost, stop all nodes, and run actorbroker storage recover-metadata --force "
             + $"on node {best.NodeId} (docs/operations/damage.md)");

@@ -204,10 +204,11 @@ public sealed class LogDirectory : IDisposable
         lock (checkpointGate)
         {
             // Taken and written in one go: a recovery point that was moved back must not be written over by an older one.
-            List<(PartitionLog Log, Offset Point)> points = [.. logs.Select(static log => (log, log.TakeCheckpoint()))];
-            points.ForEach(static one => one.Log.StoredRecoveryPoint = Offset.Unknown);
-            WriteCheckpoint(LogFileNames.RecoveryPointCheckpoint, points.ConvertAll(one => KeyValuePair.Create(one.Log.Partition, one.Point)));
-            points.ForEach(static one => one.Log.StoredRecoveryPoint = one.Point);
+            List<(PartitionLog Log, Offset Point)> points = [.. logs.Select(static log => (log, log.Flusher.TakeCheckpoint()))];
+            points.ForEach(static one => one.Log.Flusher.StoredRecoveryPoint = Offset.Unknown);
+            WriteCheckpoint(
+                LogFileNames.RecoveryPointCheckpoint, points.ConvertAll(one => KeyValuePair.Create(one.Log.Partition, one.Point)));
+            points.ForEach(static one => one.Log.Flusher.StoredRecoveryPoint = one.Point);
         }
 
         WriteCheckpoint(

@@ -40,7 +40,6 @@ public sealed class PartitionLog : ICommittable
     private ReadOnlyMemory<byte>[]? one;
 
     private LogConfig config;
-    private long storedRecoveryPoint = Offset.Unknown.Value;
     private bool closed;
 
     private PartitionLog(LogOpening opening, TopicPartition partition, LogConfig config)
@@ -138,9 +137,7 @@ public sealed class PartitionLog : ICommittable
     {
         var directory = new PartitionDirectory(Path.Combine(state.Path, name));
         var opening = new LogOpening(state, directory, new TopicIdPartition(topicId, partition.Partition), saved);
-        RecoveryReport? found = null;
-        state.Guard(() => found = opening.Run(partition, config));
-        report = found;
+        var found = report = opening.Open(partition, config);
         var cutAtChecksum = found?.Reason?.EndsWith(SegmentRecovery.ChecksumMismatch, StringComparison.Ordinal) == true;
         var log = new PartitionLog(opening, partition, config)
         {
@@ -414,15 +411,7 @@ public sealed class PartitionLog : ICommittable
 
     void ICommittable.NoteCommitted(in LogTail tail) => flusher.NoteCommitted(tail);
 
-    /// <summary>Gets or sets the recovery point that the checkpoint is known to have; unknown during a write. Any thread.</summary>
-    internal Offset StoredRecoveryPoint
-    {
-        get => new(Volatile.Read(ref storedRecoveryPoint));
-        set => Volatile.Write(ref storedRecoveryPoint, value.Value);
-    }
-
-    /// <inheritdoc cref="LogFlusher.TakeCheckpoint"/>
-    internal Offset TakeCheckpoint() => flusher.TakeCheckpoint();
+    internal LogFlusher Flusher => flusher;
 
     /// <summary>Whether a background flush is due by flush.ms or flush.messages. Any thread.</summary>
     public bool IsFlushDue(long nowMs) => flusher.IsDue(Config, nowMs);

@@ -63,7 +63,8 @@ internal static class TopologyEvents
             await Nodes.Await("the nodes have exited", () => Task.FromResult(!lost.Any(id => nodes.ProcessOf(id).IsAlive)));
             Array.ForEach(lost, id => Directory.Delete(nodes.DataOf(id), recursive: true));
             nodes.Restart(lost);
-            await Nodes.Await("a log names the command", () => Task.FromResult(nodes.Ids.Any(id => nodes.LogOf(id).Contains("recover-meta"))));
+            await Nodes.Await(
+                "a log names the command", () => Task.FromResult(nodes.Ids.Any(id => nodes.LogOf(id).Contains("recover-meta"))));
             var (_, findings) = CommandLine.Run(run.Program, nodes.Bootstrap, "doctor");
             run.Report.Add("doctor names the command and its node", findings.Contains($"metadata --force on node {survivor}"), findings);
 

@@ -13,7 +13,7 @@ internal static class ZoneEvents
     public static Task DelayDnsAsync(Run run, ZonedCluster cluster, int delayMs) =>
         run.Steps.RunAsync($"delay DNS by {delayMs} ms", () => cluster.Names.Delay = TimeSpan.FromMilliseconds(delayMs));
 
-    /// <summary>Pauses or cuts off one random node after another, for up to 5 s. Only a cluster with nodes of 1.0.0 may remove one.</summary>
+    /// <summary>Pauses or cuts off one random node after another, for up to 5 s. Only a cluster with 1.0.0 may remove one.</summary>
     [Event("blips")]
     public static async Task BlipAsync(Run run, ZonedCluster cluster, double minutes)
     {

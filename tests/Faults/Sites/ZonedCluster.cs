@@ -1,7 +1,8 @@
 namespace ActorBroker.FaultHarness;
 
 /// <summary>A secured cluster of five nodes in three zones, with a voter in each zone. Nodes and clients know each other by name.</summary>
-internal sealed class ZonedCluster(Run run) : SecuredCluster(run.Work, run.SecureConfig, NameServer.NodeName, 5, ["broker.rack=zone-{zone}"])
+internal sealed class ZonedCluster(Run run)
+    : SecuredCluster(run.Work, run.SecureConfig, NameServer.NodeName, 5, ["broker.rack=zone-{zone}"])
 {
     private const int Zones = 3;
 

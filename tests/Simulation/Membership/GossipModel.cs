@@ -81,7 +81,8 @@ internal sealed class GossipModel(List<MemberSim> nodes, int cluster)
         if (Array.Exists(entries, static entry => entry?.Status == Status.Down) && IsAllReachable
             && Members.TrueForAll(member => member.IsRunning && member.Gossip?.IsEqualTo(this) == true))
         {
-            nodes.FindAll(node => this[node]?.Status == Status.Down).ForEach(node => Set(node, this[node]! with { Status = Status.Removed }));
+            nodes.FindAll(node => this[node]?.Status == Status.Down)
+                .ForEach(node => Set(node, this[node]! with { Status = Status.Removed }));
         }
     }
 

@@ -209,7 +209,8 @@ internal sealed class MemberSim
             {
                 downing.HasEnded(IncarnationOf(node));
             }
-            else if (isThere && node.Gossip![this] is { } own && (own.Status == Status.Removed || own.Uid != Uid) && own.Age >= gossip[this]!.Age)
+            else if (isThere && node.Gossip![this] is { } own && (own.Status == Status.Removed || own.Uid != Uid)
+                && own.Age >= gossip[this]!.Age)
             {
                 if (split.OnQuarantinedBy(node.Address, Contact, Now))
                 {

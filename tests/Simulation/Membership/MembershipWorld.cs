@@ -88,7 +88,8 @@ internal sealed class MembershipWorld(int seed, Action<string>? trace = null)
         }
     }
 
-    private static (int, int) LinkOf(MemberSim one, MemberSim other) => (Math.Min(one.Index, other.Index), Math.Max(one.Index, other.Index));
+    private static (int, int) LinkOf(MemberSim one, MemberSim other) =>
+        (Math.Min(one.Index, other.Index), Math.Max(one.Index, other.Index));
 
     private MemberSim Choose(IEnumerable<MemberSim> nodes) => nodes.MinBy(_ => Random.Next())!;
 

@@ -91,7 +91,8 @@ internal sealed class QuorumSim(MemberSim node)
                     World.Send(node, from, reply.Reply);
                     break;
                 case ReadForPull { Request: var pull }:
-                    World.Send(node, from, new Pulled(Replica, pull.Epoch, pull.From, [.. Between(written, pull.From.Offset, Outline.EndOffset)]));
+                    World.Send(
+                        node, from, new Pulled(Replica, pull.Epoch, pull.From, [.. Between(written, pull.From.Offset, Outline.EndOffset)]));
                     break;
                 default:
                     throw new InvalidOperationException($"This world has no snapshots: {effect}");

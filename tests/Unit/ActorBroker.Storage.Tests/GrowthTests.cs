@@ -100,6 +100,43 @@ public sealed class GrowthTests
     }
 
     [Fact]
+    public void Active_producers_do_not_suffer_for_a_leak_in_another_partition()
+    {
+        var log = new LogFixture(memory: new(budget));
+        void Write(int producers, int sequence) => Assert.All(Enumerable.Range(0, producers),
+            producer => Assert.Equal(AppendStatus.Appended, log.Append(Batches.Of(producer, 0, sequence)).Status));
+
+        Write(1000, 0);
+        budget.AccountOf(null)[MemoryUse.Producers].Add(budget.SharedBytes);
+        log.Append(Batches.Of(1000, 0, 0));
+        log.Log.ExpireProducers(1000);
+        Write(600, 1);
+        log.Log.ExpireProducers(2000);
+        Assert.Equal(0, budget.ForgottenProducers);
+
+        log.Log.ExpireProducers(400_000);
+
+        Assert.Equal(401, budget.ForgottenProducers);
+        Assert.Equal(AppendStatus.Duplicate, log.Append(Batches.Of(0, 0, 1)).Status);
+    }
+
+    [Fact]
+    public void The_lost_transaction_index_of_an_unlisted_segment_is_rebuilt()
+    {
+        var log = Reopen(new(LogConfig.Default with { SegmentBytes = 200 }), isClean: true);
+        Abort(log, 1, 300);
+        log.Log.Close();
+        Abort(Reopen(log, isClean: true), 2, 4);
+        log.Log.Flush();
+        var (end, index) = (log.View.LogEndOffset, log.View.Content.Segments[^2].Aborted.File.Path);
+        log.Disk.Overwrite(index, []);
+
+        log.Reopen(new(WasCleanShutdown: false, end, Offset.Zero, end) { IsChecked = true });
+
+        Assert.Equal(304, log.View.FindAbortedTransactions(Offset.Zero, end).Count);
+    }
+
+    [Fact]
     public void With_enough_memory_no_producer_is_forgotten()
     {
         var log = new LogFixture(memory: new(budget));

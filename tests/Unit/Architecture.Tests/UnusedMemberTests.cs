@@ -10,7 +10,7 @@ public sealed partial class UnusedMemberTests
 
     private static readonly HashSet<string> UsedAllTheSame =
     [
-        "ActorType", "AllocateShard", "DowningActorProps", // Akka.NET calls them
+        "ActorType", "AllocateShard", "CleanUp", "DowningActorProps", // Akka.NET calls them
         "ControlLength", "NameLength", // of the kernel's structures
         "EnforcesMaxTasks", "GeneratesSchemas", "HasHeader", "ReloadAction", // Connect validates and describes these settings by reflection
         "CreateContext", "DisposeContext", "GetClientCertificateAsync", "ProcessRequestAsync", // Kestrel does

@@ -57,8 +57,8 @@ internal sealed class DoctorCommand(CommandContext context)
         {
             found.Add(Finding.Problem(
                 $"failed to query the cluster at {settings.BootstrapServers}: {problem.Message.TrimEnd('.')}",
-                "Start its nodes, or specify other brokers with --bootstrap-server. Nodes that run but do not serve log what they wait for. "
-                + "If most controllers have lost their disks, that takes storage recover-metadata (docs/operations/damage.md)"));
+                "Start its nodes, or specify other brokers with --bootstrap-server. Nodes that run but do not serve log what they wait "
+                + "for. If most controllers have lost their disks, that takes storage recover-metadata (docs/operations/damage.md)"));
         }
 
         if (report is not null && !ServiceChecks.IsReported(report.NodeId, found))

@@ -32,9 +32,11 @@ internal sealed class LagReader(ClusterState cluster, LocalPartitions partitions
     {
         if (groups.Directory.RestingVersion is var version && version != idle.Version)
         {
-            var recent = new PriorityQueue<RestingGroup, long>();
+            // Share groups have no commit times, and must neither displace the others nor be displaced.
+            PriorityQueue<RestingGroup, long> shares = new(), others = new();
             foreach (var group in groups.Directory.Resting.Cast<RestingGroup>())
             {
+                var recent = group.Type == GroupType.Share ? shares : others;
                 if (recent.Count < MaxIdleGroups)
                 {
                     recent.Enqueue(group, group.Recency);
@@ -45,7 +47,7 @@ internal sealed class LagReader(ClusterState cluster, LocalPartitions partitions
                 }
             }
 
-            idle = (version, [.. recent.UnorderedItems.Select(static item => item.Element)]);
+            idle = (version, [.. others.UnorderedItems.Concat(shares.UnorderedItems).Select(static item => item.Element)]);
         }
 
         return idle.Groups;

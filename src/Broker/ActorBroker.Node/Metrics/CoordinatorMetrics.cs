@@ -47,7 +47,8 @@ internal static class CoordinatorMetrics
         meter.CreateObservableGauge(
             "kafka.server.group_coordinator_metrics.group_count",
             () => groups().Select(static one => new Measurement<int>(
-                one.Count, new("protocol", GroupTypeNames.Of(one.Category.Type)), new("state", $"{one.Category.State}".ToLowerInvariant()))),
+                one.Count, new("protocol", GroupTypeNames.Of(one.Category.Type)),
+                new("state", $"{one.Category.State}".ToLowerInvariant()))),
             description: "Groups that the node coordinates, by protocol and state");
 
         void Classic(string name, Func<GroupState, bool> wanted, string description) =>

@@ -15,7 +15,7 @@ public sealed class BootstrapBallot
     /// <summary>How long a choice lasts.</summary>
     public static readonly TimeSpan Choice = TimeSpan.FromMilliseconds(2_000);
 
-    /// <summary>How long a member that is not a voter keeps the voters from forming a cluster. Its cluster may have lost them all.</summary>
+    /// <summary>How long a member without a vote keeps the voters from forming a cluster. Its cluster may have lost them all.</summary>
     internal static readonly TimeSpan NonVoterTimeout = TimeSpan.FromSeconds(10);
 
     private readonly NodeId self;

@@ -82,7 +82,8 @@ public sealed class BootstrapSerializer(ExtendedActorSystem system) : Serializer
 
     public override object FromBinary(byte[] bytes, string manifest) => (manifest, bytes.Length) switch
     {
-        ("Q", >= QuestionBytes) => new BootstrapQuestion(new NodeId(BinaryPrimitives.ReadInt32BigEndian(bytes)), BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(4))),
+        ("Q", >= QuestionBytes) => new BootstrapQuestion(
+            new NodeId(BinaryPrimitives.ReadInt32BigEndian(bytes)), BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(4))),
         ("A", >= AnswerBytes) => new BootstrapAnswer(
             new NodeId(BinaryPrimitives.ReadInt32BigEndian(bytes)),
             (bytes[8] & MemberFlag) != 0,

@@ -9,7 +9,8 @@ internal sealed record VoterContact(List<Address> Voters, HashSet<Address> Reach
     public bool IsMinority => Voters.Count(Reached.Contains) <= Voters.Count / 2;
 
     /// <summary>Gets whether the node is in the half that stays if the voters are split evenly.</summary>
-    public bool IsHalfWithFirst => 2 * Voters.Count(Reached.Contains) == Voters.Count && Reached.Contains(Voters.Min(Member.AddressOrdering)!);
+    public bool IsHalfWithFirst =>
+        2 * Voters.Count(Reached.Contains) == Voters.Count && Reached.Contains(Voters.Min(Member.AddressOrdering)!);
 }
 
 /// <summary>
@@ -51,7 +52,7 @@ internal sealed class SplitDetector(Address self, TimeSpan timeout)
         return (contact with { Reached = [.. accepting] }).IsMinority;
     }
 
-    /// <summary>Returns whether to leave because a quarantined voter still runs. After a mutual quarantine, neither gets a notice.</summary>
+    /// <summary>Returns whether to leave because a quarantined voter still runs. After a mutual quarantine, neither is notified.</summary>
     public bool OnQuarantinedVoterSeen(Address voter, VoterContact contact, TimeSpan now) =>
         contact.IsMinority && !contact.IsHalfWithFirst && HasLasted(voter, now);
 
@@ -73,7 +74,7 @@ internal sealed class SplitDetector(Address self, TimeSpan timeout)
     /// <summary>Records that a node waits to join because it cannot reach this node.</summary>
     public void OnJoinerBlocked(Address node, TimeSpan now) => blockedJoiners[node] = now;
 
-    /// <summary>Returns whether this node lacks a majority only because waiting voters cannot reach it. It cannot be the controller.</summary>
+    /// <summary>Returns whether this node lacks a majority only because waiting voters cannot reach it. It cannot lead them.</summary>
     public bool IsObstructing(VoterContact contact, TimeSpan now)
     {
         var usable = With(contact, joiners);

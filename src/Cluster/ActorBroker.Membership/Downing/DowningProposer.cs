@@ -96,6 +96,8 @@ internal sealed class DowningProposer(PromptDowning downing, RemovalRule rule)
         var heard = view.StillHeard.Intersect(view.Members).Where(member => member.Address != view.Self);
         missedByOthers = heard.ToDictionary(static member => member, member => missedByOthers.GetValueOrDefault(member, now));
         var timeout = rule.RemovalTimeout + (3 * rule.DenialTimeout);
-        return view.IsLeader && downing.Voters.Length > 1 ? missedByOthers.Keys.Where(member => now - missedByOthers[member] > timeout) : [];
+        return view.IsLeader && downing.Voters.Length > 1
+            ? missedByOthers.Keys.Where(member => now - missedByOthers[member] > timeout)
+            : [];
     }
 }

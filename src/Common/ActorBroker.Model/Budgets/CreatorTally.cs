@@ -35,7 +35,9 @@ internal sealed class CreatorTally
         {
             var (top, count) = (byUse.GetValueOrDefault(use) ?? []).OrderByDescending(static one => one.Value).FirstOrDefault();
             var what = use == MemoryUse.Groups ? "groups" : use == MemoryUse.Transactions ? "transactional ids" : "producer ids";
-            return count < MinCount ? null : $"client '{top.ClientId}' of {top.Principal} at {top.Host} has created at least {count} {what}";
+            return count < MinCount
+                ? null
+                : $"client '{top.ClientId}' of {top.Principal} at {top.Host} has created at least {count} {what}";
         }
     }
 

@@ -66,6 +66,11 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
             // Overdrafts and stored objects can leave nothing free, and small users must still get in.
             var small = total / (use == MemoryUse.Connections ? SmallConnectionsFraction : SmallFraction);
             var ofSmall = Math.Min(small - held, free + (total / 2));
+            if (use is MemoryUse.Groups or MemoryUse.Transactions or MemoryUse.Producers or MemoryUse.Acls)
+            {
+                // Nobody needs a new id to release memory, so this allowance cannot take a user beyond the total.
+                ofSmall = Math.Min(ofSmall, total - account.SharedBytes);
+            }
 
             // Many holders of one use, such as the users of a fleet, must leave memory for the other uses.
             var ofUse = (total * 3 / 4) - Budget.BytesOf(use);

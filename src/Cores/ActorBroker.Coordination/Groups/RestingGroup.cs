@@ -42,6 +42,7 @@ internal sealed class RestingGroup : RestingCore<GroupRecord, GroupReply>
         {
             var offset = unshifted.Shift(shiftMs);
             offsets[index++] = new(partition, offset);
+            Recency = Math.Max(Recency, offset.CommitTimestampMs);
             var startMs = emptiedAtMs >= 0 ? emptiedAtMs : offset.CommitTimestampMs;
             dueAtMs = Math.Min(dueAtMs, offset.ExpireTimestampMs ?? long.CreateSaturating((Int128)startMs + retentionMs));
         }
@@ -52,8 +53,8 @@ internal sealed class RestingGroup : RestingCore<GroupRecord, GroupReply>
     public override CoordinatorOverview Overview => new GroupOverview(
         Id, modern is null ? snapshot?.ProtocolType ?? "" : GroupTypeNames.Of(modern.Type), GroupState.Empty, Type);
 
-    /// <summary>Gets a time that orders the groups by their last use: that at which their first offset expires.</summary>
-    public long Recency => dueAtMs;
+    /// <summary>Gets the time of the last commit, or 0.</summary>
+    public long Recency { get; }
 
     public IEnumerable<(TopicPartition Partition, Offset Offset)> Positions => offsets.Select(static one => (one.Partition, one.Offset));
 

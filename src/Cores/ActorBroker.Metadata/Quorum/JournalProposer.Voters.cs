@@ -15,7 +15,8 @@ public sealed partial class JournalProposer
             : HoldsAll(replica) ? Verdict.Ok
             : !options.Members.Union(term.Observers).Contains(replica.Node)
                 ? new(MetadataError.InvalidRequest, $"node {replica.Node} is not a running controller (actorbroker.cluster.voters)")
-            : new(MetadataError.VoterNotCaughtUp, $"node {replica.Node} has not caught up with the metadata journal yet; check that it runs");
+            : new(MetadataError.VoterNotCaughtUp,
+                $"node {replica.Node} has not caught up with the metadata journal yet; check that it runs");
         return verdict.IsOk ? ChangeVoters(term.Journal.Voters!.With(replica)) : [];
     }
 

@@ -82,7 +82,9 @@ internal sealed class LeaderLogReader(TieringContext context, TopicIdPartition i
             }
 
             var rest = Segments[Segments.TakeWhile(segment => segment.EndOffset <= from).Count()..];
-            return rest is [var first, ..] && first.BaseOffset >= from && first.NewBytes == first.SizeBytes ? new(Source, from, rest) : null;
+            return rest is [var first, ..] && first.BaseOffset >= from && first.NewBytes == first.SizeBytes
+                ? new(Source, from, rest)
+                : null;
         }
     }
 }

@@ -13,6 +13,7 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
     private long recoveryPoint = recoveryPoint.Value;
     private long firstUnflushedMs = long.MaxValue;
     private long checkpointed = recoveryPoint.Value;
+    private long storedRecoveryPoint = Offset.Unknown.Value;
     private FlushedEnd flushed = new(recoveryPoint, null, 0);
 
     /// <summary>Held while files are synced, replaced or moved, and from a truncation to its view, so that a flush on another thread and the writer exclude each
@@ -21,6 +22,13 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
 
     /// <summary>Everything below is synced in the log's own files, with its indexes: a start need not verify it.</summary>
     public Offset RecoveryPoint => new(Volatile.Read(ref recoveryPoint));
+
+    /// <summary>Gets or sets the recovery point that the checkpoint is known to have; unknown during a write. Any thread.</summary>
+    public Offset StoredRecoveryPoint
+    {
+        get => new(Volatile.Read(ref storedRecoveryPoint));
+        set => Volatile.Write(ref storedRecoveryPoint, value.Value);
+    }
 
     /// <summary>The records below survive a power failure, there or in the commit log.</summary>
     public Offset FlushedOffset => Volatile.Read(ref flushed).Offset;

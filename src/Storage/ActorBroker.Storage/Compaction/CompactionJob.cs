@@ -61,7 +61,7 @@ public sealed class CompactionJob
             // Compaction leaves gaps between segments. Recovery takes a gap for a lost tail, except where the recovery point says that nothing can be
             // lost: it has to be on disk before the first gap is.
             log.Flush();
-            if (log.StoredRecoveryPoint < view.ActiveSegmentBaseOffset || log.StoredRecoveryPoint < Estimate.EndOffset)
+            if (log.Flusher.StoredRecoveryPoint < Offset.Max(view.ActiveSegmentBaseOffset, Estimate.EndOffset))
             {
                 log.Directory.CheckpointRecoveryPoints?.Invoke();
             }

@@ -17,9 +17,17 @@ internal sealed class ProducerTable
     /// <summary>A log with at most this many producers forgets none early, however short of memory the node is.</summary>
     private const int MinKept = 256;
 
+    /// <summary>Above the default <c>delivery.timeout.ms</c>, so that such an idle producer has no retry left.</summary>
+    private const int IdleMs = 5 * 60 * 1000;
+
     private Dictionary<ProducerId, ProducerEntry>? producers;
     private MemoryLease? lease;
-    private int nextScanCount;
+
+    /// <summary>The most entries while the node is short of memory; 0 while it is not.</summary>
+    private int ceiling;
+
+    /// <summary>The last write at an earlier time. The timestamps of batches are the clients', and say nothing about idleness.</summary>
+    private (Offset LastWrite, long AtMs)? mark;
 
     /// <summary>Null as long as there was none. Any thread reads it.</summary>
     private volatile OpenTransactions? open;
@@ -70,6 +78,7 @@ internal sealed class ProducerTable
         producers = null;
         open = null;
         undecided = null;
+        mark = null;
         Account();
     }
 
@@ -202,7 +211,7 @@ internal sealed class ProducerTable
             return;
         }
 
-        ForgetOldestIfShort();
+        ForgetIdleIfShort(nowMs);
         List<ProducerId>? expired = null;
         foreach (var (id, entry) in producers)
         {
@@ -274,21 +283,45 @@ internal sealed class ProducerTable
         return entry;
     }
 
-    /// <summary>Forgets the quarter of the idle producers that wrote first. A retry of theirs is then not recognized as a duplicate.</summary>
+    /// <summary>
+    /// Keeps the table from growing by more than an eighth during a shortage, by forgetting the quarter that wrote first. A stable set of
+    /// producers therefore does not suffer for a leak in another partition.
+    /// </summary>
     private void ForgetOldestIfShort()
     {
-        if (Count <= MinKept || Count < nextScanCount || Memory is not { IsShort: true })
+        ceiling = Count <= MinKept || Memory is not { IsShort: true } ? 0 : ceiling > 0 ? ceiling : Count + (Count / 8);
+        if (ceiling > 0 && Count >= ceiling)
+        {
+            var closed = producers!.Where(static one => !one.Value.HasTransaction);
+            Forget(closed.OrderBy(static one => one.Value.LastWriteOffset).Take(Count / 4));
+
+            // Open transactions cannot go, and must not be scanned again for each new producer.
+            ceiling = Math.Max(ceiling, Count + (Count / 8));
+        }
+    }
+
+    private void ForgetIdleIfShort(long nowMs)
+    {
+        if (Count <= MinKept || nowMs - mark?.AtMs < IdleMs)
         {
             return;
         }
 
-        var oldest = producers!.Where(static producer => !producer.Value.HasTransaction)
-            .OrderBy(static producer => producer.Value.LastWriteOffset).Take(Count / 4).ToList();
-        oldest.ForEach(producer => producers!.Remove(producer.Key));
+        var lastWrite = producers!.Values.Max(static entry => entry.LastWriteOffset);
+        if (mark is var (idleUpTo, _) && Memory is { IsShort: true })
+        {
+            Forget(producers.Where(one => !one.Value.HasTransaction && one.Value.LastWriteOffset <= idleUpTo));
+            ceiling = 0;
+        }
 
-        // Open transactions cannot go, and must not be scanned again for each new producer.
-        nextScanCount = oldest is [] ? Count + (Count / 4) : 0;
-        Memory.OnForgotten(oldest.Count);
+        mark = (lastWrite, nowMs);
+    }
+
+    private void Forget(IEnumerable<KeyValuePair<ProducerId, ProducerEntry>> entries)
+    {
+        var ids = entries.Select(static one => one.Key).ToList();
+        ids.ForEach(id => producers!.Remove(id));
+        Memory!.OnForgotten(ids.Count);
         Account();
     }
 

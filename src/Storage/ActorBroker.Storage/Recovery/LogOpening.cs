@@ -77,7 +77,22 @@ internal sealed class LogOpening
     public OpeningFindings Findings { get; } = new();
 
     /// <returns>What was recovered; null when there was nothing to do.</returns>
-    public RecoveryReport? Run(TopicPartition partition, LogConfig config)
+    public RecoveryReport? Open(TopicPartition partition, LogConfig config)
+    {
+        try
+        {
+            RecoveryReport? found = null;
+            State.Guard(() => found = Run(partition, config));
+            return found;
+        }
+        catch
+        {
+            Producers.Table.Memory = null;
+            throw;
+        }
+    }
+
+    private RecoveryReport? Run(TopicPartition partition, LogConfig config)
     {
         if (!State.FileSystem.DirectoryExists(Directory.Path))
         {

@@ -96,7 +96,8 @@ internal sealed class ManifestCheck(
                 : !IsPlausible(index);
 
             // Recovery has derived the entries from the recovery point on.
-            var isUnconfirmed = !isListed && segment == segments.Active && segment.BaseOffset < saved.RecoveryPoint
+            var isNewer = segment == segments.Active || (manifest?.Segments is [.., var last] && segment.BaseOffset >= last.BaseOffset);
+            var isUnconfirmed = !isListed && isNewer && segment.BaseOffset < saved.RecoveryPoint
                 && (hasTransactions || index.Count > 0);
             if ((index.IsDamaged || isUnconfirmed) && producers.RebuildAborted(segment))
             {

@@ -94,7 +94,7 @@ internal sealed class AbortedTransactionIndex(LogFile file, int count)
         }
     }
 
-    /// <summary>Returns the entries from shortly before the first marker at or after an offset. It reads them lazily. Thread-safe.</summary>
+    /// <summary>Returns the entries from shortly before the first marker at or after an offset, lazily. Thread-safe.</summary>
     /// <exception cref="CorruptSegmentException">The entries that were read are not what was written.</exception>
     public IEnumerable<AbortedTransaction> ReadVerifiedFrom(Offset from)
     {

@@ -15,7 +15,9 @@ public sealed class DuplicateTests
         await using var topic = await SharedTopic.Begin(("share.duplicate.detection.header.name", Header), ("share.auto.offset.reset", "earliest"));
         topic.Age = TimeSpan.FromMinutes(ageMinutes);
         await topic.Produce(new TextRecord(null, "1", (Header, "a")), new TextRecord(null, "2", (Header, "b")), new TextRecord(null, "3", (Header, "a")), new TextRecord(null, "4"), new TextRecord(null, "5"));
-        Assert.Equal([(0, 1, 1), (3, 4, 1)], await topic.Client.Acquire());
+
+        // A fetch without a wait gives the first load of the state only a second.
+        Assert.Equal([(0, 1, 1), (3, 4, 1)], await topic.Client.Acquire(maxWaitMs: 60_000));
         await topic.Client.Acknowledge(0, 1, Accept);
         await topic.Client.Acknowledge(3, 3, Accept);
 
@@ -32,7 +34,7 @@ public sealed class DuplicateTests
         var large = new string('x', 263_000); // each is read by itself
         await topic.Produce([.. Enumerable.Range(0, 140).Select(_ => new TextRecord(null, large, (Header, "a"))), new TextRecord(null, "last")]);
 
-        Assert.Equal([(0, 0, 1)], await topic.Client.Acquire());
+        Assert.Equal([(0, 0, 1)], await topic.Client.Acquire(maxWaitMs: 60_000));
         Assert.Equal([(140, 140, 1)], await topic.Client.Acquire(maxWaitMs: 60_000));
     }
 }

@@ -39,7 +39,8 @@ public sealed class ShareGroupHeartbeatHandler(Broker broker, GroupCoordinators 
         }
 
         var reply = await groups.AskAsync<ShareGroupReply.MemberHeartbeat>(request.GroupId, new ShareGroupRequest.MemberHeartbeat(
-            CoordinatorCall.NextToken(), request.MemberId, request.MemberEpoch, request.RackId, request.SubscribedTopicNames, context.ClientId ?? "", $"/{context.Connection.Remote.Address}")
+            CoordinatorCall.NextToken(), request.MemberId, request.MemberEpoch, request.RackId, request.SubscribedTopicNames,
+            context.ClientId ?? "", $"/{context.Connection.Remote.Address}")
         {
             Creator = context.Creator,
         }).ConfigureAwait(false);
