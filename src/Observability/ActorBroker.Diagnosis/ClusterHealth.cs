@@ -65,7 +65,7 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         return found;
     }
 
-    /// <summary>Returns the way back if so many voters have empty journals that the others are no majority; otherwise null.</summary>
+    /// <summary>Returns the recovery steps if the voters that still have a journal are not a majority; otherwise null.</summary>
     internal static Finding? FindLostMajority(QuorumDescription quorum)
     {
         var emptied = quorum.Voters.Where(static voter => voter.LogEndOffset == 0).Select(static voter => voter.NodeId).ToList();

@@ -59,7 +59,7 @@ public sealed class IdleGroupTests : IAsyncLifetime
         var loaded = new CoordinatorLoader<GroupRecord, GroupReply>(log, Setup with { Kind = kind }).Load();
 
         Assert.Equal((0, 0), (loaded.Cores.Count, loaded.Resting.Count));
-        Assert.InRange(kind.MostAlive, 1, 1000);
+        Assert.InRange(kind.MaxLiveCores, 1, 1000);
         Assert.Equal(0, budget.BytesOf(MemoryUse.Groups));
     }
 
@@ -175,14 +175,14 @@ public sealed class IdleGroupTests : IAsyncLifetime
         private readonly GroupKind groups = new(GroupSettings.Default);
         private readonly List<WeakReference> created = [];
 
-        public int MostAlive { get; private set; }
+        public int MaxLiveCores { get; private set; }
 
         public override GroupCore Create(string id)
         {
             if (created.Count % 2000 == 1999)
             {
                 GC.Collect();
-                MostAlive = Math.Max(MostAlive, 1 + created.Count(static core => core.IsAlive));
+                MaxLiveCores = Math.Max(MaxLiveCores, 1 + created.Count(static core => core.IsAlive));
             }
 
             var core = groups.Create(id);

@@ -57,7 +57,7 @@ internal sealed class DowningProposer(PromptDowning downing, RemovalRule rule)
 
             if (IsHearsay(member) && downed.Count > 0)
             {
-                // This node's own vote is no evidence here, so both ends of one cut can win their ballots. Only one may go.
+                // Without first-hand evidence, the ballots against both ends of a cut can pass. Remove only one of them.
                 ballots.Remove(member);
                 continue;
             }
