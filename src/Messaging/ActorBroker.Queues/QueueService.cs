@@ -105,15 +105,30 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
     /// <exception cref="QueueException">The virtual host is missing or forbidden, or the definitions are unavailable.</exception>
     public async ValueTask<QueueSession> OpenAsync(Caller caller, string virtualHost, IMessagingClient? client = null)
     {
+        await CheckAccessAsync(caller, virtualHost).ConfigureAwait(false);
+        return new(this, caller, virtualHost, client);
+    }
+
+    /// <summary>Checks that a caller may connect from its address, and open a virtual host.</summary>
+    /// <param name="virtualHost">Null for a client that may only want entities and hubs, for which its ACLs suffice.</param>
+    /// <inheritdoc cref="OpenAsync"/>
+    public async ValueTask CheckAccessAsync(Caller caller, string? virtualHost)
+    {
         var state = await Topology.GetCurrentAsync().ConfigureAwait(false);
         var permissions = new QueuePermissions(caller, Context.Node, Topology);
+        if (virtualHost is not null && !state.HasVirtualHost(virtualHost))
+        {
+            throw QueueException.NoVirtualHost(virtualHost);
+        }
+
         var denial = permissions.IsRemoteLoopbackUser(Context.Options.Amqp.LoopbackUsers)
             ? "it can only connect via localhost (amqp.loopback-users)"
-            : permissions.AllowsVirtualHost(virtualHost) ? null : "it has no permissions there";
-        return !state.HasVirtualHost(virtualHost) ? throw QueueException.NoVirtualHost(virtualHost)
-            : denial is null ? new(this, caller, virtualHost, client)
-            : throw new QueueException(
-                QueueError.AccessRefused, $"access to vhost '{virtualHost}' refused for user '{permissions.RabbitUser?.Name}': {denial}");
+            : virtualHost is null || permissions.AllowsVirtualHost(virtualHost) ? null : "it has no permissions there";
+        if (denial is not null)
+        {
+            var (host, user) = (virtualHost ?? VirtualHostDefinition.Default, permissions.RabbitUser?.Name);
+            throw new QueueException(QueueError.AccessRefused, $"access to vhost '{host}' refused for user '{user}': {denial}");
+        }
     }
 
     /// <summary>

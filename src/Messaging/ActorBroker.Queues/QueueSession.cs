@@ -38,6 +38,12 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
 
     public QueuePermissions Permissions { get; }
 
+    public QueueService Service => service;
+
+    /// <summary>Gets the name by which RabbitMQ's clients know the user, which is the only user id that its messages may have.</summary>
+    public string UserName => field ??=
+        caller.Principal == Caller.Anonymous ? "guest" : caller.Principal[(caller.Principal.IndexOf(':', StringComparison.Ordinal) + 1)..];
+
     private StoredUser User { get; }
 
     private QueueMutations Mutations => new(service.Context, caller);
@@ -45,8 +51,8 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
     private QueueClients Queues => service.Outlets.Queues;
 
     /// <summary>Creates a router for this user's messages.</summary>
-    public SessionPublisher CreatePublisher() =>
-        new(service, VirtualHost, Permissions, new(service.Outlets, User) { PrepareWrite = new DeviceReplies(service, this).Prepare });
+    public SessionPublisher CreatePublisher(PublishChecks checks = PublishChecks.All) =>
+        new(service, this, checks, new(service.Outlets, User) { PrepareWrite = new DeviceReplies(service, this).Prepare });
 
     /// <summary>Creates a queue, or checks that the existing one is equivalent.</summary>
     /// <param name="name">Empty for a generated name.</param>

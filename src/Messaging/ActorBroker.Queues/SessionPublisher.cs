@@ -7,13 +7,27 @@ using ActorBroker.Services.Runtime.State;
 
 namespace ActorBroker.Queues;
 
-/// <summary>Routes and publishes one user's messages. This class is not thread-safe.</summary>
+/// <summary>The checks of a message that not every publisher needs.</summary>
+[Flags]
+internal enum PublishChecks
+{
+    /// <summary>A user id must be the publisher's own name.</summary>
+    UserId = 1,
+
+    /// <summary>The headers CC and BCC must be arrays. In AMQP 1.0, they are ordinary application properties.</summary>
+    RoutingHeaders = 2,
+    All = UserId | RoutingHeaders,
+}
+
+/// <summary>Routes and publishes one user's messages, for every protocol. This class is not thread-safe.</summary>
 /// <remarks>
 /// Await <see cref="Coordination.TopologyStore.GetCurrentAsync"/>, route and publish the messages that have arrived,
 /// and then flush.
 /// </remarks>
-internal sealed class SessionPublisher(QueueService service, string virtualHost, QueuePermissions permissions, MessagePublisher publisher)
+internal sealed class SessionPublisher(QueueService service, QueueSession session, PublishChecks checks, MessagePublisher publisher)
 {
+    private readonly string virtualHost = session.VirtualHost;
+    private readonly QueuePermissions permissions = session.Permissions;
     private readonly Predicate<QueueDefinition> isFromEarlierRun = queue => queue.Home?.Node == service.Home.Node && service.IsLost(queue);
     private (TopologyState State, string Exchange, string Key, MessageRoute Route)? last;
     private string? allowedExchange;
@@ -81,6 +95,12 @@ internal sealed class SessionPublisher(QueueService service, string virtualHost,
         publisher.Flush();
     }
 
+    /// <summary>Returns why <see cref="Route"/> would reject a message's user id; null if it would not.</summary>
+    public string? FindForgery(MessageProperties properties) =>
+        properties.UserId is { } user && user != session.UserName && checks.HasFlag(PublishChecks.UserId)
+            ? $"user_id property set to '{user}' but authenticated user was '{session.UserName}'"
+            : null;
+
     private QueueMessage Validate(QueueMessage message)
     {
         var (properties, maxBytes) = (message.Properties, service.Shared.Options.MaxMessageBytes);
@@ -94,12 +114,18 @@ internal sealed class SessionPublisher(QueueService service, string virtualHost,
             throw QueueException.Invalid($"invalid expiration '{expiration}': expected milliseconds from 0 to ten years");
         }
 
+        if (FindForgery(properties) is { } forgery)
+        {
+            throw QueueException.Invalid(forgery);
+        }
+
         if (properties.Headers is not { } headers)
         {
             return message;
         }
 
-        if ((headers["CC"] is not (null or object?[]) ? "CC" : headers["BCC"] is not (null or object?[]) ? "BCC" : null) is { } invalid)
+        var invalid = headers["CC"] is not (null or object?[]) ? "CC" : headers["BCC"] is not (null or object?[]) ? "BCC" : null;
+        if (invalid is not null && checks.HasFlag(PublishChecks.RoutingHeaders))
         {
             throw QueueException.Invalid(
                 $"invalid message: {{unacceptable_type_in_header,\"{invalid}\",{Equivalence.TypeOf(headers[invalid])}}}");
@@ -107,7 +133,7 @@ internal sealed class SessionPublisher(QueueService service, string virtualHost,
 
         // A retry that copies its headers must not look like a cycle of dead letters.
         message = headers[Core.DeathHistory.Header] is null ? message : message with { IsRepublished = true };
-        return headers["BCC"] is { } hidden
+        return headers["BCC"] is object?[] hidden
             ? message with
             {
                 HiddenKeys = [.. MessageRouter.KeysIn(hidden)],

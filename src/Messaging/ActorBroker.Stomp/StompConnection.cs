@@ -243,7 +243,7 @@ internal sealed class StompConnection(ClientEndpoint endpoint, SerialMailbox mai
             : new AmqpLogin(endpoint).AuthenticateAsync("PLAIN", Encoding.UTF8.GetBytes($"\0{Header("login")}\0{Header("passcode")}")));
         var queues = await context.Services.GetAsync<QueueService>(QueueService.Name, context.Stopping);
         var opened = await queues!.OpenAsync(caller, Header("host") ?? context.Options.Stomp.DefaultVirtualHost, this);
-        session = new(this, queues, opened, AmqpLogin.UserNameOf(caller), frame["client-id"] ?? "");
+        session = new(this, queues, opened, frame["client-id"] ?? "");
         queuesStopping = queues.Context.Stopping.Register(() => Disconnect("The node is stopping."));
         decoder.MaxBodyBytes = context.Options.Queues.MaxMessageBytes;
         heartbeat = intervals;

@@ -53,7 +53,7 @@ internal sealed class Amqp091Client() : PortClient(
 }
 
 internal sealed class Amqp10Client() : PortClient(
-    "AMQP 1.0", "AMQP 1.0", Abilities.Passwords | Abilities.Keys | Abilities.Messages | Abilities.UsesQueue)
+    "AMQP 1.0", "AMQP 1.0", Abilities.Passwords | Abilities.Keys | Abilities.Messages | Abilities.CreatesQueues | Abilities.UsesQueue)
 {
     private Lite.Session session = null!;
     private Lite.SenderLink? sender;
@@ -75,6 +75,18 @@ internal sealed class Amqp10Client() : PortClient(
     {
         receiver ??= new(session, "in", Target);
         receiver.Accept(await receiver.ReceiveAsync() ?? throw new IOException("The link has ended."));
+    }
+
+    public override async Task CreateAsync(string name, CancellationToken cancellation)
+    {
+        var result = new TaskCompletionSource<Lite.Framing.Error?>();
+        var target = new Lite.Framing.Target { Address = $"/queue/{name}", Durable = 1 };
+        var link = new Lite.SenderLink(session, name, target, (ours, attach) => _ = attach.Target is not null && result.TrySetResult(null));
+        link.AddClosedCallback((_, error) => result.TrySetResult(error ?? new("amqp:link:detach-forced")));
+        if (await result.Task.WaitAsync(cancellation) is { } refusal)
+        {
+            throw new Lite.AmqpException(refusal);
+        }
     }
 }
 

@@ -32,6 +32,39 @@ public sealed class QueueCheckpointTests
     }
 
     [Fact]
+    public void Annotations_have_their_stored_form()
+    {
+        var table = """[{"x-try":2},{"x-try":"int32"}]"""u8.ToArray();
+        var stored = Stored + "000000000000" + "01" + "0A1F" + Convert.ToHexString(table);
+        var annotations = new EntryAnnotations([]);
+        annotations.Add(10, FieldTable.Of(("x-try", 2)));
+
+        var written = QueueCheckpoint.Decode(Convert.FromHexString(Stored)) with { Annotations = annotations.BeginWrite(0) };
+        var read = QueueCheckpoint.Decode(Convert.FromHexString(stored));
+
+        Assert.Equal(stored, Convert.ToHexString(written.Encode()));
+        var message = new EntryAnnotations(read.Annotations).Apply(10, new("", "", MessageProperties.None, default));
+        Assert.Equal(2, message.Properties.Headers!["x-try"]);
+        Assert.Empty(read.Below(10).Annotations);
+    }
+
+    [Fact]
+    public void Annotations_beyond_the_limit_are_counted_until_a_message_leaves()
+    {
+        var annotations = new EntryAnnotations([]);
+        var large = FieldTable.Of(("x-trace", new string('t', (EntryAnnotations.MaxBytes / 2) + 1)));
+
+        annotations.Add(1, large);
+        annotations.Add(2, large);
+        annotations.Remove(1);
+        annotations.Add(3, large);
+
+        Assert.Equal(1, annotations.Overflows);
+        Assert.Equal(3, Assert.Single(annotations.BeginWrite(0)).Key);
+        Assert.Empty(annotations.BeginWrite(4));
+    }
+
+    [Fact]
     public void Nothing_is_finished_beyond_the_end_of_a_truncated_log()
     {
         var checkpoint = QueueCheckpoint.Decode(Convert.FromHexString(Stored)).Below(9);

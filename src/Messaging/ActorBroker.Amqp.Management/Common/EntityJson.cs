@@ -9,7 +9,7 @@ internal static class EntityJson
 {
     private const int MaxTextLength = 4096;
 
-    public static string NodeName(int node) => $"actorbroker@{node}";
+    public static string NodeName(int node) => Queues.RabbitIdentity.NodeName(node);
 
     public static JsonNode Of(FieldTable table) =>
         table.Count == 0 ? new JsonObject() : JsonNode.Parse(FieldJson.Write<object?>(Distinct(table), FieldJson.WriteValue))!;

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using ActorBroker.Amqp.Management.Common;
 using ActorBroker.Client;
+using ActorBroker.Queues;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
@@ -36,17 +37,13 @@ internal static class MessageApi
     private static async Task PublishAsync(ManagementCall call)
     {
         // The default exchange is checked for each queue that it routes to.
-        var (exchange, user) = (call.ExchangeName(), ManagementCall.UserOf(call.Caller.Principal));
+        var exchange = call.ExchangeName();
         if (exchange.Name is not "")
         {
             call.Permissions.DemandExchange(AclOperation.Write, exchange);
         }
 
         var message = MessageJsonFormat.Read(exchange.Name, await call.ReadBodyAsync());
-        if (message.Properties.UserId is { } claimed && claimed != user && call.Caller.Principal != Caller.Anonymous)
-        {
-            throw QueueException.Invalid($"user_id property set to '{claimed}' but authenticated user was '{user}'");
-        }
 
         // An AMQP consumer must get the properties in one frame.
         var maxBytes = call.Service.Context.Options.Amqp.MaxFrameBytes;
@@ -55,7 +52,8 @@ internal static class MessageApi
             throw QueueException.Invalid($"the properties and headers exceed the limit of {maxBytes} bytes (amqp.max-frame-size)");
         }
 
-        var (publisher, confirm) = (call.Session.CreatePublisher(), new AwaitedPublication());
+        var checks = call.Caller.Principal == Caller.Anonymous ? PublishChecks.RoutingHeaders : PublishChecks.All;
+        var (publisher, confirm) = (call.Session.CreatePublisher(checks), new AwaitedPublication());
         var route = publisher.Route(ref message);
         publisher.Publish(route, message, confirm);
         publisher.Flush();

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using ActorBroker.Amqp.Management.Common;
 using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
@@ -96,7 +97,7 @@ internal sealed record MessageJsonFormat(bool IsBase64, int MaxBytes)
             ["payload_bytes"] = body.Length, ["redelivered"] = delivery.IsRedelivered, ["exchange"] = Text(message.Exchange),
             ["routing_key"] = Text(message.RoutingKey), ["message_count"] = following,
             ["properties"] = new JsonObject(
-                from field in FieldsOf(message.Properties)
+                from field in FieldsOf(delivery.Note.Bus is null ? FieldConversions.ToAmqp091(message.Properties) : message.Properties)
                 where field.Value is not null
                 select KeyValuePair.Create(field.Name, (JsonNode?)field.Value)),
             ["payload"] = isText ? Encoding.UTF8.GetString(body[..length]) : Convert.ToBase64String(body[..length]),

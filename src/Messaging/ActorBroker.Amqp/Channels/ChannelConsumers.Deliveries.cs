@@ -1,6 +1,7 @@
 using ActorBroker.Amqp.Wire;
-using ActorBroker.Client;
+using ActorBroker.Queues;
 using ActorBroker.Queues.Clients;
+using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
@@ -11,9 +12,6 @@ internal sealed partial class ChannelConsumers
 {
     /// <summary>How often a consumer's permission is checked while it receives messages, and while it is idle.</summary>
     private const int BusyCheckMs = 1000, IdleCheckMs = 10_000;
-
-    /// <summary>Replaces a message that has been sent, so that an unacknowledged delivery does not keep its body in memory.</summary>
-    private static readonly QueueMessage Sent = new("", "", MessageProperties.None, default);
 
     private readonly DeliveryLedger ledger = new();
     private readonly List<ChannelConsumer> changedConsumers = [];
@@ -89,7 +87,7 @@ internal sealed partial class ChannelConsumers
     }
 
     private void Track(ulong tag, ChannelConsumer consumer, in QueueDelivery delivery, long nowMs) =>
-        ledger.Add(new(tag, consumer, delivery with { Message = Sent }, nowMs));
+        ledger.Add(new(tag, consumer, SessionConsumer.WithoutMessage(delivery), nowMs));
 
     private void WriteDeliver(string consumerTag, ulong tag, bool isRedelivered, QueueMessage message) =>
         output.Method(number, MethodId.BasicDeliver).ShortString(consumerTag).UInt64(tag).Flag(isRedelivered)
@@ -97,18 +95,8 @@ internal sealed partial class ChannelConsumers
 
     private void WriteContent(ChannelConsumer consumer, in QueueDelivery delivery)
     {
-        var properties = delivery.Message.Properties;
-        if (consumer.Kind.CountsDeliveries && delivery.Note.Returns > 0)
-        {
-            var headers = properties.Headers ?? FieldTable.Empty;
-            properties = properties with { Headers = headers.With("x-delivery-count", (long)delivery.Note.Returns) };
-        }
-        else if (consumer.Kind.KeepsConsumedMessages)
-        {
-            var headers = properties.Headers ?? FieldTable.Empty;
-            properties = properties with { Headers = headers.With(ConsumerArguments.StreamOffset, delivery.Note.Offset) };
-        }
-
+        var properties = consumer.PropertiesOf(delivery);
+        properties = consumer.Kind.HasBusOperations ? properties : FieldConversions.ToAmqp091(properties);
         services.WriteContent(number, properties, delivery.Message.Body.Span);
     }
 
@@ -213,7 +201,8 @@ internal sealed partial class ChannelConsumers
             consumer.IsScheduled = false;
             if (consumer is { IsGranting: true, IsDraining: false } && channel.IsOpen && !channel.IsLeaving)
             {
-                consumer.Grant(consumer.SharesPrefetch ? shared.Offer : ChannelConsumer.Unlimited, services.FetchQuota.IsThrottled);
+                var limit = consumer is { SharesPrefetch: true, IsAutoAck: false } ? shared.Offer : SessionConsumer.Unlimited;
+                consumer.Grant(limit, services.FetchQuota.IsThrottled);
                 continue;
             }
 
@@ -267,7 +256,7 @@ internal sealed partial class ChannelConsumers
         try
         {
             consumer.CheckedMs = nowMs;
-            services.Session.Permissions.DemandQueue(AclOperation.Read, consumer.Receiver.Queue.Name);
+            consumer.CheckPermission();
         }
         catch (QueueException error)
         {

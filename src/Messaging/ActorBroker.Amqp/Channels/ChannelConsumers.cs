@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using ActorBroker.Amqp.Wire;
-using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
@@ -89,12 +89,12 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
         }
 
         var receiver = await services.Session.OpenReceiverAsync(name);
+        var traits = ConsumerArguments.TraitsOf(method.Arguments, receiver.Queue, method.IsAutoAck, services.NowMs) with
+        {
+            IsExclusive = method.IsExclusive,
+        };
         CheckNewConsumer(method, receiver.Queue);
         services.Owner.ReserveObject();
-        var traits = new ConsumerTraits(method.IsAutoAck, method.IsExclusive, ConsumerArguments.PriorityOf(method.Arguments))
-        {
-            Start = ConsumerArguments.StartOf(method.Arguments, services.NowMs),
-        };
         var limit = PrefetchOf(receiver.Queue, method.IsAutoAck);
         var consumer = new ChannelConsumer(channel, receiver, new(tag, name, limit, traits, method.Arguments));
         consumer.CheckedMs = services.NowMs;
@@ -107,7 +107,8 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
         channel.Reply(method, MethodId.BasicConsumeOk)?.ShortString(tag).End();
         if (consumer.IsActive)
         {
-            consumer.StartGranting();
+            consumer.IsGranting = true;
+            consumer.OpenWindow();
             Schedule(consumer);
         }
         else
@@ -121,7 +122,6 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
 
     private void CheckNewConsumer(BasicConsume method, QueueDefinition queue)
     {
-        ConsumerArguments.Validate(method.Arguments, queue);
         if (isGlobal && !queue.Kind.SupportsGlobalPrefetch)
         {
             throw new AmqpException(ReplyCode.NotImplemented, $"{queue.Name.AsQueue} does not support global qos");
@@ -168,7 +168,7 @@ internal sealed partial class ChannelConsumers(AmqpChannel channel)
 
         var start = output.Position;
         WriteDeliver(tag, ledger.NextTag(), isRedelivered: false, message);
-        services.WriteContent(number, message.Properties, message.Body.Span);
+        services.WriteContent(number, FieldConversions.ToAmqp091(message.Properties), message.Body.Span);
         services.TrackDeliveries(start, null, 0);
     }
 

@@ -101,11 +101,6 @@ internal sealed class ChannelPublisher(AmqpChannel channel)
         }
 
         var migratedTo = message.Properties.Headers?[MigrationHeader] as string;
-        if (migratedTo is null && message.Properties.UserId is { } user && user != services.Owner.UserName)
-        {
-            throw AmqpException.Invalid($"user_id property set to '{user}' but authenticated user was '{services.Owner.UserName}'");
-        }
-
         if (message.Properties.ReplyTo == MessageRouter.ReplyQueue)
         {
             var address = channel.Consumers.ReplyAddress ?? throw AmqpException.Invalid("fast reply consumer does not exist");
@@ -141,7 +136,7 @@ internal sealed class ChannelPublisher(AmqpChannel channel)
         }
 
         var headers = message.Properties.Headers!.Without(MigrationHeader);
-        var direct = new QueueMessage("", queue, message.Properties with { Headers = null }, message.Body);
+        var direct = new QueueMessage("", queue, message.Properties with { Headers = null, UserId = null }, message.Body);
         message = message with { Properties = message.Properties with { Headers = headers.Count == 0 ? null : headers } };
         return services.Route(ref direct);
     }

@@ -54,7 +54,7 @@ internal sealed class ChannelTopology(AmqpChannel channel)
     public async Task DeclareAsync(QueueDeclare method)
     {
         var (name, messages, consumerCount) = (Clean(method.Queue), 0L, 1);
-        if (name.StartsWith(MessageRouter.ReplyQueue + ".", StringComparison.Ordinal))
+        if (MessageRouter.IsReplyAddress(name))
         {
             // A responder checks whether the requester is still there.
             if (!await services.Queues.Outlets.Replies.ExistsAsync(name))

@@ -8,9 +8,6 @@ internal interface IChannelOwner
 {
     string Name { get; }
 
-    /// <summary>Gets the only value that a message's user-id may have.</summary>
-    string UserName { get; }
-
     /// <summary>Gets whether the client has announced that it accepts basic.cancel.</summary>
     bool AcceptsCancels { get; }
 

@@ -8,9 +8,6 @@ namespace ActorBroker.Amqp.Connections;
 
 internal sealed partial class AmqpConnection
 {
-    /// <summary>The release of RabbitMQ whose behaviour the server has. Clients choose features by it.</summary>
-    private const string CompatibleVersion = "4.2.5";
-
     private const int HandshakeTimeoutMs = 10_000;
     private const int MinFrameBytes = 4096;
 
@@ -31,8 +28,6 @@ internal sealed partial class AmqpConnection
     private int heartbeatMs;
     private int handshakeMs;
 
-    public string UserName { get; private set; } = "";
-
     public bool AcceptsCancels => HasCapability("consumer_cancel_notify");
 
     /// <remarks>Celery raises its prefetch for each scheduled task, with the global flag only if the product is RabbitMQ.</remarks>
@@ -43,7 +38,7 @@ internal sealed partial class AmqpConnection
     {
         var properties = FieldTable.Of(
             ("capabilities", Capabilities), ("cluster_name", endpoint.Context.ClusterId), ("product", "ActorBroker"),
-            ("version", CompatibleVersion), ("platform", ".NET"),
+            ("version", RabbitIdentity.Version), ("platform", ".NET"),
             ("information", $"ActorBroker {typeof(AmqpConnection).Assembly.GetName().Version!.ToString(3)}"));
         Output.Method(0, MethodId.ConnectionStart).Byte(0).Byte(9).Table(properties).LongString(login.Mechanisms).LongString("en_US").End();
     }
@@ -116,7 +111,7 @@ internal sealed partial class AmqpConnection
         clientProperties = method.Properties;
         endpoint.Identify?.Invoke("AMQP 0-9-1", clientProperties["connection_name"] as string);
         caller = await login.AuthenticateAsync(method.Mechanism, method.Response);
-        (UserName, expected) = (AmqpLogin.UserNameOf(caller), MethodId.ConnectionTuneOk);
+        expected = MethodId.ConnectionTuneOk;
         Output.Method(0, MethodId.ConnectionTune).UInt16((ushort)options.MaxChannels).UInt32((uint)options.MaxFrameBytes)
             .UInt16((ushort)((options.HeartbeatMs + 999) / 1000)).End();
     }

@@ -19,10 +19,6 @@ internal sealed class AmqpLogin(ClientEndpoint endpoint)
     public static bool IsRequired(ServiceContext context) =>
         context.Options.Amqp.RequiresLogin || ServiceAuthenticator.IsRequiredBy(context.Node.ClientListener);
 
-    /// <summary>Returns the name by which AMQP clients know a caller.</summary>
-    public static string UserNameOf(Caller caller) =>
-        caller.Principal == Caller.Anonymous ? Guest : caller.Principal[(caller.Principal.IndexOf(':', StringComparison.Ordinal) + 1)..];
-
     /// <exception cref="AmqpException">The client is rejected.</exception>
     /// <exception cref="ServiceException">The node cannot serve clients.</exception>
     public async Task<Caller> AuthenticateAsync(string mechanism, byte[] response)

@@ -7,7 +7,7 @@ namespace ActorBroker.Amqp.Wire;
 internal sealed class ContentWriter(AmqpWriter writer, int maxFrameBytes)
 {
     /// <summary>The header with the number of a message's headers that AMQP cannot carry.</summary>
-    public const string OmittedHeader = "x-omitted-headers";
+    public const string OmittedHeader = Queues.Conversions.MessageConversions.OmittedCount;
 
     /// <summary>The class, the weight and the size of the body.</summary>
     private const int PrefixBytes = 12;

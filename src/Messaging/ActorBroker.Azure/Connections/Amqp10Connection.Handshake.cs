@@ -1,7 +1,7 @@
 using ActorBroker.Amqp.Connections;
 using ActorBroker.Azure.Nodes;
-using ActorBroker.Azure.Routing;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Queues;
 using Amqp.Framing;
 using Amqp.Sasl;
 using Amqp.Types;
@@ -103,15 +103,11 @@ internal sealed partial class Amqp10Connection
         }
 
         frames.MaxFrameBytes = (int)Math.Min(open.MaxFrameSize, options.MaxFrameBytes);
-        if (open.HostName?.StartsWith("vhost:", StringComparison.Ordinal) == true && open.HostName != "vhost:/")
-        {
-            throw ConditionException.Unsupported(
-                "AMQP 1.0 serves only the default virtual host. Remove the virtual host from the address.");
-        }
-
         endpoint.Identify?.Invoke(AuditName, open.ContainerId);
-        await access.OpenAsync();
-        (client, phase, host.Resolver.Sdk) = (open, Phase.Running, ClientSdks.Of(open));
+        await access.OpenAsync(open.HostName);
+        client = open;
+        phase = Phase.Running;
+        host.Resolver.Recognize(open);
         SendOpen();
     }
 
@@ -127,11 +123,14 @@ internal sealed partial class Amqp10Connection
             ContainerId = $"actorbroker-{endpoint.Context.NodeId}",
             MaxFrameSize = (uint)options.MaxFrameBytes,
             ChannelMax = (ushort)options.MaxChannels,
-            OfferedCapabilities = [new Symbol("ANONYMOUS-RELAY")],
+            OfferedCapabilities = [new Symbol("ANONYMOUS-RELAY"), new Symbol("LINK_PAIR_V1_0")],
             Properties = new()
             {
                 [new Symbol("product")] = "ActorBroker",
-                [new Symbol("version")] = typeof(AzureTrace).Assembly.GetName().Version!.ToString(3),
+                [new Symbol("version")] = RabbitIdentity.Version,
+                [new Symbol("information")] = $"ActorBroker {typeof(AzureTrace).Assembly.GetName().Version!.ToString(3)}",
+                [new Symbol("cluster_name")] = endpoint.Context.ClusterId,
+                [new Symbol("node")] = RabbitIdentity.NodeName(endpoint.Context.NodeId),
             },
         };
         if (IdleTimeoutMs > 0)

@@ -9,7 +9,6 @@ using ActorBroker.Model.Options;
 using ActorBroker.Queues;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
-using ActorBroker.Queues.Topology;
 using Amqp.Framing;
 
 namespace ActorBroker.Azure.Connections;
@@ -152,7 +151,7 @@ internal sealed partial class Amqp10Connection : IPumpedConnection, IMessagingCl
                          where name is not null && property.Value is string
                          select KeyValuePair.Create(name, (object?)property.Value);
         return new(
-            Name, endpoint.Context.NodeId, "AMQP 1-0", access.Users[0].Caller.Principal, VirtualHostDefinition.Default,
+            Name, endpoint.Context.NodeId, "AMQP 1-0", access.Users[0].Caller.Principal, access.Users[0].Session.VirtualHost,
             remote.Address.ToString(), remote.Port, endpoint.IsTls, connectedMs, WantsInput
                 ? "running"
                 : "flow", (int)(IdleTimeoutMs / 1000),

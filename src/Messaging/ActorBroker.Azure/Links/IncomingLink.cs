@@ -149,6 +149,12 @@ internal sealed class IncomingLink(LinkSession session, Attach request, uint han
         {
             Capabilities = [new Symbol("amqp:local-transactions"), new("amqp:multi-txns-per-ssn"), new("amqp:multi-ssns-per-txn")],
         };
+        if (response.Target is Target described)
+        {
+            target.Node.Describe(described);
+        }
+
+        response.Properties = RequestNodes.PropertiesOf(Request);
     }
 
     protected override void OnAttached() => Work();

@@ -35,7 +35,7 @@ internal sealed class OutgoingLink(LinkSession session, Attach request, uint han
 
     public int Send(QueueMessage message, in DeliveryStamp stamp, Guid lockToken = default, object? state = null)
     {
-        var encoded = SectionEncoder.Encode(message, stamp);
+        var encoded = SectionEncoder.Encode(message, stamp with { NeedsDotNetTypes = Host.Resolver.NeedsDotNetTypes });
         Transfer(encoded, lockToken, Source!.IsPreSettled ? null : state);
         return encoded.Length;
     }
@@ -62,6 +62,7 @@ internal sealed class OutgoingLink(LinkSession session, Attach request, uint han
         var described = CopyOf((Source)Request.Source);
         (response.Source, response.Target) = (described, CopyOf(Request.Target as Target));
         response.SndSettleMode = source.Node.IsPreSettled ? SenderSettleMode.Settled : response.SndSettleMode;
+        response.Properties = RequestNodes.PropertiesOf(Request);
         source.Node.Describe(response, described);
     }
 

@@ -25,10 +25,7 @@ internal static class AnnotationNames
 
     public static ReadOnlySpan<byte> DeadLetterSource => "x-opt-deadletter-source"u8;
 
-    /// <summary>Gets RabbitMQ's name for the type property of AMQP 0-9-1.</summary>
-    public static ReadOnlySpan<byte> BasicType => "x-basic-type"u8;
-
-    public static ReadOnlySpan<byte> BasicAppId => "x-basic-app-id"u8;
+    public static ReadOnlySpan<byte> OmittedCount => "x-omitted-headers"u8;
 
     /// <summary>Returns whether only the server sets an annotation. A client that sends a received message again still has it.</summary>
     public static bool IsServers(EncodedValue key) => key.Is(Sequence) || key.Is(EnqueuedSequence) || key.Is(EnqueuedTime) || key.Is(Offset)

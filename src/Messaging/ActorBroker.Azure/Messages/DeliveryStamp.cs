@@ -5,6 +5,12 @@ namespace ActorBroker.Azure.Messages;
 /// <summary>What the server adds to a message when it delivers it. A null value adds nothing.</summary>
 internal readonly record struct DeliveryStamp
 {
+    /// <summary>Gets whether the receiver expects RabbitMQ's form of a message, instead of Azure's.</summary>
+    public bool FollowsRabbitMq { get; init; }
+
+    /// <summary>Gets whether the receiver is one of Azure's .NET SDKs, which fail on a value that has no simple .NET type.</summary>
+    public bool NeedsDotNetTypes { get; init; }
+
     /// <summary>Gets the number of earlier deliveries that have failed.</summary>
     public int DeliveryCount { get; init; }
 

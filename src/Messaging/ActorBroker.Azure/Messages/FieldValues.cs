@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text.Unicode;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
 using Amqp;
 using Amqp.Types;
@@ -11,8 +12,8 @@ namespace ActorBroker.Azure.Messages;
 /// <summary>Converts between application properties and the fields that all protocols share, without changing a type.</summary>
 internal static class FieldValues
 {
-    private const long MinTimeMs = -62_135_596_800_000;
-    private const long MaxTimeMs = 253_402_300_799_999;
+    private const long MinTimeMs = FieldConversions.MinTimeMs;
+    private const long MaxTimeMs = FieldConversions.MaxTimeMs;
     private const int DecimalBias = 6176;
     private const int DecimalExponentShift = 113;
 
@@ -61,17 +62,18 @@ internal static class FieldValues
     }
 
     /// <summary>Writes the entries of a map, and returns the number of items. Of fields with the same name, it writes the first.</summary>
-    public static int PutEntries(ByteBuffer buffer, FieldTable table)
+    public static int PutEntries(ByteBuffer buffer, FieldTable table, bool hasSymbolKeys = false)
     {
         // A record can repeat a header, and clients reject a map that repeats a key.
         var (names, count) = (table.Count > 1 ? new HashSet<string>(table.Count) : null, 0);
         for (var index = 0; index < table.Count; index++)
         {
             var (name, value) = table.Fields[index];
-            if (names?.Add(name) != false)
+            if (names?.Add(RawText.IsValid(name) ? name : ValidName(name)) != false)
             {
-                Encoder.WriteString(buffer, name, smallEncoding: true);
-                Put(buffer, value);
+                var isSymbol = hasSymbolKeys && System.Text.Ascii.IsValid(name);
+                buffer.PutSized(isSymbol ? Symbol8 : String8, System.Text.Encoding.UTF8.GetBytes(name));
+                Put(buffer, value, hasSymbolKeys);
                 count += 2;
             }
         }
@@ -86,7 +88,15 @@ internal static class FieldValues
         return new(buffer.Written().ToArray());
     }
 
-    private static object? Read(EncodedValue value) => value.Code switch
+    /// <summary>Returns whether Azure's .NET SDKs can read a value as a property or an annotation.</summary>
+    public static bool HasDotNetType(object? value) =>
+        value is not (FieldTable or object?[] or FieldArray or TypedText { Type: TypedText.Encoded });
+
+    /// <inheritdoc cref="HasDotNetType(object)"/>
+    public static bool HasDotNetType(EncodedValue value) => value.IsString || value.IsSymbol || HasDotNetType(Read(value));
+
+    /// <exception cref="ConditionException">A string or a symbol is not valid UTF-8.</exception>
+    public static object? Read(EncodedValue value) => value.Code switch
     {
         Null => null,
         String8 or String32 => value.Text,
@@ -150,7 +160,11 @@ internal static class FieldValues
         buffer.Put(bytes);
     }
 
-    private static void Put(ByteBuffer buffer, object? value)
+    /// <summary>Returns a name as a receiver gets it. Names that differ only in bytes that are not UTF-8 become the same.</summary>
+    private static string ValidName(string name) => System.Text.Encoding.UTF8.GetString(System.Text.Encoding.UTF8.GetBytes(name));
+
+    /// <param name="hasSymbolKeys">Whether the keys of maps are symbols, as in annotations.</param>
+    public static void Put(ByteBuffer buffer, object? value, bool hasSymbolKeys = false)
     {
         switch (value)
         {
@@ -168,17 +182,44 @@ internal static class FieldValues
                 break;
             case FieldTable table:
                 var map = buffer.BeginCompound(Map32);
-                buffer.EndCompound(map, PutEntries(buffer, table));
+                buffer.EndCompound(map, PutEntries(buffer, table, hasSymbolKeys));
                 break;
             case object?[] items:
                 var list = buffer.BeginCompound(List32);
-                Array.ForEach(items, item => Put(buffer, item));
+                Array.ForEach(items, item => Put(buffer, item, hasSymbolKeys));
                 buffer.EndCompound(list, items.Length);
+                break;
+            case FieldArray array:
+                PutArray(buffer, array.Items);
                 break;
             default:
                 Encoder.WriteObject(buffer, value);
                 break;
         }
+    }
+
+    /// <summary>An array states the format code of its elements once.</summary>
+    private static void PutArray(ByteBuffer buffer, object?[] items)
+    {
+        var start = buffer.BeginCompound(Array32);
+        buffer.Put(items is [FieldTable, ..] ? Map32 : String32);
+        foreach (var item in items)
+        {
+            if (item is FieldTable table)
+            {
+                var map = buffer.WritePos - 1;
+                AmqpBitConverter.WriteLong(buffer, 0);
+                buffer.EndCompound(map, PutEntries(buffer, table, hasSymbolKeys: true));
+            }
+            else
+            {
+                var text = System.Text.Encoding.UTF8.GetBytes($"{item}");
+                AmqpBitConverter.WriteInt(buffer, text.Length);
+                buffer.Put(text);
+            }
+        }
+
+        buffer.EndCompound(start, items.Length);
     }
 
     private static void PutTyped(ByteBuffer buffer, TypedText typed)

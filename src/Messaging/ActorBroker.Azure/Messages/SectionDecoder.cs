@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
 using Amqp;
 
@@ -28,14 +29,15 @@ internal static class SectionDecoder
     /// <summary>Decodes a message, or the messages of a batch.</summary>
     /// <param name="defaultKey">
     /// The routing key that a queue's consumers take for a missing partition key. It is null for a hub, which accepts keys of any length,
-    /// and where the key of a batch applies to all its messages.
+    /// and where the key of a batch applies to all its messages. It is empty for an exchange, whose address has the key.
     /// </param>
+    /// <param name="keepsTexts">Whether to keep the texts that <see cref="SenderFields.Import"/> changes, or could be mistaken for.</param>
     /// <exception cref="ConditionException">The payload is malformed, or exceeds a limit.</exception>
-    public static IReadOnlyList<QueueMessage> DecodeTransfer(ReadOnlySpan<byte> payload, uint format, string? defaultKey)
+    public static IReadOnlyList<QueueMessage> DecodeTransfer(ReadOnlySpan<byte> payload, uint format, string? defaultKey, bool keepsTexts)
     {
         if (format == 0)
         {
-            return [Decode(payload, defaultKey)];
+            return [Decode(payload, defaultKey, keepsTexts)];
         }
 
         var batch = format == BatchFormat
@@ -53,7 +55,7 @@ internal static class SectionDecoder
             var parts = sections.Next().Items;
             parts.Next();
             var message = messages.Count < MaxBatchMessages
-                ? Decode(parts.Next().Content, defaultKey)
+                ? Decode(parts.Next().Content, defaultKey, keepsTexts)
                 : throw new ConditionException(
                 Conditions.MessageSizeExceeded, $"A batch can have at most {MaxBatchMessages} messages.", 403);
             messages.Add(key is null || key == message.RoutingKey ? message : message with { RoutingKey = key });
@@ -63,7 +65,7 @@ internal static class SectionDecoder
     }
 
     /// <inheritdoc cref="DecodeTransfer"/>
-    public static QueueMessage Decode(ReadOnlySpan<byte> payload, string? defaultKey)
+    public static QueueMessage Decode(ReadOnlySpan<byte> payload, string? defaultKey, bool keepsTexts = false)
     {
         var sections = MessageSections.Split(payload);
         if (payload.Length - sections.Body.Length > MaxMetadataBytes)
@@ -74,7 +76,7 @@ internal static class SectionDecoder
         var rest = TypeCodec.Reuse(ref scratch);
         KeepMap(rest, SectionKind.DeliveryAnnotations, sections.DeliveryAnnotations);
         var (key, scheduledMs) = ReadAnnotations(rest, sections.Annotations, defaultKey);
-        var fields = ReadProperties(rest, sections.Properties, out var lifetimeMs);
+        var fields = ReadProperties(rest, sections.Properties, keepsTexts, out var lifetimeMs);
         var body = ReadBody(rest, sections);
         KeepMap(rest, SectionKind.Footer, sections.Footer);
 
@@ -174,7 +176,7 @@ internal static class SectionDecoder
             {
                 var fits = value.Content.Length <= MessageDecoder.MaxShortBytes;
                 key = fits || defaultKey is null ? value.Text! : "";
-                if (fits && key != "" && key != defaultKey)
+                if (fits && key != "" && key != defaultKey && defaultKey is not "")
                 {
                     continue;
                 }
@@ -188,7 +190,7 @@ internal static class SectionDecoder
     }
 
     /// <param name="lifetimeMs">The time from the creation to the expiry, if the message has both.</param>
-    private static MessageProperties ReadProperties(ByteBuffer rest, EncodedValue list, out long? lifetimeMs)
+    private static MessageProperties ReadProperties(ByteBuffer rest, EncodedValue list, bool keepsTexts, out long? lifetimeMs)
     {
         lifetimeMs = null;
         if (list.IsNull)
@@ -197,12 +199,12 @@ internal static class SectionDecoder
         }
 
         var start = MessageSections.Begin(rest, SectionKind.Properties);
-        var fields = new FieldSorter(list.Items, rest);
+        var fields = new FieldSorter(list.Items, rest, keepsTexts);
         var messageId = fields.Id();
 
-        // AMQP 0-9-1's consumers trust the user id, which is not verified here.
+        // AMQP 0-9-1's consumers trust the user id, so it is shared only where the publisher verifies it.
         fields.Keep();
-        var (to, subject, replyTo, correlationId) = (fields.Text(), fields.Text(), fields.Text(MessageDecoder.MaxShortBytes), fields.Id());
+        var (to, subject, replyTo, correlationId) = (fields.Text(), fields.Text(), fields.ReplyTo(), fields.Id());
         var (type, encoding) = (fields.Text(MessageDecoder.MaxShortBytes), fields.Text(MessageDecoder.MaxShortBytes));
         var (expiryMs, createdMs, groupId) = (fields.Keep().TimeMs, fields.Time(), fields.Text());
         fields.Keep();
@@ -232,7 +234,7 @@ internal static class SectionDecoder
     }
 
     /// <summary>Reads the fields of the properties in order, and keeps those that their results do not reproduce.</summary>
-    private ref struct FieldSorter(ValueCursor fields, ByteBuffer rest)
+    private ref struct FieldSorter(ValueCursor fields, ByteBuffer rest, bool keepsTexts)
     {
         private ValueCursor fields = fields;
 
@@ -247,11 +249,13 @@ internal static class SectionDecoder
             return value;
         }
 
-        public string? Text(int maxBytes = int.MaxValue)
+        public string? ReplyTo() => Text(MessageDecoder.MaxShortBytes, keepsTexts);
+
+        public string? Text(int maxBytes = int.MaxValue, bool isKept = false)
         {
             var value = fields.Next();
             var text = value.Content.Length <= maxBytes ? value.Text : null;
-            Put(value, isKept: text is null);
+            Put(value, isKept || text is null);
             return text;
         }
 
@@ -259,7 +263,8 @@ internal static class SectionDecoder
         {
             var value = fields.Next();
             var text = TextOfId(value);
-            Put(value, isKept: text is null || !value.IsString);
+            var looksLikeUuid = keepsTexts && text?.StartsWith(MessageConversions.UuidPrefix, StringComparison.Ordinal) == true;
+            Put(value, isKept: text is null || !value.IsString || looksLikeUuid);
             return text;
         }
 

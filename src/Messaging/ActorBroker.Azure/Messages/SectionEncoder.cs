@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Unicode;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
 using Amqp;
 using Amqp.Types;
@@ -10,9 +11,7 @@ namespace ActorBroker.Azure.Messages;
 /// <summary>Turns any message into an AMQP 1.0 message, which reverses <see cref="SectionDecoder"/>. It does not fail.</summary>
 internal static class SectionEncoder
 {
-    /// <summary>The end of the year 9999, beyond which .NET and Python have no times.</summary>
-    private const long MaxTimeMs = 253_402_300_799_999;
-
+    private const long MaxTimeMs = FieldConversions.MaxTimeMs;
     private const int PropertyCount = 13;
 
     [ThreadStatic]
@@ -21,26 +20,35 @@ internal static class SectionEncoder
     /// <summary>Returns the encoded message, which is valid until the thread's next call.</summary>
     public static ReadOnlySpan<byte> Encode(QueueMessage message, scoped in DeliveryStamp stamp)
     {
-        var (buffer, properties) = (TypeCodec.Reuse(ref scratch), message.Properties);
-        MessageSections.TrySplit(properties.Sections, out var kept);
-        PutHeader(buffer, properties, stamp);
-        PutDeliveryAnnotations(buffer, kept.DeliveryAnnotations, stamp.DeliveryAnnotations);
-        PutAnnotations(buffer, message, kept.Annotations, stamp);
-        PutProperties(buffer, properties, kept.Properties.Items, stamp);
-        if (properties.Headers is { } headers)
+        var buffer = TypeCodec.Reuse(ref scratch);
+        MessageSections.TrySplit(message.Properties.Sections, out var kept);
+        var draft = MessageConversions.ToAmqp10(message, SenderFields.Read(kept), stamp.FollowsRabbitMq);
+        var headers = stamp.NeedsDotNetTypes ? KeepDotNetTypes(draft) : draft.Properties.Headers;
+        PutHeader(buffer, draft.Properties, stamp);
+        AnnotationEncoder.PutDeliveryAnnotations(buffer, draft, kept.DeliveryAnnotations, stamp);
+        AnnotationEncoder.PutMessageAnnotations(buffer, draft, kept.Annotations, stamp);
+        PutProperties(buffer, draft, kept.Properties.Items, stamp);
+        if (headers is not null)
         {
             var start = MessageSections.Begin(buffer, SectionKind.ApplicationProperties);
             MessageSections.End(buffer, start, FieldValues.PutEntries(buffer, headers));
         }
 
-        PutBody(buffer, message.Body.Span, kept);
-        if (!kept.Footer.IsNull)
+        PutBody(buffer, draft, kept);
+        AnnotationEncoder.PutFooter(buffer, draft, kept.Footer, stamp);
+        return buffer.Written();
+    }
+
+    private static FieldTable? KeepDotNetTypes(MessageDraft draft)
+    {
+        if (draft.Properties.Headers is not { } headers || headers.Fields.All(static field => FieldValues.HasDotNetType(field.Value)))
         {
-            MessageSections.PutDescriptor(buffer, SectionKind.Footer);
-            buffer.Put(kept.Footer.Bytes);
+            return draft.Properties.Headers;
         }
 
-        return buffer.Written();
+        var readable = new FieldTable([.. headers.Fields.Where(static field => FieldValues.HasDotNetType(field.Value))]);
+        draft.Omitted += headers.Count - readable.Count;
+        return readable;
     }
 
     private static void PutHeader(ByteBuffer buffer, MessageProperties properties, in DeliveryStamp stamp)
@@ -62,109 +70,9 @@ internal static class SectionEncoder
         MessageSections.End(buffer, start, 5);
     }
 
-    private static void PutDeliveryAnnotations(ByteBuffer buffer, EncodedValue kept, Map? added)
+    private static void PutProperties(ByteBuffer buffer, MessageDraft draft, ValueCursor kept, in DeliveryStamp stamp)
     {
-        if (kept.IsNull && added is null)
-        {
-            return;
-        }
-
-        var (start, count) = (MessageSections.Begin(buffer, SectionKind.DeliveryAnnotations), 0);
-        foreach (var (key, value) in added ?? [])
-        {
-            buffer.PutValue(key);
-            buffer.PutValue(value);
-            count += 2;
-        }
-
-        MessageSections.End(buffer, start, count + PutKept(buffer, kept, added));
-    }
-
-    private static int PutKept(ByteBuffer buffer, EncodedValue map, Map? replaced = null)
-    {
-        var count = 0;
-        for (var items = map.Items; !items.IsEnd;)
-        {
-            var key = items.Next();
-            var value = items.Next();
-            if (!AnnotationNames.IsServers(key) && replaced?.TryFind(RawText.Decode(key.Content), out _) != true)
-            {
-                buffer.Put(key.Bytes);
-                buffer.Put(value.Bytes);
-                count += 2;
-            }
-        }
-
-        return count;
-    }
-
-    private static void PutAnnotations(ByteBuffer buffer, QueueMessage message, EncodedValue kept, in DeliveryStamp stamp)
-    {
-        var (properties, start) = (message.Properties, MessageSections.Begin(buffer, SectionKind.Annotations));
-        var key = message.RoutingKey is "" || message.RoutingKey == stamp.DefaultKey ? null : message.RoutingKey;
-        var count = PutKept(buffer, kept)
-            + PutNumber(buffer, AnnotationNames.Sequence, stamp.Sequence)
-            + PutNumber(buffer, AnnotationNames.EnqueuedSequence, stamp.State is null ? null : stamp.Sequence)
-            + PutTime(buffer, AnnotationNames.EnqueuedTime, stamp.EnqueuedMs)
-            + PutTime(buffer, AnnotationNames.LockedUntil, stamp.LockedUntilMs)
-            + PutText(buffer, AnnotationNames.Offset, stamp.Offset?.ToString(CultureInfo.InvariantCulture), default)
-            + PutText(buffer, AnnotationNames.DeadLetterSource, properties.DeadLetterSource, default)
-            + PutText(buffer, AnnotationNames.PartitionKey, key, kept)
-            + PutText(buffer, AnnotationNames.BasicType, properties.Type, kept)
-            + PutText(buffer, AnnotationNames.BasicAppId, properties.AppId, kept);
-        if (properties.ScheduledMs is { } scheduledMs && kept.Find(AnnotationNames.ScheduledTime).Bytes.IsEmpty)
-        {
-            count += PutTime(buffer, AnnotationNames.ScheduledTime, scheduledMs);
-        }
-
-        if (stamp.State is { } state)
-        {
-            buffer.PutSized(TypeCodes.Symbol8, AnnotationNames.State);
-            Encoder.WriteInt(buffer, state, smallEncoding: true);
-            count += 2;
-        }
-
-        MessageSections.End(buffer, start, count);
-    }
-
-    private static int PutNumber(ByteBuffer buffer, ReadOnlySpan<byte> name, long? number)
-    {
-        if (number is null)
-        {
-            return 0;
-        }
-
-        buffer.PutSized(TypeCodes.Symbol8, name);
-        Encoder.WriteLong(buffer, number.Value, smallEncoding: true);
-        return 2;
-    }
-
-    private static int PutTime(ByteBuffer buffer, ReadOnlySpan<byte> name, long? ms)
-    {
-        if (ms is null)
-        {
-            return 0;
-        }
-
-        buffer.PutSized(TypeCodes.Symbol8, name);
-        buffer.PutTime(ms);
-        return 2;
-    }
-
-    private static int PutText(ByteBuffer buffer, ReadOnlySpan<byte> name, string? text, EncodedValue kept)
-    {
-        if (text is null || !kept.Find(name).Bytes.IsEmpty)
-        {
-            return 0;
-        }
-
-        buffer.PutSized(TypeCodes.Symbol8, name);
-        Encoder.WriteString(buffer, text, smallEncoding: true);
-        return 2;
-    }
-
-    private static void PutProperties(ByteBuffer buffer, MessageProperties properties, ValueCursor kept, in DeliveryStamp stamp)
-    {
+        var properties = draft.Properties;
         var start = MessageSections.Begin(buffer, SectionKind.Properties);
         var emptyEnd = buffer.WritePos + PropertyCount;
         var keptId = kept.Next();
@@ -174,14 +82,14 @@ internal static class SectionEncoder
         }
         else
         {
-            PutId(buffer, properties.MessageId, keptId);
+            PutId(buffer, properties.MessageId, draft.MessageUuid, keptId);
         }
 
         PutField(buffer, properties.UserId, kept.Next(), TypeCodes.Binary8);
         PutField(buffer, properties.To, kept.Next());
         PutField(buffer, properties.Subject, kept.Next());
         PutField(buffer, properties.ReplyTo, kept.Next());
-        PutId(buffer, properties.CorrelationId, kept.Next());
+        PutId(buffer, properties.CorrelationId, draft.CorrelationUuid, kept.Next());
         PutField(buffer, properties.ContentType, kept.Next(), TypeCodes.Symbol8);
         PutField(buffer, properties.ContentEncoding, kept.Next(), TypeCodes.Symbol8);
         var (expiryMs, createdMs) = (kept.Next().TimeMs, kept.Next().TimeMs);
@@ -189,7 +97,7 @@ internal static class SectionEncoder
         // Azure's SDKs take the difference of these times for the time to live.
         var hasLifetime = stamp is { TtlMs: not null, EnqueuedMs: not null };
         buffer.PutTime(hasLifetime ? Math.Min(stamp.EnqueuedMs!.Value + Math.Min(stamp.TtlMs!.Value, MaxTimeMs), MaxTimeMs) : expiryMs);
-        buffer.PutTime(hasLifetime ? stamp.EnqueuedMs : createdMs ?? (properties.Timestamp * 1000));
+        buffer.PutTime(hasLifetime ? stamp.EnqueuedMs : properties.Timestamp is { } seconds ? createdMs ?? (seconds * 1000) : null);
         PutField(buffer, properties.GroupId, kept.Next());
         PutField(buffer, null, kept.Next());
         PutField(buffer, properties.ReplyToGroupId, kept.Next());
@@ -208,8 +116,16 @@ internal static class SectionEncoder
     }
 
     /// <summary>An id that is not a string keeps its type, unless a rule's action has replaced it.</summary>
-    private static void PutId(ByteBuffer buffer, string? text, EncodedValue kept) =>
+    private static void PutId(ByteBuffer buffer, string? text, Guid? uuid, EncodedValue kept)
+    {
+        if (uuid is { } id)
+        {
+            Encoder.WriteUuid(buffer, id);
+            return;
+        }
+
         PutField(buffer, !kept.IsNull && !kept.IsString && SectionDecoder.TextOfId(kept) == text ? null : text, kept);
+    }
 
     private static void PutField(ByteBuffer buffer, string? text, EncodedValue kept, byte code = TypeCodes.String8)
     {
@@ -227,9 +143,11 @@ internal static class SectionEncoder
         }
     }
 
-    private static void PutBody(ByteBuffer buffer, ReadOnlySpan<byte> body, in MessageSections kept)
+    private static void PutBody(ByteBuffer buffer, MessageDraft draft, in MessageSections kept)
     {
-        if (kept.BodyKind == SectionKind.Sequence && MessageSections.TrySplit(body, out var encoded) && encoded.Body.Length == body.Length)
+        var body = draft.Message.Body.Span;
+        var mayBeEncoded = draft.Sent.HasEncodedBody || (draft.HasEncodedBody && !body.IsEmpty && kept.BodyKind == SectionKind.None);
+        if (mayBeEncoded && MessageSections.TrySplit(body, out var encoded) && encoded.Body.Length == body.Length)
         {
             buffer.Put(body);
             return;

@@ -44,6 +44,14 @@ internal abstract class LinkTarget : LinkNode
     /// <summary>Gets the maximum size of an encoded message or batch, which clients use for sizing their batches.</summary>
     public abstract int MaxMessageBytes { get; }
 
+    /// <summary>Gets whether a link without an address may forget the node without closing it, once it has been flushed.</summary>
+    public virtual bool IsIdle => false;
+
+    /// <summary>Adds what the client must know about the node to the server's terminus.</summary>
+    public virtual void Describe(Target target)
+    {
+    }
+
     /// <summary>Processes a transfer. An exception rejects only this delivery, which must then not be completed.</summary>
     public abstract void Receive(ReadOnlySpan<byte> payload, IIncomingDelivery delivery);
 
@@ -59,11 +67,14 @@ internal abstract class MessageSink : LinkTarget
     /// <summary>Gets the routing key that consumers take for a missing partition key; null if that is only the empty one.</summary>
     protected virtual string? DefaultKey => null;
 
+    /// <summary>Gets whether the messages are decoded for <see cref="SenderFields.Import"/>.</summary>
+    protected virtual bool KeepsTexts => false;
+
     protected virtual bool SupportsTransactions => false;
 
     public sealed override void Receive(ReadOnlySpan<byte> payload, IIncomingDelivery delivery) => Send(
         delivery.TransactionId is null || SupportsTransactions
-            ? SectionDecoder.DecodeTransfer(payload, delivery.Format, DefaultKey)
+            ? SectionDecoder.DecodeTransfer(payload, delivery.Format, DefaultKey, KeepsTexts)
             : throw ConditionException.Unsupported("A transaction can send only to queues and Service Bus entities."),
         delivery);
 

@@ -18,6 +18,9 @@ internal sealed class LinkUser(ServiceContext context, Caller caller, QueueServi
 
     public QueueSession Session => session;
 
+    /// <summary>Gets the publisher for ordinary queues and exchanges. One for all links keeps the order of a relay's messages.</summary>
+    public SessionPublisher Publisher => field ??= session.CreatePublisher(PublishChecks.UserId);
+
     /// <inheritdoc cref="TierLimits.Of"/>
     public TierLimits? Tier { get; } = TierLimits.Of(context.Options);
 

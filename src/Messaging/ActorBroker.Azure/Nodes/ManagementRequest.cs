@@ -11,6 +11,10 @@ internal sealed record ManagementRequest(object? MessageId, string? ReplyTo, Map
 {
     public string Operation => Text("operation") ?? "";
 
+    public string? To { get; init; }
+
+    public string? Subject { get; init; }
+
     /// <summary>Gets the id of the transaction that the request is part of; null for none.</summary>
     public byte[]? TransactionId { get; init; }
 
@@ -20,14 +24,16 @@ internal sealed record ManagementRequest(object? MessageId, string? ReplyTo, Map
         var sections = MessageSections.Split(payload);
         var fields = sections.Properties.Items;
         var id = fields.Next();
-        for (var beforeReplyTo = 3; beforeReplyTo > 0; beforeReplyTo--)
-        {
-            fields.Next();
-        }
-
+        fields.Next();
+        var to = fields.Next().Text;
+        var subject = fields.Next().Text;
         return new(
             id.IsNull ? null : new PreEncoded(id.Bytes.ToArray()), fields.Next().Text,
-            (Map?)TypeCodec.Decode(sections.ApplicationProperties) ?? [], TypeCodec.Decode(sections.BodyValue));
+            (Map?)TypeCodec.Decode(sections.ApplicationProperties) ?? [], TypeCodec.Decode(sections.BodyValue))
+        {
+            To = to,
+            Subject = subject,
+        };
     }
 
     /// <summary>Returns an application property that is a string, a symbol or binary; null otherwise.</summary>
@@ -39,4 +45,7 @@ internal sealed record ManagementRequest(object? MessageId, string? ReplyTo, Map
 internal sealed record NodeResponse(Map? Body = null, int Status = 200)
 {
     public static NodeResponse NoContent { get; } = new(null, 204);
+
+    /// <summary>Gets a body that is not a map, which only RabbitMQ's management node has.</summary>
+    public object? Value { get; init; }
 }

@@ -21,6 +21,11 @@ internal static partial class ClientSdks
             var match => match.Groups["hubs"].Success ? ClientSdk.EventHubs : ClientSdk.ServiceBus,
         };
 
+    /// <summary>Returns whether a client is one of Azure's .NET SDKs, including those from before the <c>azsdk</c> user agents.</summary>
+    public static bool IsDotNet(Open open) => open.Properties?.Values.OfType<string>().Any(static text =>
+        text.Contains("azsdk-net", StringComparison.OrdinalIgnoreCase)
+        || text.StartsWith("Microsoft.Azure.", StringComparison.Ordinal)) == true;
+
     [GeneratedRegex(@"azsdk-[a-z.-]{1,40}?(?:servicebus|(?<hubs>eventhub))", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Agent();
 }

@@ -15,6 +15,7 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
     /// <summary>The mechanism by which .NET's SDKs announce that tokens follow.</summary>
     public const string ClaimsMechanism = "MSSBCBS";
 
+    private const string HostPrefix = "vhost:";
     private const int MaxPathLength = 1024;
 
     private readonly SharedAccessKeys keys = new(endpoint.Context);
@@ -23,6 +24,7 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
     private readonly List<LinkUser> users = [];
     private CancellationTokenRegistration queuesStopping;
     private List<AccessGrant> keyLogins = [];
+    private readonly AmqpLogin passwords = new(endpoint);
     private Caller? login;
     private bool isLoginImplied;
     private bool usesTokens;
@@ -34,6 +36,12 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
 
     /// <summary>Gets whether the client has presented valid credentials, or needs none.</summary>
     public bool IsTrusted => users.Count > 0;
+
+    /// <summary>Gets the virtual host that the client has named, as RabbitMQ's clients do; null if it has named none.</summary>
+    public string? NamedHost { get; private set; }
+
+    /// <summary>Gets whether the connection is in the default virtual host, which alone has entities and hubs.</summary>
+    public bool HasEntities => NamedHost is null or VirtualHostDefinition.Default;
 
     public string[] Mechanisms => ["PLAIN", ClaimsMechanism, "ANONYMOUS", .. endpoint.IsTls ? ["EXTERNAL"] : Array.Empty<string>()];
 
@@ -58,11 +66,18 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
     }
 
     /// <summary>Starts the services for a client that has logged in, or that needs no credentials.</summary>
-    public async Task OpenAsync()
+    /// <param name="hostName">The host name of the client's open, which selects a virtual host if it starts with <c>vhost:</c>.</param>
+    public async Task OpenAsync(string? hostName)
     {
+        NamedHost = hostName?.StartsWith(HostPrefix, StringComparison.Ordinal) == true ? hostName[HostPrefix.Length..] : null;
         if (login is null && keyLogins is [] && !usesTokens && keys.IsOpen)
         {
             (login, isLoginImplied) = (await endpoint.AuthenticateAsync(null), true);
+        }
+
+        if (login is null && !HasEntities)
+        {
+            throw Denied($"The virtual host '{NamedHost}' needs a user's password or certificate. Keys and tokens open only '/'.");
         }
 
         await (login is not null ? UserOfAsync(login) : keyLogins is [var first, ..] ? UserOfAsync(first) : Task.CompletedTask);
@@ -109,6 +124,25 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
             : throw Denied($"Unauthorized access to '{path}'. Put a valid token for it on $cbs, or authenticate with SASL PLAIN.");
     }
 
+    /// <summary>Returns the user who has logged in. A key or a token covers only paths, and does not count.</summary>
+    /// <param name="purpose">What the client wants, for the error.</param>
+    public Task<LinkUser> RequireLoginAsync(string purpose) => login is not null && !(isLoginImplied && usesTokens)
+        ? UserOfAsync(login)
+        : throw ConditionException.Unsupported($"{purpose} needs a user's password or certificate, not a shared access key or its token.");
+
+    /// <summary>Replaces the login's token, which must belong to the same principal.</summary>
+    public async Task RenewAsync(byte[] token)
+    {
+        try
+        {
+            await passwords.RenewAsync(token);
+        }
+        catch (AmqpException error)
+        {
+            throw Denied(error.Message);
+        }
+    }
+
     public async Task CloseAsync()
     {
         isClosed = true;
@@ -133,7 +167,7 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
                 return;
             }
 
-            login = await new AmqpLogin(endpoint).AuthenticateAsync("PLAIN", response);
+            login = await passwords.AuthenticateAsync("PLAIN", response);
         }
         catch (AmqpException error)
         {
@@ -170,9 +204,9 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
     {
         var context = endpoint.Context;
         var queues = (await context.Services.GetAsync<QueueService>(QueueService.Name, context.Stopping))!;
-        await queues.Topology.GetCurrentAsync();
+        await queues.CheckAccessAsync(caller, NamedHost);
         ObjectDisposedException.ThrowIf(isClosed, this);
-        var session = new QueueSession(queues, caller, VirtualHostDefinition.Default, isListed ? null : client);
+        var session = new QueueSession(queues, caller, NamedHost ?? VirtualHostDefinition.Default, isListed ? null : client);
         if (!isListed)
         {
             queuesStopping = queues.Context.Stopping.Register(() => client.Disconnect("The node is stopping."));

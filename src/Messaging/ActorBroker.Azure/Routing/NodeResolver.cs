@@ -1,5 +1,6 @@
 using ActorBroker.Azure.Hubs;
 using ActorBroker.Azure.Nodes;
+using ActorBroker.Azure.Rabbit;
 using ActorBroker.Azure.Security;
 using ActorBroker.Azure.ServiceBus;
 using ActorBroker.Azure.Wire;
@@ -35,14 +36,26 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
     /// <summary>The maximum size of a request that needs no credentials.</summary>
     private const int MaxOpenRequestBytes = 8192;
 
+    /// <summary>The maximum size of a request to RabbitMQ's management node, which leaves space for a large token.</summary>
+    private const int MaxManagementBytes = 256 * 1024;
+
     private readonly RequestNodes requests = new(errors);
     private readonly BusConnection bus = new(errors, maxMessageBytes, tier);
     private bool hasViaSender;
 
     public long TransactionBytes => bus.Transactions.Bytes;
 
-    /// <summary>Gets or sets what the client is, so that a name never leads one of Azure's SDKs to the other service.</summary>
-    public ClientSdk Sdk { get; set; }
+    /// <inheritdoc cref="BusConnection.NeedsDotNetTypes"/>
+    public bool NeedsDotNetTypes => bus.NeedsDotNetTypes;
+
+    /// <summary>Gets what the client is, so that a name never leads one of Azure's SDKs to the other service.</summary>
+    private ClientSdk Sdk { get; set; }
+
+    public void Recognize(Open client)
+    {
+        Sdk = ClientSdks.Of(client);
+        bus.NeedsDotNetTypes = ClientSdks.IsDotNet(client);
+    }
 
     /// <summary>Opens the node to which a client wants to send.</summary>
     /// <param name="sharesSession">Returns whether the link's session has further links.</param>
@@ -58,59 +71,119 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
         // Older SDKs send through one entity to another in a transaction.
         var address = MapLookup.AsText(request.Properties.Find("com.microsoft:transfer-destination-address")) ?? target.Address;
         hasViaSender |= address != target.Address;
-        if (target.Dynamic || address is null or "")
+        if (target.Dynamic)
         {
-            return target.Dynamic ? throw Dynamic()
-                : access.IsTrusted ? new(new RelayTarget(maxMessageBytes, to => OpenSinkAsync(to, request)))
+            return new(await NodesOf(await access.RequireLoginAsync("A dynamic node")).OpenDynamicTargetAsync());
+        }
+
+        if (address is null or "")
+        {
+            return access.IsTrusted
+                ? new(new RelayTarget(maxMessageBytes, to => OpenSinkAsync(to, request, terminus: null)))
                 : throw new ConditionException(Conditions.Unauthorized, "A link without an address needs a login or a token.");
         }
 
+        var link = (channel, request.LinkName);
+        if (address == RabbitAddress.Management && RequestNodes.IsPaired(request))
+        {
+            var node = new ManagementNode(await access.RequireLoginAsync("The management node"), access.RenewAsync);
+            return new(requests.OpenTarget(address, link, MaxManagementBytes, RequestStyle.Http, node.RunAsync));
+        }
+
         var path = EntityPath.OfAddress(address);
-        if (Is(path, Claims) || Is(path, Management))
+        if (access.HasEntities && (Is(path, Claims) || Is(path, Management)))
         {
             return new(requests.OpenTarget(
-                path, channel, MaxOpenRequestBytes, isEntity: false, Is(path, Claims) ? PutTokenAsync : DescribeHubAsync));
+                path, link, MaxOpenRequestBytes, RequestStyle.Open, Is(path, Claims) ? PutTokenAsync : DescribeHubAsync));
         }
 
         return await CheckManagementAsync(path) is { } check
-            ? new(requests.OpenTarget(path, channel, maxMessageBytes, isEntity: true, one => ManageAsync(path, one)), check)
-            : await OpenSinkAsync(address, request);
+            ? new(requests.OpenTarget(path, link, maxMessageBytes, RequestStyle.Entity, one => ManageAsync(path, one)), check)
+            : await OpenSinkAsync(address, request, target);
     }
 
     /// <summary>Opens the node from which a client wants to receive.</summary>
     public async Task<Attachment<LinkSource>> OpenSourceAsync(ISourceLink link, ushort channel)
     {
-        var path = link.Request.Source switch
+        if (link.Request.Source is Source { Dynamic: true })
         {
-            Source { Dynamic: true } => throw Dynamic(),
-            Source { Address: { } address } => EntityPath.OfAddress(address),
-            _ => throw new ConditionException(Conditions.InvalidField, "A receiver's attach needs a source with an address."),
-        };
+            return new(await NodesOf(await access.RequireLoginAsync("A dynamic node")).OpenDynamicSourceAsync(link));
+        }
+
+        var address = (link.Request.Source as Source)?.Address
+            ?? throw new ConditionException(Conditions.InvalidField, "A receiver's attach needs a source with an address.");
+        if (address == RabbitAddress.Management && RequestNodes.IsPaired(link.Request))
+        {
+            await access.RequireLoginAsync("The management node");
+            return new(requests.OpenSource(address, channel, link));
+        }
+
+        var path = EntityPath.OfAddress(address);
         var management = await CheckManagementAsync(path);
-        if (Is(path, Claims) || Is(path, Management) || management is not null)
+        if (management is not null || (access.HasEntities && (Is(path, Claims) || Is(path, Management))))
         {
             return new(requests.OpenSource(path, channel, link), management);
         }
 
         var (user, check) = await access.AuthorizeAsync(path);
+        if (await FindOrdinaryAsync(user, address, path) is { } ordinary)
+        {
+            return new(await NodesOf(user).OpenSourceAsync(ordinary, link), check);
+        }
+
         var (entity, part) = await FindAsync(user, path, AclOperation.Read, mayBeHub: true);
         link.Closing.ThrowIfCancellationRequested();
         return new(
             await (entity is null ? HubNodes.OpenSourceAsync(user, WithoutPrefix(user, path), link)
-                : !entity.Queue.Kind.HasBusOperations ? new QueueSource(user, entity, link, errors).OpenAsync()
+                : !entity.Queue.Kind.HasBusOperations ? NodesOf(user).OpenSourceAsync(RabbitAddress.OfQueue(entity.Queue.Name.Name), link)
                 : new EntitySource(user, entity, link, bus).OpenAsync(part)),
             check);
     }
 
     private static bool Is(string path, string name) => path.Equals(name, StringComparison.OrdinalIgnoreCase);
 
-    private static ConditionException Dynamic() =>
-        ConditionException.Unsupported("Dynamic nodes are not supported. Create a queue, and attach to its name.");
-
     private static string WithoutPrefix(LinkUser user, string path) =>
         path.StartsWith(RabbitPrefix, StringComparison.Ordinal) && user.Queues.Topology.State.FindEntity(path) is null
             ? path[RabbitPrefix.Length..]
             : path;
+
+    private RabbitNodes NodesOf(LinkUser user) => new(user, bus, Sdk);
+
+    /// <summary>Returns the ordinary queue or exchange that an address names; null if it must be looked up as Azure would.</summary>
+    private async Task<RabbitAddress?> FindOrdinaryAsync(LinkUser user, string address, string path)
+    {
+        var state = await user.Queues.Topology.GetCurrentAsync();
+        var isReply = MessageRouter.IsReplyAddress(address) || TopicAddress.Parse(address) is not null;
+        var parsed = isReply ? RabbitAddress.OfQueue(address) : RabbitAddress.Parse(address);
+        if (!access.HasEntities)
+        {
+            var exists = state.Queues.ContainsKey(new(user.Session.VirtualHost, address));
+            return parsed ?? (exists ? RabbitAddress.OfQueue(address) : RabbitAddress.ParseName(address))
+                ?? throw RabbitAddress.Invalid(address);
+        }
+
+        // A key or a token covers paths, and an exchange can route to any queue.
+        if (user.Caller.Admission is not null)
+        {
+            return null;
+        }
+
+        if (state.FindEntity(path) is { } named)
+        {
+            return named.Kind.HasBusOperations || Sdk == ClientSdk.EventHubs ? null : RabbitAddress.OfQueue(named.Name.Name);
+        }
+
+        if (parsed is { IsFirstFormat: false, Queue: { } name })
+        {
+            var isOrdinary = state.FindEntity(name) is { } queue ? !queue.Kind.HasBusOperations : MessageRouter.IsReplyAddress(name);
+            return isOrdinary || TopicAddress.Parse(name) is not null ? parsed : null;
+        }
+
+        // Other clients expect an error for a name that does not exist.
+        var isRabbitClient = access.NamedHost is not null || user.Session.Permissions.RabbitUser is not null;
+        var createsQueue = isRabbitClient && Sdk == ClientSdk.Generic && !HubNodes.Exists(user, path);
+        return parsed ?? (createsQueue ? RabbitAddress.ParseName(address) : null);
+    }
 
     /// <summary>Returns the queue or entity of a path, or null if it names a hub.</summary>
     private async Task<(EntityHandle? Entity, Subqueue Part)> FindAsync(LinkUser user, string path, AclOperation operation, bool mayBeHub)
@@ -135,29 +208,34 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
         var entity = await user.Entities.OpenAsync(name, operation);
         var needsEntity = part != Subqueue.Main || user.Caller.Admission is { HasEntityKey: true };
         return entity is null || (!entity.Queue.Kind.HasBusOperations && needsEntity)
-            ? throw QueueException.NoEntity(path)
+            ? throw NotFound(path)
             : (entity, part);
     }
 
-    private async Task<Attachment<LinkTarget>> OpenSinkAsync(string address, Attach request)
+    private QueueException NotFound(string path)
+    {
+        var error = QueueException.NoEntity(path);
+        return Sdk != ClientSdk.Generic ? error
+            : path == "management" ? new(error.Kind, $"{error.Message} A link to the management node needs the property 'paired'.")
+            : !path.Contains('/', StringComparison.Ordinal) ? new(error.Kind, $"{error.Message} The address /queue/{path} creates a queue.")
+            : error;
+    }
+
+    /// <param name="terminus">Null for the address of a message on a link without one.</param>
+    private async Task<Attachment<LinkTarget>> OpenSinkAsync(string address, Attach request, Target? terminus)
     {
         var path = EntityPath.OfAddress(address);
         var (user, check) = await access.AuthorizeAsync(path);
-
-        // A key or a token covers paths, and an exchange can route to any queue.
-        if (user.Caller.Admission is null && ExchangeSink.TryCreate(user, address) is { } exchange
-            && (await user.Queues.Topology.GetCurrentAsync()).FindEntity(path) is null)
-        {
-            exchange.Check();
-            return new(exchange, check);
-        }
-
-        if (TopicAddress.Parse(path) is { } reply && user.Queues.Topology.State.FindEntity(path) is null
+        var ordinary = await FindOrdinaryAsync(user, address, path);
+        if (ordinary is null && TopicAddress.Parse(path) is not null && user.Queues.Topology.State.FindEntity(path) is null
             && user.Caller.Admission is not { HasEntityKey: true })
         {
-            var sink = new ReplySink(user, reply);
-            sink.Check();
-            return new(sink, check);
+            ordinary = RabbitAddress.OfQueue(path);
+        }
+
+        if (ordinary is not null)
+        {
+            return new(await NodesOf(user).OpenTargetAsync(ordinary, terminus), check);
         }
 
         var (entity, part) = await FindAsync(user, path, AclOperation.Write, mayBeHub: true);
@@ -169,14 +247,17 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
 
         entity?.CheckSend([]);
         return new(
-            entity is null ? HubNodes.OpenTarget(user, WithoutPrefix(user, path), request) : new EntitySink(user, entity, bus), check);
+            entity is null ? HubNodes.OpenTarget(user, WithoutPrefix(user, path), request)
+                : entity.Queue.Kind.HasBusOperations ? new EntitySink(user, entity, bus)
+                : await NodesOf(user).OpenTargetAsync(RabbitAddress.OfQueue(entity.Queue.Name.Name), terminus),
+            check);
     }
 
     /// <summary>Returns the check of the credentials for an entity's management node; null for any other path.</summary>
     private async Task<Action?> CheckManagementAsync(string path)
     {
         var entity = path;
-        if (!EntityPath.TryRemoveSuffix(ref entity, Management))
+        if (!access.HasEntities || !EntityPath.TryRemoveSuffix(ref entity, Management))
         {
             return null;
         }

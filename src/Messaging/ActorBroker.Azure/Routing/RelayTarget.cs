@@ -39,15 +39,34 @@ internal sealed class RelayTarget(int maxBytes, Func<string, Task<Attachment<Lin
 
     public override Task CloseAsync() => Task.WhenAll(destinations.Values.Select(static one => one.Node.CloseAsync()));
 
+    /// <summary>A responder sends to a new address for each of its clients, so it must not run out of destinations.</summary>
+    private void MakeSpace()
+    {
+        if (destinations.Count < MaxDestinations)
+        {
+            return;
+        }
+
+        Flush();
+        destinations.Where(static one => one.Value.Node.IsIdle).ToList().ForEach(idle => destinations.Remove(idle.Key));
+        if (destinations.Count >= MaxDestinations)
+        {
+            throw ConditionException.OverLimit($"A link without an address can send to at most {MaxDestinations} entities and hubs.");
+        }
+    }
+
     private async Task PassAsync(Task previous, string address, byte[] payload, IIncomingDelivery delivery)
     {
         var isDelayed = !previous.IsCompleted || !destinations.ContainsKey(address);
         await previous;
         try
         {
-            var destination = destinations.GetValueOrDefault(address) ?? (destinations.Count < MaxDestinations
-                ? destinations[address] = await open(address)
-                : throw ConditionException.OverLimit($"A link without an address can send to at most {MaxDestinations} addresses."));
+            if (!destinations.TryGetValue(address, out var destination))
+            {
+                MakeSpace();
+                destination = destinations[address] = await open(address);
+            }
+
             destination.Check();
             destination.Node.Receive(payload, delivery);
             unflushed.Add(destination.Node);

@@ -7,6 +7,19 @@ using Amqp.Types;
 
 namespace ActorBroker.Azure.Routing;
 
+/// <summary>The nodes that take requests. Each kind states the status of a response in its own way.</summary>
+internal enum RequestStyle
+{
+    /// <summary>A node that needs no credentials, such as <c>$cbs</c>.</summary>
+    Open,
+
+    /// <summary>An entity's management node, whose responses can be large.</summary>
+    Entity,
+
+    /// <summary>RabbitMQ's management node.</summary>
+    Http,
+}
+
 /// <summary>Connects the request links and the response links of one connection, as <c>$cbs</c> and management nodes use them.</summary>
 internal sealed class RequestNodes(ConnectionErrors errors)
 {
@@ -19,16 +32,23 @@ internal sealed class RequestNodes(ConnectionErrors errors)
     /// <summary>The same limit for one link of a node that needs no credentials.</summary>
     private const int MaxOpenWaitingBytes = 256 * 1024;
 
+    private const string Paired = "paired";
+
     private readonly Dictionary<string, List<ResponseSource>> sources = new(StringComparer.OrdinalIgnoreCase);
     private readonly Queue<TaskCompletionSource> queued = [];
     private int running;
     private long waitingBytes;
 
-    /// <param name="channel">The link's session.</param>
-    /// <param name="isEntity">Whether the node is an entity's. Its responses name their status differently, and can be large.</param>
+    /// <summary>Returns whether a link is one half of a pair with the same name, which carries requests and their responses.</summary>
+    public static bool IsPaired(Attach request) => request.Properties.Find(Paired) is true;
+
+    /// <summary>Returns the properties of the server's attach.</summary>
+    public static Fields? PropertiesOf(Attach request) => IsPaired(request) ? new() { [new Symbol(Paired)] = true } : null;
+
+    /// <param name="link">The link's session and name.</param>
     public LinkTarget OpenTarget(
-        string path, ushort channel, int maxBytes, bool isEntity, Func<ManagementRequest, Task<NodeResponse>> run) =>
-        new RequestTarget(this, path, channel, maxBytes, isEntity, run);
+        string path, (ushort Channel, string Name) link, int maxBytes, RequestStyle style,
+        Func<ManagementRequest, Task<NodeResponse>> run) => new RequestTarget(this, path, link, maxBytes, style, run);
 
     public LinkSource OpenSource(string path, ushort channel, ISourceLink link)
     {
@@ -67,30 +87,35 @@ internal sealed class RequestNodes(ConnectionErrors errors)
 
     private static ConditionException Backlogged() => new(Conditions.ServerBusy, "The client has not received its earlier responses.", 503);
 
-    private async Task<byte[]> RespondAsync(ManagementRequest request, bool isEntity, Func<ManagementRequest, Task<NodeResponse>> run)
+    private async Task<byte[]> RespondAsync(ManagementRequest request, RequestStyle style, Func<ManagementRequest, Task<NodeResponse>> run)
     {
-        var (status, description, condition) = isEntity
+        var (status, description, condition) = style == RequestStyle.Entity
             ? ("statusCode", "statusDescription", "errorCondition")
             : ("status-code", "status-description", "error-condition");
         try
         {
-            var response = await (isEntity ? LimitAsync(() => run(request)) : run(request));
-            return Encode(request, new() { [status] = response.Status, [description] = ((System.Net.HttpStatusCode)response.Status)
-                .ToString() }, response.Body);
+            var response = await (style == RequestStyle.Open ? run(request) : LimitAsync(() => run(request)));
+            var properties = new Map { [status] = response.Status, [description] = $"{(System.Net.HttpStatusCode)response.Status}" };
+            return style == RequestStyle.Http ? EncodeHttp(request, response) : Encode(request, properties, response.Body);
         }
         catch (Exception error)
         {
             var known = errors.Translate(error);
-            return Encode(
-                request, new() { [status] = known.Status, [description] = known.Message, [condition] = new Symbol(known.Condition) }, null);
+            var properties = new Map { [status] = known.Status, [description] = known.Message, [condition] = new Symbol(known.Condition) };
+            return style == RequestStyle.Http
+                ? EncodeHttp(request, new(null, known.Status) { Value = known.Message })
+                : Encode(request, properties, null);
         }
     }
 
-    private static byte[] Encode(ManagementRequest request, Map properties, Map? body)
+    private static byte[] EncodeHttp(ManagementRequest request, NodeResponse response) =>
+        Encode(request, new() { ["http:response"] = "1.1" }, response.Body ?? response.Value, subject: $"{response.Status}");
+
+    private static byte[] Encode(ManagementRequest request, Map properties, object? body, string? subject = null)
     {
         var buffer = new ByteBuffer(256, autoGrow: true);
         MessageSections.PutDescriptor(buffer, SectionKind.Properties);
-        buffer.PutValue(new[] { null, null, null, null, null, request.MessageId });
+        buffer.PutValue(new[] { null, null, null, subject, null, request.MessageId });
         MessageSections.PutDescriptor(buffer, SectionKind.ApplicationProperties);
         buffer.PutValue(properties);
         MessageSections.PutDescriptor(buffer, SectionKind.Value);
@@ -99,22 +124,22 @@ internal sealed class RequestNodes(ConnectionErrors errors)
     }
 
     private sealed class RequestTarget(
-        RequestNodes nodes, string path, ushort channel, int maxBytes, bool isEntity, Func<ManagementRequest, Task<NodeResponse>> run)
-        : LinkTarget
+        RequestNodes nodes, string path, (ushort Channel, string Name) link, int maxBytes, RequestStyle style,
+        Func<ManagementRequest, Task<NodeResponse>> run) : LinkTarget
     {
         public override int MaxMessageBytes => maxBytes;
 
         public override void Receive(ReadOnlySpan<byte> payload, IIncomingDelivery delivery)
         {
             var request = ManagementRequest.Decode(payload) with { TransactionId = delivery.TransactionId };
-            var source = nodes.FindSource(path, channel, request.ReplyTo);
+            var source = nodes.FindSource(path, link.Channel, request.ReplyTo is "$me" ? link.Name : request.ReplyTo);
 
-            var isFull = isEntity ? nodes.waitingBytes >= 2 * MaxWaitingBytes : source.Bytes >= MaxOpenWaitingBytes;
+            var isFull = style == RequestStyle.Open ? source.Bytes >= MaxOpenWaitingBytes : nodes.waitingBytes >= 2 * MaxWaitingBytes;
             _ = delivery.CompleteAfterAsync(isFull ? throw Backlogged() : RespondAsync(request, source));
         }
 
         private async Task RespondAsync(ManagementRequest request, ResponseSource source) =>
-            source.Add(await nodes.RespondAsync(request, isEntity, run));
+            source.Add(await nodes.RespondAsync(request, style, run));
     }
 
     private sealed class ResponseSource(RequestNodes nodes, string path, ushort channel, ISourceLink link) : LinkSource

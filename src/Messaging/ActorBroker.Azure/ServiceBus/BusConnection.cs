@@ -13,6 +13,9 @@ internal sealed class BusConnection(ConnectionErrors errors, int maxMessageBytes
 
     public DeclaredTransactions Transactions { get; } = new(maxMessageBytes, tier);
 
+    /// <inheritdoc cref="Messages.DeliveryStamp.NeedsDotNetTypes"/>
+    public bool NeedsDotNetTypes { get; set; }
+
     /// <summary>Gets the sources whose clients settle without waiting for the result.</summary>
     public HashSet<ReceiverSource> SettlingFirst { get; } = [];
 

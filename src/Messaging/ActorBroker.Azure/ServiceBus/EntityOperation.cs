@@ -216,7 +216,7 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
             (entry["lock-token"], stamp) = (token, stamp with { DeliveryAnnotations = new() { [new Symbol("x-opt-lock-token")] = token } });
         }
 
-        var encoded = SectionEncoder.Encode(delivery.Message, stamp).ToArray();
+        var encoded = SectionEncoder.Encode(delivery.Message, stamp with { NeedsDotNetTypes = bus.NeedsDotNetTypes }).ToArray();
         user.FetchQuota.Add(encoded.Length);
         entry["message"] = encoded;
         return entry;

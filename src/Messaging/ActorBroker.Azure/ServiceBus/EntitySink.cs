@@ -1,14 +1,13 @@
 using ActorBroker.Azure.Messages;
 using ActorBroker.Azure.Nodes;
 using ActorBroker.Client;
-using ActorBroker.Queues;
 using ActorBroker.Queues.Entities;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Azure.ServiceBus;
 
-/// <summary>Sends to a Service Bus entity or an ordinary queue. The transfers of a turn share one request.</summary>
+/// <summary>Sends to a Service Bus entity. The transfers of a turn share one request.</summary>
 internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnection bus) : MessageSink
 {
     private const int MaxRequestBytes = 512 * 1024;
@@ -16,7 +15,6 @@ internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnecti
     private readonly string name = entity.Queue.Name.Name;
     private readonly List<(IReadOnlyList<QueueMessage> Messages, IIncomingDelivery Delivery)> collected = [];
     private EntityHandle entity = entity;
-    private SessionPublisher? publisher;
     private long collectedBytes;
 
     public override int MaxMessageBytes { get; } =
@@ -99,9 +97,10 @@ internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnecti
     }
 
     /// <summary>Follows an entity that was deleted and created again, because the client may send before it sees the link end.</summary>
-    private EntityHandle Current() => entity = !entity.Exists && user.Queues.Topology.State.FindEntity(name) is { Connection: null } created
-        ? new(user.Queues, user.Session.Permissions, created)
-        : entity;
+    private EntityHandle Current() => entity =
+        !entity.Exists && user.Queues.Topology.State.FindEntity(name) is { Kind.HasBusOperations: true } created
+            ? new(user.Queues, user.Session.Permissions, created)
+            : entity;
 
     /// <returns>The error with which all transfers were refused, and are therefore not completed.</returns>
     private QueueException? TrySend((IReadOnlyList<QueueMessage> Messages, IIncomingDelivery Delivery)[] transfers)
@@ -110,43 +109,13 @@ internal sealed class EntitySink(LinkUser user, EntityHandle entity, BusConnecti
         Array.ForEach(transfers, transfer => messages.AddRange(transfer.Messages));
         try
         {
-            if (!Current().Queue.Kind.HasBusOperations)
-            {
-                entity.CheckSend(messages);
-                Publish(transfers);
-            }
-            else
-            {
-                var deliveries = Array.ConvertAll(transfers, static transfer => transfer.Delivery);
-                entity.Send(messages, error => Array.ForEach(deliveries, delivery => delivery.Complete(error)));
-            }
-
+            var deliveries = Array.ConvertAll(transfers, static transfer => transfer.Delivery);
+            Current().Send(messages, error => Array.ForEach(deliveries, delivery => delivery.Complete(error)));
             return null;
         }
         catch (QueueException error)
         {
             return error;
         }
-    }
-
-    /// <summary>An ordinary queue with a length limit can reject some messages of a request, so each has its own result.</summary>
-    private void Publish((IReadOnlyList<QueueMessage> Messages, IIncomingDelivery Delivery)[] transfers)
-    {
-        publisher ??= user.Session.CreatePublisher();
-        var probe = new QueueMessage("", name, MessageProperties.None, default);
-        var route = publisher.Route(ref probe) is { Count: > 0 } found ? found : throw QueueException.NoEntity(name);
-        foreach (var (messages, delivery) in transfers)
-        {
-            var result = new TransferResult(delivery, messages.Count);
-            for (var index = 0; index < messages.Count; index++)
-            {
-                // Dead letters are routed by this key, as if the default exchange had routed the message.
-                var message = messages[index];
-                publisher.Publish(
-                    route, message.RoutingKey is "" ? message with { RoutingKey = name } : message, result.ForMessage());
-            }
-        }
-
-        publisher.Flush();
     }
 }

@@ -16,7 +16,7 @@ namespace ActorBroker.Azure.ServiceBus;
 
 /// <summary>Receives from a Service Bus entity, one of its dead-letter queues, or one of its sessions.</summary>
 internal sealed class EntitySource(
-    LinkUser user, EntityHandle entity, ISourceLink link, BusConnection bus) : ReceiverSource(user, entity, link)
+    LinkUser user, EntityHandle entity, ISourceLink link, BusConnection bus) : ReceiverSource(user, entity.OpenReceiver(), link)
 {
     public const string ReasonProperty = "DeadLetterReason";
     public const string DescriptionProperty = "DeadLetterErrorDescription";
@@ -34,6 +34,8 @@ internal sealed class EntitySource(
 
     /// <remarks>The end of a session's lock frees its messages anyway.</remarks>
     protected override bool CanReturn => base.CanReturn && sessionId is null;
+
+    private EntityHandle Entity => entity;
 
     private QueueReceiver? Session => sessionId is null ? null : Receiver;
 
@@ -69,7 +71,12 @@ internal sealed class EntitySource(
     public async Task<LinkSource> OpenAsync(Subqueue part)
     {
         var source = (Source)Link.Request.Source;
-        CheckSource(source, hasSessions: true);
+        if (source.FilterSet?.Keys.Select(MapLookup.AsText).FirstOrDefault(static name => name != SessionFilter) is { } unknown)
+        {
+            throw ConditionException.Unsupported($"A queue does not support the filter '{unknown}'. Use a subscription with rules.");
+        }
+
+        CheckDistribution(source);
         var isSession = source.FilterSet.TryFind(SessionFilter, out var filter);
         var waitMs = Math.Clamp(MapLookup.AsInteger(Link.Request.Properties.Find("com.microsoft:timeout")) ?? DefaultWaitMs, 0, MaxWaitMs);
         try
@@ -205,12 +212,12 @@ internal sealed class EntitySource(
     {
         try
         {
-            return await SubscribeAsync(access);
+            return await SubscribeAsync(new(IsPreSettled) { Bus = access }, FieldTable.Empty);
         }
         catch (QueueException error) when (access.IsSession && error.Kind == QueueError.ResourceLocked)
         {
             await Task.Delay(LockedSessionDelay, User.Context.Time, Link.Closing);
-            return await SubscribeAsync(access);
+            return await SubscribeAsync(new(IsPreSettled) { Bus = access }, FieldTable.Empty);
         }
     }
 

@@ -1,5 +1,6 @@
 using ActorBroker.Model;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 
 namespace ActorBroker.Queues.Clients;
@@ -12,6 +13,8 @@ internal sealed class PendingSettlement(Settlement settlement, List<ClaimedMessa
     public List<ClaimedMessage> Messages => messages;
 
     public bool WasSent { get; set; }
+
+    public FieldTable? Annotations { get; set; }
 }
 
 /// <summary>What a node has received from one queue, so that it can claim it from the next leader. It does no I/O.</summary>
@@ -146,7 +149,7 @@ internal sealed class ClientLedger(TimeProvider time)
         List<SettlementClaim> settlements = [];
         foreach (var settled in pending)
         {
-            settlements.Add(new(settled.Settlement, [.. settled.Messages], settled.WasSent));
+            settlements.Add(new(settled.Settlement, [.. settled.Messages], settled.WasSent, settled.Annotations));
             settled.WasSent = true;
         }
 

@@ -146,13 +146,16 @@ internal sealed class QueueReceiver(QueueClient client, QueueClients clients) : 
     }
 
     /// <summary>Settles deliveries, and returns whether that is stored for all of them.</summary>
-    public async Task<bool> SettleAsync(IReadOnlyCollection<QueueDelivery> deliveries, Settlement settlement)
+    public async Task<bool> SettleAsync(
+        IReadOnlyCollection<QueueDelivery> deliveries, Settlement settlement, FieldTable? annotations = null)
     {
         Task<PeerReply> call;
         PendingSettlement? pending;
         lock (client.Gate)
         {
-            call = client.CallOnChannelAsync(client.Settle(id, deliveries, settlement, out pending));
+            var request = client.Settle(id, deliveries, settlement, out pending);
+            pending?.Annotations = annotations;
+            call = client.CallOnChannelAsync(request with { Annotations = annotations });
         }
 
         if (await call.ConfigureAwait(false) is { Error: null } reply)

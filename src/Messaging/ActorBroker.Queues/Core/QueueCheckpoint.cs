@@ -47,6 +47,9 @@ internal sealed record QueueCheckpoint
     /// <summary>Gets what a Service Bus entity adds; null for other queues.</summary>
     public EntityCheckpoint? Entity { get; init; }
 
+    /// <summary>Gets the encoded <see cref="EntryAnnotations"/> by offset.</summary>
+    public KeyValuePair<long, byte[]>[] Annotations { get; init; } = [];
+
     /// <summary>Gets the rejected and the returned messages.</summary>
     public IEnumerable<long> Offsets => Rejected.Select(static one => one.Key).Concat(Returns.Select(static one => one.Key));
 
@@ -76,6 +79,9 @@ internal sealed record QueueCheckpoint
                 CommonCursor = Number(),
                 Cursors = List(() => KeyValuePair.Create(new Guid(reader.ReadBytes(16), bigEndian: true), Number())),
             },
+            Annotations = reader.BaseStream.Position == bytes.Length
+                ? []
+                : List(() => KeyValuePair.Create(Number(), List(reader.ReadByte))),
         };
 
         long Number() => reader.Read7BitEncodedInt64();
@@ -127,7 +133,9 @@ internal sealed record QueueCheckpoint
         }
 
         Write([Seen.Length, .. Seen]);
-        if (Entity is { } entity)
+
+        // Annotations follow an entity's fields, which release 1.0.0 reads last, and ignores in a queue.
+        if ((Entity ?? (Annotations is [] ? null : new(0, 0, 0, []))) is { } entity)
         {
             Write([entity.End, entity.NotesStart, entity.IdsStart, entity.Totals.Length, .. entity.Totals]);
             Write(entity.CommonCursor, entity.Cursors.Length);
@@ -135,6 +143,16 @@ internal sealed record QueueCheckpoint
             {
                 writer.Write(subscription.ToByteArray(bigEndian: true));
                 Write(cursor);
+            }
+        }
+
+        if (Annotations is not [])
+        {
+            Write(Annotations.Length);
+            foreach (var (offset, table) in Annotations)
+            {
+                Write(offset, table.Length);
+                writer.Write(table);
             }
         }
 
@@ -167,5 +185,6 @@ internal sealed record QueueCheckpoint
         Returns = Array.FindAll(Returns, one => one.Key < end),
         Seen = Array.FindAll(Seen, offset => offset < end),
         Entity = Entity?.Below(end),
+        Annotations = Array.FindAll(Annotations, one => one.Key < end),
     };
 }

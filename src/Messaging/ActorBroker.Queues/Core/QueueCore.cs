@@ -56,6 +56,7 @@ internal sealed class QueueCore : IProgressSource
         ready = new(settings.IsQuorum, settings.MaxPriority) { Rotation = progress?.Inherited?.Rotation ?? 0 };
         consumers = new(settings.HasSingleActiveConsumer, settings.IsQuorum);
         Window = new(ready, startOffset, progress, priorityWindow);
+        Annotations = new(progress?.Inherited?.Annotations ?? []);
         Reservation = progress is null ? null : new(progress, Window, ready, consumers);
     }
 
@@ -63,6 +64,8 @@ internal sealed class QueueCore : IProgressSource
     public QueueSettings Settings { get; set; }
 
     public QueueWindow Window { get; }
+
+    public EntryAnnotations Annotations { get; }
 
     /// <summary>Gets the reservation of a durable queue.</summary>
     public DeliveryReservation? Reservation { get; }
@@ -208,7 +211,7 @@ internal sealed class QueueCore : IProgressSource
     public bool IsHeld(long offset) => holders.Values.Any(holder => holder.Held.ContainsKey(offset));
 
     /// <returns>False if the consumer does not hold the message.</returns>
-    public bool Settle(Guid id, long offset, Settlement settlement)
+    public bool Settle(Guid id, long offset, Settlement settlement, FieldTable? annotations = null)
     {
         if (!holders.TryGetValue(id, out var holder) || !holder.Held.Remove(offset, out var entry))
         {
@@ -217,13 +220,19 @@ internal sealed class QueueCore : IProgressSource
 
         HeldCount--;
         Reservation?.Turnover.Add();
-        Settle(entry, settlement);
+        Settle(entry, settlement, annotations);
         return true;
     }
 
     /// <summary>Settles an entry that is neither ready nor held.</summary>
-    public void Settle(QueueEntry entry, Settlement settlement)
+    public void Settle(QueueEntry entry, Settlement settlement, FieldTable? annotations = null)
     {
+        if (annotations is not null)
+        {
+            Annotations.Add(entry.Offset, annotations);
+            progress?.MarkChanged();
+        }
+
         switch (settlement)
         {
             case Settlement.Acknowledge:
@@ -370,6 +379,7 @@ internal sealed class QueueCore : IProgressSource
         Window.Finish(entry);
         dyingBytes -= entry.IsDying ? entry.Size : 0;
         rejected.Remove(entry.Offset);
+        Annotations.Remove(entry.Offset);
         Reservation?.Seen.Remove(entry.Offset);
     }
 
@@ -399,6 +409,7 @@ internal sealed class QueueCore : IProgressSource
             Returns = [.. ready.Returns.Take(MaxStoredReturns)],
             Rotation = ready.Rotation,
             Seen = [.. Reservation!.Seen],
+            Annotations = Annotations.BeginWrite(StartOffset),
         };
         return progress.BeginWrite(StartOffset, int.CreateSaturating(finishedCount), checkpoint);
     }

@@ -56,4 +56,8 @@ internal static partial class QueueTrace
 
     [LoggerMessage(8918, LogLevel.Warning, "Dropping the delayed messages of the deleted {Exchange}")]
     public static partial void DelaysDropped(ILogger logger, string exchange);
+
+    [LoggerMessage(8909, LogLevel.Warning,
+        "Failed to annotate a message of {Queue}: its waiting messages already have {MaxBytes} bytes of annotations ({Count} so far)")]
+    public static partial void AnnotationsOmitted(ILogger logger, string queue, int maxBytes, long count);
 }

@@ -10,7 +10,7 @@ namespace ActorBroker.Queues.Entities;
 /// <summary>One user's operations on the messages of a Service Bus entity, wherever it runs. This class is thread-safe.</summary>
 /// <remarks>
 /// Each operation checks the user's ACLs, and fails with a <see cref="QueueException"/>. Requests reach the entity in the order of the
-/// calls. On any other queue, only sending and <see cref="OpenReceiver"/> work. A <c>session</c> is the receiver that has locked one.
+/// calls. On any other queue, only a transaction can send. A <c>session</c> is the receiver that has locked one.
 /// </remarks>
 internal sealed class EntityHandle(QueueService service, QueuePermissions permissions, QueueDefinition queue)
 {
@@ -62,9 +62,10 @@ internal sealed class EntityHandle(QueueService service, QueuePermissions permis
             return;
         }
 
-        PeerMessage request = !queue.Kind.HasBusOperations
-            ? new PublishMessages { Messages = messages }
-            : new SendToEntity(IsTransfer: false) { Messages = [.. messages.Select(static (one, index) => WithOrigin(one, index == 0))] };
+        var request = new SendToEntity(IsTransfer: false)
+        {
+            Messages = [.. messages.Select(static (one, index) => WithOrigin(one, index == 0))],
+        };
         Client.Call(request, (reply, _) => complete(reply switch
         {
             { Error: { } error } => new(error, reply.Reason!),

@@ -69,6 +69,13 @@ internal sealed class FieldTable(KeyValuePair<string, object?>[] fields)
     /// <summary>Returns a table in which a field is added or replaced.</summary>
     public FieldTable With(string name, object? value) => new([.. Without(name).Fields, new(name, value)]);
 
+    /// <summary>Returns a table in which another table's fields are added or replaced.</summary>
+    public FieldTable With(FieldTable other)
+    {
+        var names = other.Fields.Select(static field => field.Key).ToHashSet();
+        return new([.. fields.Where(field => !names.Contains(field.Key)), .. other.Fields]);
+    }
+
     public FieldTable Without(string name) => TryGet(name, out _) ? new(Array.FindAll(fields, field => field.Key != name)) : this;
 }
 

@@ -126,6 +126,10 @@ internal sealed record MessageProperties
         + SizeOf(MessageId) + SizeOf(Type) + SizeOf(UserId) + SizeOf(AppId) + SizeOf(ClusterId)
         + SizeOf(Subject) + SizeOf(To) + SizeOf(GroupId) + SizeOf(ReplyToGroupId) + SizeOf(Sections);
 
+    /// <summary>Returns the properties with a header added or replaced.</summary>
+    public MessageProperties WithHeader(string name, object? value) =>
+        this with { Headers = (Headers ?? FieldTable.Empty).With(name, value) };
+
     /// <summary>Accepts up to ten years, as RabbitMQ does.</summary>
     public static long? ParseTtl(string? text) =>
         long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var ms) && ms is >= 0 and <= 315_360_000_000

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Model;
 using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Messages;
 
 namespace ActorBroker.Queues.Peers;
 
@@ -26,7 +27,7 @@ internal sealed record ClaimDeliveries(
 internal sealed record HolderClaim(Guid Holder, SubscribeConsumer? Subscription, long Rank, long SessionEndMs, ClaimedMessage[] Held);
 
 /// <param name="WasSent">Whether an earlier leader may have acted on the settlement.</param>
-internal sealed record SettlementClaim(Settlement Settlement, ClaimedMessage[] Messages, bool WasSent);
+internal sealed record SettlementClaim(Settlement Settlement, ClaimedMessage[] Messages, bool WasSent, FieldTable? Annotations = null);
 
 /// <param name="Returns">The count with which the message was delivered.</param>
 internal readonly record struct ClaimedMessage(

@@ -182,7 +182,11 @@ internal sealed record ConsumerEnded(Guid Holder, QueueError Error, string Reaso
 
 /// <summary>Completes when the result is stored, and sets the count to the number of messages that the holder had.</summary>
 /// <param name="Grant">Credit that takes effect in the same step.</param>
-internal sealed record SettleMessages(Guid Holder, long[] Offsets, Settlement Settlement, GrantCredit? Grant = null) : PeerMessage;
+internal sealed record SettleMessages(Guid Holder, long[] Offsets, Settlement Settlement, GrantCredit? Grant = null) : PeerMessage
+{
+    /// <summary>Gets the <see cref="EntryAnnotations"/> for each of the messages; null for none.</summary>
+    public FieldTable? Annotations { get; init; }
+}
 
 /// <param name="Releases">Whether the holder's messages are requeued. The request then completes when its settlements are stored.</param>
 internal sealed record CancelConsumer(Guid Holder, bool Releases) : PeerMessage;
@@ -220,4 +224,5 @@ internal readonly record struct DeliveryNote(
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(PeerMessage))]
+[JsonSerializable(typeof(FieldTable))]
 internal sealed partial class QueuePeerJson : JsonSerializerContext;

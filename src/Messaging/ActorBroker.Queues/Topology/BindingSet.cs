@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
 
 namespace ActorBroker.Queues.Topology;
@@ -41,7 +42,8 @@ internal sealed record BindingSet(
         var includesX = mode.EndsWith("-with-x", StringComparison.Ordinal);
         var results = wanted.Fields
             .Where(field => field.Key != MatchArgument && (includesX || !field.Key.StartsWith("x-", StringComparison.Ordinal)))
-            .Select(field => headers.TryGet(field.Key, out var value) && (field.Value is null || FieldTable.AreEqual(field.Value, value)));
+            .Select(field => headers.TryGet(field.Key, out var value)
+                && (field.Value is null || FieldTable.AreEqual(field.Value, FieldConversions.ToAmqp091(value))));
         return mode.StartsWith("any", StringComparison.Ordinal) ? results.Contains(true) : !results.Contains(false);
     }
 

@@ -53,6 +53,9 @@ internal static class MessageRouter
 
     public const string DelayHeader = "x-delay";
 
+    /// <summary>Returns whether a routing key of the default exchange names a direct reply-to consumer.</summary>
+    public static bool IsReplyAddress(string key) => key.StartsWith(ReplyQueue + ".", StringComparison.Ordinal);
+
     /// <summary>Returns the milliseconds of the x-delay header, which clients send as a number or as text; 0 for none.</summary>
     public static long DelayOf(QueueMessage message) => message.Properties.Headers?[DelayHeader] switch
     {
@@ -224,7 +227,7 @@ internal static class MessageRouter
             {
                 route.Queues.Add(queue);
             }
-            else if (isQueue && destination.StartsWith(ReplyQueue + ".", StringComparison.Ordinal))
+            else if (isQueue && IsReplyAddress(destination))
             {
                 route.Replies.Add(destination);
             }

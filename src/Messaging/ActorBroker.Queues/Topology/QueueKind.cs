@@ -35,6 +35,7 @@ internal sealed class QueueKind
         SupportsGlobalPrefetch = false,
         DefaultPrefetch = 2000,
         CountsDeliveries = true,
+        KeepsAnnotations = true,
     };
 
     public static QueueKind Stream { get; } = new()
@@ -85,6 +86,9 @@ internal sealed class QueueKind
 
     /// <summary>Gets whether deliveries have <c>x-delivery-count</c> and a limit.</summary>
     public bool CountsDeliveries { get; private init; }
+
+    /// <summary>Gets whether a message keeps the annotations with which an AMQP 1.0 receiver has returned or rejected it.</summary>
+    public bool KeepsAnnotations { get; private init; }
 
     /// <summary>Gets whether consumers read by offset, without removing or requeuing messages.</summary>
     public bool KeepsConsumedMessages { get; private init; }

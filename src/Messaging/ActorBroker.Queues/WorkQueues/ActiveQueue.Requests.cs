@@ -76,15 +76,7 @@ internal sealed partial class ActiveQueue : IClaimTarget
                 core.Grant(grant.Holder, grant.Credit, grant.Bytes);
                 break;
             case SettleMessages settle:
-                var count = consumers.Owns(channel, settle.Holder)
-                    ? settle.Offsets.Count(offset => core.Settle(settle.Holder, offset, settle.Settlement))
-                    : 0;
-                ReplyWhenStored(channel, settle, new() { Count = count });
-                if (settle.Grant is { } credit)
-                {
-                    Handle(channel, credit);
-                }
-
+                Settle(channel, settle);
                 break;
             case CancelConsumer cancel:
                 Cancel(channel, cancel);
@@ -97,6 +89,24 @@ internal sealed partial class ActiveQueue : IClaimTarget
                 var end = message is PurgeQueue ? durable?.Log.EndOffset : durable?.Log.StableOffset;
                 waiting.Add((channel, message, end ?? 0, services.NowMs));
                 break;
+        }
+    }
+
+    private void Settle(HostChannel channel, SettleMessages request)
+    {
+        var overflows = core.Annotations.Overflows;
+        var count = consumers.Owns(channel, request.Holder)
+            ? request.Offsets.Count(offset => core.Settle(request.Holder, offset, request.Settlement, request.Annotations))
+            : 0;
+        if (core.Annotations.Overflows > overflows && long.IsPow2(core.Annotations.Overflows))
+        {
+            QueueTrace.AnnotationsOmitted(services.Logger, queue.Name.AsQueue, EntryAnnotations.MaxBytes, core.Annotations.Overflows);
+        }
+
+        ReplyWhenStored(channel, request, new() { Count = count });
+        if (request.Grant is { } credit)
+        {
+            Handle(channel, credit);
         }
     }
 

@@ -271,7 +271,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
         }
     }
 
-    private QueueMessage Read(QueueEntry entry) => entry.Message ?? backlog.Read(entry.Offset);
+    private QueueMessage Read(QueueEntry entry) => core.Annotations.Apply(entry.Offset, entry.Message ?? backlog.Read(entry.Offset));
 
     private void OnOverflowed(QueueMessage message)
     {

@@ -153,7 +153,7 @@ internal sealed class QueueConsumers(QueueDefinition queue, QueueCore core, Queu
         if (claim.Settled is { } settled)
         {
             entry.MayBeDeadLettered = settled.WasSent;
-            core.Settle(entry, settled.Settlement);
+            core.Settle(entry, settled.Settlement, settled.Annotations);
         }
         else
         {

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using ActorBroker.Model.Text;
+using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Stomp.Wire;
 
@@ -40,7 +41,7 @@ internal sealed record StompDestination(string Prefix, string Exchange, string K
             (NamedExchange, [not "" and var name, var key]) => new(prefix, name, key),
             _ => throw Invalid(prefix is "" ? "Unknown destination" : "Invalid destination"),
         };
-        return StompMessages.IsShort(destination.Exchange) && StompMessages.IsShort(destination.Key)
+        return MessageConversions.IsShort(destination.Exchange) && MessageConversions.IsShort(destination.Key)
             ? destination
             : throw frame.Invalid("destination", $"made of names of up to {MessageDecoder.MaxShortBytes} bytes");
 

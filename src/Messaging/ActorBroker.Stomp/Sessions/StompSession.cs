@@ -10,8 +10,7 @@ using ActorBroker.Stomp.Wire;
 namespace ActorBroker.Stomp.Sessions;
 
 /// <summary>Executes a connected client's frames, one at a time, in the connection's mailbox.</summary>
-/// <param name="userName">The only value that a message's user-id may have.</param>
-internal sealed class StompSession(IStompPeer peer, QueueService service, QueueSession session, string userName, string clientId)
+internal sealed class StompSession(IStompPeer peer, QueueService service, QueueSession session, string clientId)
 {
     private readonly SessionPublisher publisher = session.CreatePublisher();
     private readonly StompQueues queues = new(service, session);
@@ -53,7 +52,8 @@ internal sealed class StompSession(IStompPeer peer, QueueService service, QueueS
             case "ACK" or "NACK":
                 if (Subscriptions.Find(frame) is var (subscription, number))
                 {
-                    subscription.Settle(subscription.Take(number), OutcomeOf(frame));
+                    var outcome = OutcomeOf(frame);
+                    subscription.Take(number).ForEach(delivery => subscription.Settle(delivery, outcome));
                     Subscriptions.Schedule(subscription);
                 }
 
@@ -107,11 +107,6 @@ internal sealed class StompSession(IStompPeer peer, QueueService service, QueueS
     {
         var destination = StompDestination.Of(frame);
         var properties = StompMessages.PropertiesOf(frame);
-        if (properties.UserId is { } user && user != userName)
-        {
-            throw QueueException.Invalid($"user_id property set to '{user}' but authenticated user was '{userName}'");
-        }
-
         await queues.EnsureAsync(destination, frame);
         if (properties.ReplyTo is { } address && StompDestination.PrefixOf(address) == StompDestination.TemporaryQueue)
         {

@@ -1,27 +1,17 @@
-using ActorBroker.Amqp.Channels;
+using ActorBroker.Queues;
 using ActorBroker.Queues.Clients;
-using ActorBroker.Queues.Core;
-using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Stomp.Wire;
 
 namespace ActorBroker.Stomp.Sessions;
 
-/// <summary>A subscription's unacknowledged messages and its credit.</summary>
-/// <param name="windowBytes">The size of the deliveries that may be on their way to the socket.</param>
-internal sealed class StompSubscription(QueueReceiver receiver, ConsumerSummary summary, int windowBytes)
+/// <summary>A subscription, with the numbers of its unacknowledged messages.</summary>
+internal sealed class StompSubscription(QueueSession session, QueueReceiver receiver, ConsumerSummary summary, int windowBytes)
+    : SessionConsumer(session, receiver, summary, windowBytes)
 {
-    /// <summary>Replaces a message that has been sent, so that its body is not kept in memory.</summary>
-    private static readonly QueueMessage Sent = new("", "", MessageProperties.None, default);
-
     private readonly SortedDictionary<long, (QueueDelivery Delivery, long SentMs)> open = [];
-    private readonly List<QueueDelivery> acknowledged = [];
-    private long dueMessages = summary.Prefetch > 0 ? summary.Prefetch : ChannelConsumer.Unlimited;
-    private long dueBytes = windowBytes;
 
-    public QueueReceiver Receiver => receiver;
-
-    public ConsumerSummary Summary => summary;
+    public ConsumerSummary Summary => Subscription!;
 
     /// <summary>Gets the client's id for the subscription, which version 1.0 does not require.</summary>
     public required string? Id { get; init; }
@@ -42,9 +32,7 @@ internal sealed class StompSubscription(QueueReceiver receiver, ConsumerSummary 
 
     public long? OldestMs => open.Count == 0 ? null : open.First().Value.SentMs;
 
-    public void Track(long number, in QueueDelivery delivery, long nowMs) => open.Add(number, (delivery with { Message = Sent }, nowMs));
-
-    public void OnSent(long bytes) => dueBytes += bytes;
+    public void Track(long number, in QueueDelivery delivery, long nowMs) => open.Add(number, (WithoutMessage(delivery), nowMs));
 
     /// <summary>Removes the deliveries that an ACK or a NACK of a message covers.</summary>
     public List<QueueDelivery> Take(long number)
@@ -60,40 +48,15 @@ internal sealed class StompSubscription(QueueReceiver receiver, ConsumerSummary 
         return deliveries;
     }
 
-    /// <summary>Settles without waiting. Acknowledgements are batched until <see cref="Flush"/>.</summary>
-    public void Settle(List<QueueDelivery> deliveries, Settlement outcome)
+    public void Flush(bool grants)
     {
-        dueMessages += deliveries.Count;
-        if (outcome == Settlement.Acknowledge)
+        if (grants && IsActive)
         {
-            acknowledged.AddRange(deliveries);
+            Grant(Unlimited);
         }
         else
         {
-            receiver.Settle(deliveries, outcome);
-        }
-    }
-
-    /// <summary>Settles, and returns whether that is stored.</summary>
-    public Task<bool> SettleAsync(List<QueueDelivery> deliveries, Settlement outcome)
-    {
-        Flush(grants: false);
-        dueMessages += deliveries.Count;
-        return receiver.SettleAsync(deliveries, outcome);
-    }
-
-    public void Flush(bool grants)
-    {
-        if (acknowledged.Count > 0)
-        {
-            receiver.Settle(acknowledged, Settlement.Acknowledge);
-            acknowledged.Clear();
-        }
-
-        if (grants && IsActive && dueMessages + dueBytes > 0)
-        {
-            receiver.Grant(dueMessages, dueBytes);
-            dueMessages = dueBytes = 0;
+            SendSettlements();
         }
     }
 
@@ -101,9 +64,9 @@ internal sealed class StompSubscription(QueueReceiver receiver, ConsumerSummary 
     public async Task CloseAsync()
     {
         IsActive = false;
-        Flush(grants: false);
+        SendSettlements();
 
         // Yielding lets the deliveries through that the queue has already sent.
-        await receiver.CloseAsync().ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
+        await Receiver.CloseAsync().ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
     }
 }

@@ -1,11 +1,10 @@
 using System.Globalization;
-using ActorBroker.Amqp.Channels;
-using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Queues;
 using ActorBroker.Queues.Clients;
-using ActorBroker.Queues.Core;
+using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
 using ActorBroker.Stomp.Wire;
 
 namespace ActorBroker.Stomp.Sessions;
@@ -122,16 +121,17 @@ internal sealed class StompSubscriptions(IStompPeer peer, QueueService service, 
     {
         foreach (var subscription in byTag.Values)
         {
-            var queue = subscription.Receiver.Queue;
-            session.Permissions.DemandQueue(AclOperation.Read, queue.Name);
-            if (subscription.OldestMs is not { } sentMs)
+            subscription.CheckPermission();
+            subscription.Tick();
+            if (subscription.HasBytesToGrant)
             {
-                continue;
+                Schedule(subscription);
             }
 
-            var timeoutMs = service.Topology.State.SettingsOf(queue).ConsumerTimeoutMs ?? service.Context.Options.Amqp.ConsumerTimeoutMs;
-            if (timeoutMs > 0 && service.Context.Time.NowMs() - sentMs > timeoutMs)
+            if (subscription.OldestMs is { } sentMs && subscription.TimeoutMs is > 0 and var timeoutMs
+                && service.Context.Time.NowMs() - sentMs > timeoutMs)
             {
+                var queue = subscription.Receiver.Queue;
                 throw new StompException(
                     "precondition_failed", $"A message of {queue.Name.AsQueue} was not acknowledged within {timeoutMs} ms. "
                     + "Set amqp.consumer-timeout or the queue's x-consumer-timeout to change the limit.");
@@ -166,7 +166,8 @@ internal sealed class StompSubscriptions(IStompPeer peer, QueueService service, 
         };
         (string Name, object? Value)[] arguments =
         [
-            (ConsumerArguments.StreamOffset, start), ("x-priority", frame.Number("x-priority", int.MinValue, int.MaxValue)),
+            (ConsumerArguments.StreamOffset, start),
+            (ConsumerArguments.Priority, frame.Number(ConsumerArguments.Priority, int.MinValue, int.MaxValue)),
             ("x-stream-filter", frame["x-stream-filter"]),
         ];
         return FieldTable.Of(Array.FindAll(arguments, static argument => argument.Value is not null));
@@ -174,7 +175,7 @@ internal sealed class StompSubscriptions(IStompPeer peer, QueueService service, 
 
     private void Reserve(StompFrame frame)
     {
-        if (!StompMessages.IsShort(frame["id"] ?? ""))
+        if (!MessageConversions.IsShort(frame["id"] ?? ""))
         {
             throw frame.Invalid("id", $"at most {MessageDecoder.MaxShortBytes} bytes long");
         }
@@ -196,11 +197,7 @@ internal sealed class StompSubscriptions(IStompPeer peer, QueueService service, 
     {
         var receiver = await session.OpenReceiverAsync(queue);
         var arguments = ArgumentsOf(frame);
-        ConsumerArguments.Validate(arguments, receiver.Queue);
-        var traits = new ConsumerTraits(frame["ack"] is null or "auto", false, ConsumerArguments.PriorityOf(arguments))
-        {
-            Start = ConsumerArguments.StartOf(arguments, service.Context.Time.NowMs()),
-        };
+        var traits = ConsumerArguments.TraitsOf(arguments, receiver.Queue, frame["ack"] is null or "auto", service.Context.Time.NowMs());
         var prefetch = (int)(frame.Number("prefetch-count", max: ushort.MaxValue) ?? 0);
         if (receiver.Queue.Kind.KeepsConsumedMessages && (prefetch == 0 || traits.IsAutoAck))
         {
@@ -209,7 +206,7 @@ internal sealed class StompSubscriptions(IStompPeer peer, QueueService service, 
 
         prefetch = traits.IsAutoAck ? 0 : prefetch == 0 ? receiver.Queue.Kind.DefaultPrefetch : prefetch;
         var subscription = new StompSubscription(
-            receiver, new(TagOf(frame), queue, prefetch, traits, arguments), ChannelConsumer.WindowBytesAfter(byTag.Count))
+            session, receiver, new(TagOf(frame), queue, prefetch, traits, arguments), SessionConsumer.WindowBytesAfter(byTag.Count))
         {
             Id = frame["id"],
             IsCumulative = frame["ack"] == "client",
@@ -220,6 +217,7 @@ internal sealed class StompSubscriptions(IStompPeer peer, QueueService service, 
         byReceiver.Add(receiver, subscription);
         await receiver.SubscribeAsync(traits, this);
         subscription.IsActive = true;
+        subscription.OpenWindow();
         Schedule(subscription);
     }
 
@@ -234,7 +232,7 @@ internal sealed class StompSubscriptions(IStompPeer peer, QueueService service, 
         var isAutoAck = subscription.Summary.Traits.IsAutoAck;
         var start = peer.Output.Position;
         var nowMs = service.Context.Time.NowMs();
-        var kind = receiver.Queue.Kind;
+        subscription.OnReceived(deliveries.Length);
         foreach (var delivery in deliveries)
         {
             lastNumber++;
@@ -245,10 +243,8 @@ internal sealed class StompSubscriptions(IStompPeer peer, QueueService service, 
                 ["message-id"] = id,
                 ["ack"] = !isAutoAck && peer.Encoder.Version == StompVersion.V12 ? id : null,
                 ["redelivered"] = delivery.IsRedelivered ? "true" : "false",
-                ["x-delivery-count"] = kind.CountsDeliveries && delivery.Note.Returns > 0 ? $"{delivery.Note.Returns}" : null,
-                [ConsumerArguments.StreamOffset] = kind.KeepsConsumedMessages ? $"{delivery.Note.Offset}" : null,
             };
-            StompMessages.Fill(frame, delivery.Message);
+            StompMessages.Fill(frame, delivery.Message, subscription.PropertiesOf(delivery));
             peer.Encoder.Write(frame);
             if (!isAutoAck)
             {

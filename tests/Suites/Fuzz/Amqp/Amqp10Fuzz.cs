@@ -56,12 +56,20 @@ internal static class Amqp10Fuzz
     /// <summary>Any bytes can be stored as a message's sections, and what is delivered must not change when it is sent again.</summary>
     private static void RoundTrip(byte[] input)
     {
-        var stored = SectionEncoder.Encode(new("", "", new() { Sections = input }, input), default).ToArray();
+        var stored = SectionEncoder.Encode(new("", "", new() { Sections = input }, input), new() { FollowsRabbitMq = true }).ToArray();
         var first = MessageSections.TrySplit(stored, out _) ? Deliver(input) : throw new InvalidDataException("A delivery is malformed.");
         if (!Deliver(first).AsSpan().SequenceEqual(first))
         {
             throw new InvalidDataException("The message does not round-trip.");
         }
+
+        var routed = MessageDecoder.Decode(MessageEncoder.ToBatch([Import(input)], 0), 0, "q")[0].Message;
+        if (!MessageSections.TrySplit(SectionEncoder.Encode(routed, new() { FollowsRabbitMq = true }), out _))
+        {
+            throw new InvalidDataException("A delivery from an ordinary queue is malformed.");
+        }
+
+        static QueueMessage Import(byte[] sent) => SenderFields.Import(SectionDecoder.Decode(sent, "q", true), allowsCopies: false);
 
         static byte[] Deliver(byte[] sent) => SectionEncoder.Encode(
             MessageDecoder.Decode(MessageEncoder.ToBatch([SectionDecoder.Decode(sent, "q")], 0), 0, "q")[0].Message,

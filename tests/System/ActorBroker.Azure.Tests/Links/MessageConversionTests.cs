@@ -67,9 +67,9 @@ public sealed class MessageConversionTests
 
         Assert.Equal("not encoded"u8.ToArray(), got.Body);
         Assert.Equal<object>(
-            [1, new byte[] { 0xFF }, "AAAA", new Map { ["list"] = new List { 1, null } }, DateTime.UnixEpoch.AddSeconds(1)],
+            [1, new byte[] { 0xFF }, "AAAA", DateTime.UnixEpoch.AddSeconds(1)],
             got.ApplicationProperties.Map.Values);
-        Assert.Equal("t", Assert.Single(got.MessageAnnotations.Map).Value);
+        Assert.Equal(["x-basic-type=t", "x-omitted-headers=1"], got.MessageAnnotations.Map.Select(static one => $"{one.Key}={one.Value}"));
     }
 
     private static QueueMessage Store(byte[] payload) =>

@@ -2,7 +2,7 @@ using ActorBroker.Azure.Nodes;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Azure.ServiceBus;
+namespace ActorBroker.Azure.Rabbit;
 
 /// <summary>Completes a transfer once each of its routed messages has a result.</summary>
 internal sealed class TransferResult : Publication

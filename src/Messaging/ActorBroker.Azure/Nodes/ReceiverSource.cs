@@ -1,31 +1,26 @@
-using ActorBroker.Azure.Nodes;
 using ActorBroker.Azure.Wire;
-using ActorBroker.Client;
+using ActorBroker.Queues;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Core;
-using ActorBroker.Queues.Entities;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 using Amqp.Framing;
 
-namespace ActorBroker.Azure.ServiceBus;
+namespace ActorBroker.Azure.Nodes;
 
 /// <summary>Passes a link's credit to a queue's consumer, and that consumer's messages to the link.</summary>
 /// <remarks>The queue never has more credit than the link, since a receive-and-delete message is gone once it leaves the queue.</remarks>
-internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISourceLink link) : LinkSource, IDeliveryObserver
+internal abstract class ReceiverSource(LinkUser user, QueueReceiver receiver, ISourceLink link) : LinkSource, IDeliveryObserver
 {
-    protected const string SessionFilter = "com.microsoft:session-filter";
+    public const string SessionFilter = "com.microsoft:session-filter";
 
     /// <summary>The size of the messages that a link holds while its client does not read. The last one can exceed it.</summary>
     private const int WindowBytes = 512 * 1024;
 
     private readonly Queue<QueueDelivery> backlog = [];
     private readonly List<Task> settling = [];
-    private ConsumerTraits traits = new();
-    private long granted;
-    private long owedBytes = WindowBytes;
-    private bool isDraining;
+    private SessionConsumer? consumer;
 
     public override bool IsPreSettled { get; } = link.Request.SndSettleMode == SenderSettleMode.Settled;
 
@@ -35,24 +30,24 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
 
     protected LinkUser User => user;
 
-    protected EntityHandle Entity => entity;
-
     protected ISourceLink Link => link;
 
-    protected QueueReceiver Receiver { get; } = entity.OpenReceiver();
+    protected QueueReceiver Receiver => receiver;
+
+    /// <summary>Gets the consumer, which exists from <see cref="SubscribeAsync"/> on.</summary>
+    protected SessionConsumer Consumer => consumer!;
 
     /// <summary>Gets whether a message that was not sent can go back without being lost or changing the order.</summary>
     protected virtual bool CanReturn => !IsPreSettled && !Receiver.Queue.Kind.KeepsConsumedMessages;
 
-    public override ConsumerSummary Summarize() =>
-        new(link.Request.LinkName, Receiver.Queue.Name.Name, int.CreateSaturating(link.Credit), traits, FieldTable.Empty);
+    public override ConsumerSummary Summarize() => Consumer.Subscription! with { Prefetch = int.CreateSaturating(link.Credit) };
 
     public override void Pump()
     {
         FlushSettlements();
         while (link.CanSend && !user.FetchQuota.IsThrottled && backlog.TryDequeue(out var delivery))
         {
-            owedBytes += delivery.Note.Bytes;
+            Consumer.OnSent(delivery.Note.Bytes);
             user.FetchQuota.Add(Send(delivery));
         }
 
@@ -62,30 +57,20 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
             ReturnBacklog();
         }
 
-        Grant(isDraining || link.IsDraining ? 0 : MissingCredit);
+        Consumer.Grant(Consumer.IsDraining || link.IsDraining ? Consumer.Credit : UnusedCredit);
     }
 
-    public override async Task DrainAsync()
+    public override Task DrainAsync()
     {
-        Grant(MissingCredit);
-        isDraining = true;
-        await Receiver.DrainAsync();
-
-        // The deliveries may have been posted while the drain completed on this thread.
-        await Task.Yield();
-        (granted, isDraining) = (0, false);
+        Consumer.Grant(UnusedCredit);
+        return Consumer.DrainAsync();
     }
 
     public override void Check()
     {
-        entity.Demand(AclOperation.Read);
-        if (owedBytes > 0)
-        {
-            // The queue counts these bytes as memory until it gets them back.
-            Receiver.Grant(0, owedBytes);
-            owedBytes = 0;
-        }
-
+        Consumer.CheckPermission();
+        Consumer.Tick();
+        Consumer.Grant(Consumer.Credit);
         if (HasBacklog)
         {
             // The quota may have ended its pause.
@@ -114,14 +99,14 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
         await Receiver.CloseAsync();
     }
 
-    void IDeliveryObserver.OnDeliveries(QueueReceiver receiver, QueueDelivery[] deliveries) => link.Mailbox.Post(() =>
+    void IDeliveryObserver.OnDeliveries(QueueReceiver from, QueueDelivery[] deliveries) => link.Mailbox.Post(() =>
     {
-        granted -= deliveries.Length;
+        Consumer.OnReceived(deliveries.Length);
         Array.ForEach(deliveries, backlog.Enqueue);
         link.Wake();
     });
 
-    void IDeliveryObserver.OnCanceled(QueueReceiver receiver, string reason) => link.Mailbox.Post(() =>
+    void IDeliveryObserver.OnCanceled(QueueReceiver from, string reason) => link.Mailbox.Post(() =>
     {
         while (IsPreSettled && link.CanSend && backlog.TryDequeue(out var delivery))
         {
@@ -133,29 +118,19 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
             : QueueException.NoEntity(receiver.Queue.Bus?.Path ?? receiver.Queue.Name.Name));
     });
 
-    /// <summary>Rejects what a source could ask for, and a queue cannot do.</summary>
-    protected static void CheckSource(Source source, bool hasSessions)
+    protected static void CheckDistribution(Source source)
     {
-        if (source.FilterSet?.Keys.Select(MapLookup.AsText).FirstOrDefault(name => name != SessionFilter) is { } unknown)
-        {
-            throw ConditionException.Unsupported($"A queue does not support the filter '{unknown}'. Use a subscription with rules.");
-        }
-
         if (source.DistributionMode?.ToString() is "copy")
         {
             throw ConditionException.Unsupported("A link cannot browse a queue. Peek at its messages through the management node.");
         }
-
-        if (!hasSessions && source.FilterSet is { Count: > 0 })
-        {
-            throw new QueueException(QueueError.NotAllowed, "Only a Service Bus entity has sessions. Use a receiver without one.");
-        }
     }
 
     /// <summary>Starts the consumer. If the link ends first, so does the wait for a session.</summary>
-    protected async Task<PeerReply> SubscribeAsync(BusAccess? access)
+    protected async Task<PeerReply> SubscribeAsync(ConsumerTraits traits, FieldTable arguments)
     {
-        traits = new(IsPreSettled) { Bus = access };
+        consumer = new(user.Session, receiver, new(link.Request.LinkName, Queue.Name.Name, 0, traits, arguments), WindowBytes);
+        consumer.OpenWindow();
         var subscribing = Receiver.SubscribeAsync(traits, this);
         using var registration = link.Closing.Register(() => _ = Receiver.CloseAsync());
         return await subscribing;
@@ -177,22 +152,13 @@ internal abstract class ReceiverSource(LinkUser user, EntityHandle entity, ISour
     /// <summary>Gives back messages that the client has not seen, without counting a delivery.</summary>
     protected abstract void Return(QueueDelivery[] deliveries);
 
-    private long MissingCredit => Math.Max(0, link.Credit - backlog.Count) - granted;
-
-    private void Grant(long messages)
-    {
-        if (messages != 0 || owedBytes >= WindowBytes / 4)
-        {
-            Receiver.Grant(messages, owedBytes);
-            (granted, owedBytes) = (granted + messages, 0);
-        }
-    }
+    private long UnusedCredit => Math.Max(0, link.Credit - backlog.Count);
 
     private void ReturnBacklog()
     {
         if (CanReturn && HasBacklog)
         {
-            owedBytes += backlog.Sum(static delivery => (long)delivery.Note.Bytes);
+            Consumer.OnSent(backlog.Sum(static delivery => (long)delivery.Note.Bytes));
             Return([.. backlog]);
             backlog.Clear();
         }

@@ -1,20 +1,28 @@
-using ActorBroker.Amqp.Wire;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
-using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Amqp.Channels;
+namespace ActorBroker.Queues.Topology;
 
-/// <summary>Validates the arguments of basic.consume. Unknown arguments have no effect, as in RabbitMQ.</summary>
+/// <summary>Validates a consumer's arguments, named as in basic.consume. Unknown arguments have no effect, as in RabbitMQ.</summary>
 internal static class ConsumerArguments
 {
     /// <summary>The argument with a stream consumer's start, and the header with a delivery's offset.</summary>
     public const string StreamOffset = "x-stream-offset";
 
-    private const string Priority = "x-priority";
+    public const string Priority = "x-priority";
 
-    /// <exception cref="AmqpException">An argument is invalid, or asks for something that is not implemented.</exception>
-    public static void Validate(FieldTable arguments, QueueDefinition queue)
+    /// <summary>Returns the traits of a consumer with some arguments.</summary>
+    /// <exception cref="QueueException">An argument is invalid, or asks for something that is not implemented.</exception>
+    public static ConsumerTraits TraitsOf(FieldTable arguments, QueueDefinition queue, bool isAutoAck, long nowMs)
+    {
+        Validate(arguments, queue);
+        var priority = int.CreateSaturating(FieldTable.AsInteger(arguments[Priority]) ?? 0);
+        return new(isAutoAck, IsExclusive: false, priority) { Start = StartOf(arguments, nowMs) };
+    }
+
+    public static long? TimeoutOf(FieldTable arguments) => FieldTable.AsInteger(arguments[QueueArguments.ConsumerTimeout]);
+
+    private static void Validate(FieldTable arguments, QueueDefinition queue)
     {
         foreach (var (name, value) in arguments.Fields)
         {
@@ -35,15 +43,13 @@ internal static class ConsumerArguments
             };
             if (problem is not null)
             {
-                throw AmqpException.Invalid($"invalid arg '{name}' for {queue.Name.AsQueue}: {problem}");
+                throw QueueException.Invalid($"invalid arg '{name}' for {queue.Name.AsQueue}: {problem}");
             }
         }
     }
 
-    public static int PriorityOf(FieldTable arguments) => int.CreateSaturating(FieldTable.AsInteger(arguments[Priority]) ?? 0);
-
     /// <summary>Returns where a stream's consumer starts; null if the argument is missing or invalid.</summary>
-    public static StreamStart? StartOf(FieldTable arguments, long nowMs) => arguments[StreamOffset] switch
+    private static StreamStart? StartOf(FieldTable arguments, long nowMs) => arguments[StreamOffset] switch
     {
         "first" => new(0),
         "last" => StreamStart.Last,
@@ -52,6 +58,4 @@ internal static class ConsumerArguments
         var value when StreamArguments.ParseAge(value) is { } ageMs => new(0, nowMs - ageMs),
         var value => FieldTable.AsInteger(value) is >= 0 and var offset ? new(offset) : null,
     };
-
-    public static long? TimeoutOf(FieldTable arguments) => FieldTable.AsInteger(arguments[QueueArguments.ConsumerTimeout]);
 }

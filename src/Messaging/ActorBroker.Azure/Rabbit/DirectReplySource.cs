@@ -1,0 +1,70 @@
+using ActorBroker.Azure.Nodes;
+using ActorBroker.Azure.Wire;
+using ActorBroker.Queues.Conversions;
+using ActorBroker.Queues.Messages;
+using Amqp.Framing;
+using Amqp.Types;
+
+namespace ActorBroker.Azure.Rabbit;
+
+/// <summary>Receives replies without a queue, at most once: RabbitMQ's direct reply-to.</summary>
+internal sealed class DirectReplySource : LinkSource
+{
+    /// <summary>The capability with which a dynamic source asks for it.</summary>
+    public const string Capability = "rabbitmq:volatile-queue";
+
+    private readonly Queue<QueueMessage> replies = [];
+    private readonly LinkUser user;
+    private readonly ISourceLink link;
+    private readonly string address;
+    private long waitingBytes;
+
+    public DirectReplySource(LinkUser user, ISourceLink link)
+    {
+        this.user = user;
+        this.link = link;
+        address = user.Queues.Outlets.Replies.Open(message => link.Mailbox.Post(() => Add(message)));
+    }
+
+    public override bool HasBacklog => replies.Count > 0;
+
+    public override void Describe(Attach response, Source source)
+    {
+        source.Address = MessageConversions.AddressOf(address);
+        source.Dynamic = true;
+        source.Capabilities = [new Symbol(Capability)];
+    }
+
+    public override void Pump()
+    {
+        while (link.CanSend && replies.TryDequeue(out var reply))
+        {
+            waitingBytes -= reply.Footprint;
+            user.FetchQuota.Add(link.Send(reply, new() { FollowsRabbitMq = true, DefaultKey = address }));
+        }
+    }
+
+    public override Task CloseAsync()
+    {
+        user.Queues.Outlets.Replies.Close(address);
+        return Task.CompletedTask;
+    }
+
+    private void Add(QueueMessage reply)
+    {
+        if (link.Closing.IsCancellationRequested)
+        {
+            return;
+        }
+
+        if (waitingBytes > user.Context.Options.Amqp.MaxUnconfirmedBytes)
+        {
+            link.Fail(ConditionException.OverLimit($"The client has not received {waitingBytes} bytes of replies, so they are dropped."));
+            return;
+        }
+
+        waitingBytes += reply.Footprint;
+        replies.Enqueue(reply);
+        link.Wake();
+    }
+}
