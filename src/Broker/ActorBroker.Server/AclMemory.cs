@@ -52,7 +52,7 @@ internal sealed class AclMemory : IDisposable
         {
             var stored = findAcls();
             checkedTable = null;
-            foreach (var one in command.Acls.Where(one => stored.ById.ContainsKey(one.Id)))
+            foreach (var one in command.Acls.Where(one => stored.HasId(one.Id)))
             {
                 created[one.Id] = (principal, AclTable.EstimateBytes(one.Acl));
                 bytesByUser[principal] = bytesByUser.GetValueOrDefault(principal) + created[one.Id].Bytes;
@@ -76,7 +76,7 @@ internal sealed class AclMemory : IDisposable
             if (!ReferenceEquals(acls, checkedTable))
             {
                 checkedTable = acls;
-                foreach (var (id, (principal, bytes)) in created.Where(one => !acls.ById.ContainsKey(one.Key)))
+                foreach (var (id, (principal, bytes)) in created.Where(one => !acls.HasId(one.Key)))
                 {
                     created.Remove(id);
                     bytesByUser[principal] -= bytes;

@@ -22,8 +22,8 @@ internal static class AclEvents
     ];
 
     private static IEnumerable<MetadataEvent> Deleted(ClusterImage before, ClusterImage after) =>
-        before.Acls == after.Acls ? [] : before.Acls.ById.Keys.Where(id => !after.Acls.ById.ContainsKey(id)).Select(static id => new AclDeleted(id));
+        before.Acls.Except(after.Acls).Select(static acl => new AclDeleted(acl.Key));
 
     private static IEnumerable<MetadataEvent> Created(ClusterImage before, ClusterImage after) =>
-        before.Acls == after.Acls ? [] : after.Acls.ById.Where(acl => !before.Acls.ById.ContainsKey(acl.Key)).Select(static acl => new AclCreated(acl.Key, acl.Value));
+        after.Acls.Except(before.Acls).Select(static acl => new AclCreated(acl.Key, acl.Value));
 }

@@ -1,37 +1,40 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
+using Rules = System.Collections.Immutable.ImmutableArray<System.Collections.Generic.KeyValuePair<System.Guid, ActorBroker.Metadata.Acl>>;
 
 namespace ActorBroker.Metadata;
 
 /// <summary>All ACLs of the cluster: an immutable value that finds those for a resource and a principal, and that a further one costs little, however many there are.</summary>
 public sealed class AclTable
 {
-    private readonly ImmutableDictionary<(AclPattern Pattern, string Principal), ImmutableArray<KeyValuePair<Guid, Acl>>> rules;
+    private readonly LayeredMap<Guid, Acl> byId;
+    private readonly LayeredMap<string, LayeredMap<AclPattern, Rules>> byPrincipal;
 
     /// <summary>How many ACLs a pattern has.</summary>
-    private readonly ImmutableDictionary<AclPattern, int> patterns;
+    private readonly LayeredMap<AclPattern, int> patterns;
 
     /// <summary>How many prefixed patterns have names of a length: only these beginnings of a name can have ACLs.</summary>
     private readonly ImmutableSortedDictionary<int, int> prefixLengths;
 
     private AclTable(
-        ImmutableDictionary<Guid, Acl> byId, ImmutableDictionary<(AclPattern Pattern, string Principal), ImmutableArray<KeyValuePair<Guid, Acl>>> rules,
-        ImmutableDictionary<AclPattern, int> patterns, ImmutableSortedDictionary<int, int> prefixLengths)
+        LayeredMap<Guid, Acl> byId, LayeredMap<string, LayeredMap<AclPattern, Rules>> byPrincipal, LayeredMap<AclPattern, int> patterns,
+        ImmutableSortedDictionary<int, int> prefixLengths)
     {
-        ById = byId;
-        this.rules = rules;
+        this.byId = byId;
+        this.byPrincipal = byPrincipal;
         this.patterns = patterns;
         this.prefixLengths = prefixLengths;
     }
 
-    public static AclTable Empty { get; } = new(
-        ImmutableDictionary<Guid, Acl>.Empty, ImmutableDictionary<(AclPattern Pattern, string Principal), ImmutableArray<KeyValuePair<Guid, Acl>>>.Empty,
-        ImmutableDictionary<AclPattern, int>.Empty, ImmutableSortedDictionary<int, int>.Empty);
+    public static AclTable Empty { get; } = Load([]);
 
-    /// <summary>All ACLs, by the ids that the controller gave them.</summary>
-    public ImmutableDictionary<Guid, Acl> ById { get; }
+    /// <summary>Gets all ACLs by the ids that the controller gave them. The first call copies the whole table.</summary>
+    public ImmutableDictionary<Guid, Acl> ById => field ??= byId.Entries.ToImmutableDictionary();
 
-    private ImmutableDictionary<string, ImmutableHashSet<Guid>> ByPrincipal { get; init; } =
-        ImmutableDictionary<string, ImmutableHashSet<Guid>>.Empty;
+    /// <summary>Gets all ACLs with their ids. Those of a principal are adjacent.</summary>
+    internal IEnumerable<KeyValuePair<Guid, Acl>> All => byPrincipal.Entries.SelectMany(static own => Flatten(own.Value));
+
+    internal int Count => byId.Count;
 
     /// <summary>Gets the estimated memory.</summary>
     internal long Bytes { get; private init; }
@@ -69,62 +72,104 @@ public sealed class AclTable
     }
 
     /// <summary>The ACLs of a pattern that name a principal.</summary>
-    public ImmutableArray<KeyValuePair<Guid, Acl>> RulesOf(AclPattern pattern, string principal) => rules.GetValueOrDefault((pattern, principal), []);
+    public Rules RulesOf(AclPattern pattern, string principal) => PatternsOf(principal).GetValueOrDefault(pattern, []);
 
     /// <summary>The ACLs that a filter picks.</summary>
     public IEnumerable<KeyValuePair<Guid, Acl>> Find(AclFilter filter) =>
         (filter.IsExact ? RulesOf(new AclPattern(filter.ResourceType, filter.PatternType, filter.ResourceName!), filter.Principal!)
-            : filter.Principal is { } principal ? Of(principal) : (IEnumerable<KeyValuePair<Guid, Acl>>)ById)
+            : filter.Principal is { } principal ? Of(principal) : All)
         .Where(rule => filter.Matches(rule.Value));
 
-    internal IEnumerable<KeyValuePair<Guid, Acl>> Of(string principal) => IdsOf(principal).Select(id => KeyValuePair.Create(id, ById[id]));
+    /// <summary>Creates a table in one pass, which is much cheaper than adding each ACL.</summary>
+    /// <param name="acls">The ACLs by their ids. The caller must not change them afterwards.</param>
+    internal static AclTable Load(Dictionary<Guid, Acl> acls)
+    {
+        Dictionary<string, Dictionary<AclPattern, Rules>> byPrincipal = [];
+        Dictionary<AclPattern, int> patterns = [];
+        var bytes = 0L;
+        foreach (var rule in acls)
+        {
+            var acl = rule.Value;
+            var own = CollectionsMarshal.GetValueRefOrAddDefault(byPrincipal, acl.Principal, out _) ??= [];
+            ref var rules = ref CollectionsMarshal.GetValueRefOrAddDefault(own, acl.Pattern, out var hasRules);
+            rules = hasRules ? rules.Add(rule) : [rule];
+            CollectionsMarshal.GetValueRefOrAddDefault(patterns, acl.Pattern, out _)++;
+            bytes += EstimateBytes(acl);
+        }
+
+        var principals = byPrincipal.ToDictionary(static own => own.Key, static own => new LayeredMap<AclPattern, Rules>(own.Value));
+        var lengths = patterns.Keys.Where(static one => one.PatternType == AclPatternType.Prefixed).CountBy(static one => one.Name.Length);
+        return new(new(acls), new(principals), new(patterns), lengths.ToImmutableSortedDictionary()) { Bytes = bytes };
+    }
 
     internal static long EstimateBytes(Acl acl) => 600 + (2L * (acl.ResourceName.Length + acl.Principal.Length + acl.Host.Length));
 
+    internal bool HasId(Guid id) => byId.ContainsKey(id);
+
+    internal IEnumerable<KeyValuePair<Guid, Acl>> Of(string principal) => Flatten(PatternsOf(principal));
+
+    /// <summary>Returns the ACLs whose ids another table does not have.</summary>
+    internal IEnumerable<KeyValuePair<Guid, Acl>> Except(AclTable other) =>
+        from own in other == this ? [] : byPrincipal.Entries
+        where own.Value != other.PatternsOf(own.Key)
+        from rule in Flatten(own.Value)
+        where !other.HasId(rule.Key)
+        select rule;
+
     internal AclTable Add(Guid id, Acl acl)
     {
-        if (ById.ContainsKey(id))
+        if (HasId(id))
         {
             return Remove(id).Add(id, acl);
         }
 
         var isNew = !patterns.TryGetValue(acl.Pattern, out var count);
+        var own = PatternsOf(acl.Principal);
         return new AclTable(
-            ById.Add(id, acl),
-            rules.SetItem((acl.Pattern, acl.Principal), RulesOf(acl.Pattern, acl.Principal).Add(KeyValuePair.Create(id, acl))),
+            byId.SetItem(id, acl),
+            byPrincipal.SetItem(acl.Principal, own.SetItem(acl.Pattern, own.GetValueOrDefault(acl.Pattern, []).Add(new(id, acl)))),
             patterns.SetItem(acl.Pattern, count + 1),
-            isNew && acl.PatternType == AclPatternType.Prefixed ? Count(acl.ResourceName.Length, 1) : prefixLengths)
+            isNew && acl.PatternType == AclPatternType.Prefixed ? CountLength(acl.ResourceName.Length, 1) : prefixLengths)
         {
             Bytes = Bytes + EstimateBytes(acl),
-            ByPrincipal = ByPrincipal.SetItem(acl.Principal, IdsOf(acl.Principal).Add(id)),
         };
     }
 
     /// <summary>The same table when there is no such ACL.</summary>
     internal AclTable Remove(Guid id)
     {
-        if (!ById.TryGetValue(id, out var acl))
+        if (!byId.TryGetValue(id, out var acl))
         {
             return this;
         }
 
         var left = RulesOf(acl.Pattern, acl.Principal).RemoveAll(rule => rule.Key == id);
-        var isLast = patterns[acl.Pattern] == 1;
+        var own = left.IsEmpty ? PatternsOf(acl.Principal).Remove(acl.Pattern) : PatternsOf(acl.Principal).SetItem(acl.Pattern, left);
+        var count = patterns.GetValueOrDefault(acl.Pattern, 0) - 1;
         return new AclTable(
-            ById.Remove(id),
-            left.IsEmpty ? rules.Remove((acl.Pattern, acl.Principal)) : rules.SetItem((acl.Pattern, acl.Principal), left),
-            isLast ? patterns.Remove(acl.Pattern) : patterns.SetItem(acl.Pattern, patterns[acl.Pattern] - 1),
-            isLast && acl.PatternType == AclPatternType.Prefixed ? Count(acl.ResourceName.Length, -1) : prefixLengths)
+            byId.Remove(id),
+            own.Count == 0 ? byPrincipal.Remove(acl.Principal) : byPrincipal.SetItem(acl.Principal, own),
+            count == 0 ? patterns.Remove(acl.Pattern) : patterns.SetItem(acl.Pattern, count),
+            count == 0 && acl.PatternType == AclPatternType.Prefixed ? CountLength(acl.ResourceName.Length, -1) : prefixLengths)
         {
             Bytes = Bytes - EstimateBytes(acl),
-            ByPrincipal = IdsOf(acl.Principal).Remove(id) is { IsEmpty: false } ids
-                ? ByPrincipal.SetItem(acl.Principal, ids)
-                : ByPrincipal.Remove(acl.Principal),
         };
     }
 
-    private ImmutableHashSet<Guid> IdsOf(string principal) => ByPrincipal.GetValueOrDefault(principal, []);
+    private static IEnumerable<KeyValuePair<Guid, Acl>> Flatten(LayeredMap<AclPattern, Rules> own)
+    {
+        foreach (var (_, rules) in own.Entries)
+        {
+            foreach (var rule in rules)
+            {
+                yield return rule;
+            }
+        }
+    }
 
-    private ImmutableSortedDictionary<int, int> Count(int length, int change) =>
+    private LayeredMap<AclPattern, Rules> PatternsOf(string principal) =>
+        byPrincipal.GetValueOrDefault(principal, LayeredMap<AclPattern, Rules>.Empty);
+
+    private ImmutableSortedDictionary<int, int> CountLength(int length, int change) =>
         prefixLengths.GetValueOrDefault(length) + change is var count and > 0 ? prefixLengths.SetItem(length, count) : prefixLengths.Remove(length);
 }

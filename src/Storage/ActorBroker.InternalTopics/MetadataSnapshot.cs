@@ -82,8 +82,15 @@ public static class MetadataSnapshot
     {
         var voters = Verify(bytes, position);
         var image = ClusterImage.Empty;
-        JournalRecords.ReadEvents(bytes, Offset.Zero, (offset, change) => image = Apply(image, change, offset));
-        return (image with { Version = position.Offset.Value }, voters);
+        var acls = new AclLoader();
+        JournalRecords.ReadEvents(bytes, Offset.Zero, (offset, change) =>
+        {
+            if (!acls.TryApply(change))
+            {
+                image = Apply(image, change, offset);
+            }
+        });
+        return (image with { Version = position.Offset.Value, Acls = acls.ToTable() }, voters);
     }
 
     /// <summary>Checks that a snapshot is complete and undamaged, without decoding its events. Returns its voters.</summary>

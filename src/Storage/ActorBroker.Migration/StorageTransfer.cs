@@ -187,7 +187,7 @@ public sealed class StorageTransfer(IFileSystem files, TimeProvider time, Action
         plans.Sum(static plan => plan.LinkedBytes),
         plans.Sum(static plan => plan.CopiedBytes),
         image.Credentials.Keys.Select(static credential => credential.User).Distinct().Count(),
-        image.Acls.ById.Count,
+        image.Acls.Count,
         image.Quotas.Count,
         image.Tokens.Count,
         notes);

@@ -13,12 +13,12 @@ public sealed class AclMemoryTests
         var acls = AclTable.Empty;
         using var memory = new AclMemory(() => acls, budget, TimeProvider.System);
 
-        while (acls.ById.Count < 10_000 && memory.Admit(Create(acls.ById.Count)) is null)
+        while (acls.Count < 10_000 && memory.Admit(Create(acls.Count)) is null)
         {
-            acls = acls.Add(Guid.NewGuid(), Create(acls.ById.Count).Acls[0].Acl);
+            acls = acls.Add(Guid.NewGuid(), Create(acls.Count).Acls[0].Acl);
         }
 
-        Assert.InRange(acls.ById.Count, 1000, 3000);
+        Assert.InRange(acls.Count, 1000, 3000);
         Assert.Contains("limits.memory", memory.Admit(Create(-1_000_000)), StringComparison.Ordinal);
         Assert.Null(memory.Admit(Create(0)));
         acls = acls.ById.Keys.Aggregate(acls, static (left, id) => left.Remove(id));
@@ -33,13 +33,13 @@ public sealed class AclMemoryTests
         var acls = AclTable.Empty;
         using var memory = new AclMemory(() => acls, budget, TimeProvider.System);
 
-        while (acls.ById.Count < 10_000 && Create(acls.ById.Count) is var command && memory.Admit(command, "User:red") is null)
+        while (acls.Count < 10_000 && Create(acls.Count) is var command && memory.Admit(command, "User:red") is null)
         {
             acls = acls.Add(command.Acls[0].Id, command.Acls[0].Acl);
             memory.Charge(command, "User:red");
         }
 
-        Assert.InRange(acls.ById.Count, 1000, 2000);
+        Assert.InRange(acls.Count, 1000, 2000);
         Assert.Equal(acls.Bytes, budget.BytesOf(MemoryUse.Acls));
         Assert.Contains("max_memory_bytes", memory.Admit(Create(-1_000_000), "User:red"), StringComparison.Ordinal);
         Assert.Null(memory.Admit(Create(-1_000_000), "User:blue"));

@@ -13,8 +13,7 @@ internal sealed partial class NodeGateway
         var acls = Image?.Acls ?? AclTable.Empty;
         if (grants is not { } known || known.Source != acls || known.Prefix != prefix)
         {
-            var table = acls.ById.Where(one => one.Value.ResourceName.StartsWith(prefix, StringComparison.Ordinal))
-                .Aggregate(AclTable.Empty, static (all, one) => all.Add(one.Key, one.Value));
+            var table = AclTable.Load(new(acls.All.Where(one => one.Value.ResourceName.StartsWith(prefix, StringComparison.Ordinal))));
             grants = known = new(acls, prefix, new(new(), () => table));
         }
 
