@@ -56,7 +56,7 @@ internal sealed class KafkaIdentity(Caller caller, IServiceNode node) : IClientI
         var permissions = ((IUserGateway)node.Gateway!).Permissions ?? throw new IOException("the node does not know the permissions yet");
         var identity = user.ToIdentity();
         var rules = SessionAccess.PermissionsOf(
-            node.Options.Mqtt.AllPermissions(),
+            Topics.PermissionIndex.Of(node.Options.Mqtt),
             user.Principal, identity.Groups.Principals, Encoding.UTF8.GetString(message.ClientId.Span));
         if (rules.IsDenied(isPublish: true, message.Topic) || !rules.IsAllowed(isPublish: true, message.Topic))
         {

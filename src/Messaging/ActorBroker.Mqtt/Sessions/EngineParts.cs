@@ -1,4 +1,3 @@
-using ActorBroker.Model.Options;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Messages;
@@ -19,5 +18,5 @@ internal sealed record EngineParts(
 
     public TopicRules Rules => Coordinator.Rules;
 
-    public MqttPermission[] Permissions { get; } = Context.Options.AllPermissions();
+    public PermissionIndex Permissions { get; } = PermissionIndex.Of(Context.Options);
 }

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using ActorBroker.Model.Options;
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.State;
@@ -24,7 +23,7 @@ internal sealed class SessionAccess(SessionShare services, IClientIdentity ident
 
     public ReadRules? ReadRules => permissions.ToReadRules();
 
-    public static TopicPermissions PermissionsOf(MqttPermission[] rules, string principal, IEnumerable<string> groups, string clientId) =>
+    public static TopicPermissions PermissionsOf(PermissionIndex rules, string principal, IEnumerable<string> groups, string clientId) =>
         TopicPermissions.Of(
             rules, groups.Append(principal), principal == SessionTerms.Anonymous
                 ? null

@@ -1,4 +1,3 @@
-using ActorBroker.Model.Options;
 using ActorBroker.Mqtt.Core;
 using ActorBroker.Mqtt.Logs;
 using ActorBroker.Mqtt.Messages;
@@ -55,7 +54,7 @@ internal sealed class SessionShare
 
     public TopicRules Rules => parts.Rules;
 
-    public MqttPermission[] Permissions => parts.Permissions;
+    public PermissionIndex Permissions => parts.Permissions;
 
     /// <summary>Gets the connections by number, until they are closed and their last messages are stored.</summary>
     public Dictionary<long, ClientConnection> Connections { get; } = [];

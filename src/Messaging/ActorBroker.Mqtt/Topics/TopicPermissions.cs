@@ -15,17 +15,16 @@ internal sealed class TopicPermissions
 
     /// <param name="principals">The client's principal and its groups.</param>
     /// <param name="user">The authenticated user's name; null for the anonymous user.</param>
-    public static TopicPermissions Of(MqttPermission[] all, IEnumerable<string> principals, string? user, string clientId) => all is []
+    public static TopicPermissions Of(PermissionIndex all, IEnumerable<string> principals, string? user, string clientId) => all.IsEmpty
         ? Unrestricted
         : new(
             [
-                .. from rule in all
-                   where rule.Principal is null or "User:*" || principals.Contains(rule.Principal)
+                .. from rule in all.Find(principals)
                    let filter = Substitute(rule, user, clientId)
                    where filter is not null
                    select rule with { Filter = filter },
             ],
-            Array.Exists(all, static rule => rule.IsAllowed));
+            all.HasAllowRule);
 
     /// <summary>Returns whether no allow rule is needed, or one covers a topic or a whole filter.</summary>
     public bool IsAllowed(bool isPublish, string filter) => !needsAllow || Covers(isAllowed: true, isPublish, filter);
