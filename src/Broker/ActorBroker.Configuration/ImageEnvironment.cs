@@ -33,11 +33,13 @@ internal sealed class ImageEnvironment
     public static ImageEnvironment? Find(SettingSources sources, SettingsDocument document) =>
         sources.Environment.Contains(Marker) && sources.Environment[Marker] is "true" ? new(sources, document) : null;
 
-    /// <summary>Returns the environment of a node outside the image. Such a node has always started with any variables.</summary>
+    /// <summary>Returns the environment of a node outside the image, whose variables may be meant for other programs.</summary>
     public static ImageEnvironment OfHost(SettingSources sources, SettingsDocument document) => new(sources, document) { IsHost = true };
 
     /// <summary>Gets whether the node runs outside the image, where <see cref="Fail"/> only warns.</summary>
     public bool IsHost { get; private init; }
+
+    public SecurityGuard Security => document.Security;
 
     /// <summary>Returns the container's mount points.</summary>
     public List<string> ReadMounts() => [.. ReadMountInfo().Select(static fields => fields[4])];

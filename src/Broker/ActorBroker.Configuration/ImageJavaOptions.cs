@@ -9,6 +9,7 @@ internal sealed class ImageJavaOptions
     private const string BitnamiJaas = "/opt/bitnami/kafka/config/kafka_jaas.conf";
     private const string KerberosOption = "-Djava.security.krb5.conf=";
     private const string Server = "KafkaServer";
+    private const string AllJvms = "JAVA_TOOL_OPTIONS";
     private const string LogLevel = "KAFKA_LOG4J_ROOT_LOGLEVEL";
 
     private readonly ImageEnvironment image;
@@ -18,7 +19,7 @@ internal sealed class ImageJavaOptions
     public ImageJavaOptions(ImageEnvironment image, ImageProperties properties)
     {
         (this.image, this.properties) = (image, properties);
-        foreach (var variable in (string[])["JAVA_TOOL_OPTIONS", "KAFKA_OPTS", "EXTRA_ARGS"])
+        foreach (var variable in (string[])[AllJvms, "KAFKA_OPTS", "EXTRA_ARGS"])
         {
             options.AddRange(JaasFile.SplitJavaOptions(image.TakeSecret(variable)).Select(option => (variable, option)));
         }
@@ -71,7 +72,7 @@ internal sealed class ImageJavaOptions
             else if (name.Split('.') is ["-Djava", "security", not "egd" and not "debug", ..] or ["-Djavax", "net", "ssl", ..]
                 or ["-Djdk", "tls", ..])
             {
-                image.Fail(variable, $"{name} has no effect without a JVM, and ignoring it could weaken security. Use the ssl properties.");
+                ReportOption(new(variable, $"{name} has no effect without a JVM", "Remove it, and use the ssl properties"));
             }
             else
             {
@@ -83,7 +84,7 @@ internal sealed class ImageJavaOptions
         {
             try
             {
-                AddModules(source, JaasFile.Parse(text));
+                AddModules(source, jaas, JaasFile.Parse(text));
             }
             catch (FormatException error)
             {
@@ -92,8 +93,21 @@ internal sealed class ImageJavaOptions
         }
     }
 
+    /// <summary>Outside the image, the option may be meant for Kafka's tools, or for every JVM of the machine.</summary>
+    private void ReportOption(UnsupportedSecurity option)
+    {
+        if (image.IsHost && (option.Label == AllJvms || properties.ClientListeners(static one => one.UsesTls() || one.UsesSasl()) is []))
+        {
+            image.Warn(option.Label, $"{option.Reason}. {option.Advice}.");
+        }
+        else
+        {
+            image.Security.Report(option with { WasAccepted = image.IsHost });
+        }
+    }
+
     /// <summary>As in Kafka, a listener's property precedes its section, which precedes the section for all listeners.</summary>
-    private void AddModules(string variable, List<(string Section, string Module)> modules)
+    private void AddModules(string variable, string path, List<(string Section, string Module)> modules)
     {
         var sections = modules.ToLookup(static one => one.Section, static one => one.Module, StringComparer.OrdinalIgnoreCase);
         foreach (var listener in properties.ClientListeners(static protocol => protocol.UsesSasl()))
@@ -106,10 +120,18 @@ internal sealed class ImageJavaOptions
                     "org.apache.kafka.common.security.plain.PlainLoginModule" => "plain",
                     "com.sun.security.auth.module.Krb5LoginModule" => "gssapi",
                     "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule" => "oauthbearer",
-                    "org.apache.kafka.common.security.scram.ScramLoginModule" => null,
-                    _ => throw new FormatException($"the login module {type} cannot be loaded. Use PLAIN, SCRAM, OAUTHBEARER or GSSAPI."),
+                    "org.apache.kafka.common.security.scram.ScramLoginModule" => "scram",
+                    _ => null,
                 };
-                if (mechanism is not null)
+                if (mechanism is null)
+                {
+                    var key = new UnsupportedSecurity(
+                        $"{variable}: {path}", $"the login module {type} cannot be loaded", "Use PLAIN, SCRAM, OAUTHBEARER or GSSAPI");
+                    image.Security.Report(key with { WasAccepted = image.IsHost });
+                    return;
+                }
+
+                if (mechanism is not "scram")
                 {
                     properties.SetDefault(variable, $"{ListenerKeys.KafkaPrefix}{listener}.{mechanism}.sasl.jaas.config", module);
                 }

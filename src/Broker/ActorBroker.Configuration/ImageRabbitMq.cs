@@ -185,8 +185,8 @@ internal sealed class ImageRabbitMq(ImageEnvironment image, SettingsDocument doc
             name.Split('_') is [_, "SSL", "CERTFILE" or "CERT", ..] or [_, "LDAP", ..] or [_, "CLUSTER", "NODE", "NAME"]);
         foreach (var variable in byIsEssential[true])
         {
-            image.Fail(variable, "this cannot be applied, and is unsafe to ignore. Remove it. Set TLS in rabbitmq.conf, "
-                + "and a cluster with cluster.voters (docs/reference/image.md).");
+            image.Security.Report(
+                UnsupportedSecurity.Of(variable, "Set TLS in rabbitmq.conf, and a cluster with cluster.voters (docs/reference/image.md)"));
         }
 
         if (byIsEssential.Contains(false))

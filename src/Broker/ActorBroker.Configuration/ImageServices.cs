@@ -126,8 +126,8 @@ internal sealed class ImageServices(ImageEnvironment image, ImageProperties prop
         }
         else if (ProtectsTheApi(parts) && !(parts is ["connector", ..] && value is "All"))
         {
-            image.Fail(variable, "this security setting cannot be applied. The HTTP APIs authenticate Kafka's users and obey its ACLs, and "
-                + "console.tls enables HTTPS (docs/operations/http.md). Remove the variable.");
+            image.Security.Report(UnsupportedSecurity.Of(variable,
+                "The HTTP APIs authenticate Kafka's users and obey its ACLs, and console.tls enables HTTPS (docs/operations/http.md)"));
         }
         else
         {

@@ -60,13 +60,15 @@ internal sealed class KafkaClusterSettings(SettingsDocument document)
                 ?? SecurityProtocols.Parse(EntryOf("listener.security.protocol.map", listener) ?? listener);
             if (protocol?.UsesTls() == true)
             {
-                document.Problems.Add($"{property.Label}: {listener} uses TLS, but nodes communicate over the cluster port, "
-                    + "which is not encrypted. Set cluster.tls.mode with its keystore and truststore (docs/operations/tls.md).");
+                document.Security.Report(new(
+                    property.Label, $"{listener} uses TLS, but nodes communicate over the cluster port, which is not encrypted",
+                    "Set cluster.tls.mode with its keystore and truststore (docs/operations/tls.md)"));
             }
             else if (protocol?.UsesSasl() == true && options.Cluster.Cookie.Length == 0)
             {
-                document.Problems.Add($"{property.Label}: {listener} uses SASL, but nodes communicate over the cluster port, "
-                    + "which is not authenticated. Set cluster.cookie to the same secret on all nodes.");
+                document.Security.Report(new(
+                    property.Label, $"{listener} uses SASL, but nodes communicate over the cluster port, which is not authenticated",
+                    "Set cluster.cookie to the same secret on all nodes"));
             }
         }
     }

@@ -160,7 +160,7 @@ public static class OptionsLoader
         document.ReportUnused();
         warnings.AddRange(parsed.MissingIncludes.Select(static include =>
             $"{include.Origin}: the include \"{include.Name}\" does not exist, and is skipped. Correct its path, or remove it."));
-        var read = new SettingsReader(settings, problems, warnings) { PropertyOf = document.PropertyOf };
+        var read = new SettingsReader(settings, problems, warnings) { PropertyOf = document.PropertyOf, Security = document.Security };
         if (problems.Count == 0)
         {
             read.RejectPlaceholders();

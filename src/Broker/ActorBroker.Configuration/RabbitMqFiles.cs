@@ -69,6 +69,9 @@ internal sealed partial class RabbitMqFiles(ImageEnvironment image)
     [GeneratedRegex(@"\b(auth_backends|auth_mechanisms|ssl_listeners|cluster_nodes|cluster_formation|loopback_users)[\s,{]+\[\s*[^\s\]]")]
     private static partial Regex ErlangEssential();
 
+    [GeneratedRegex(@"\b(ssl_options|rabbitmq_trust_store)[\s,{]+\[\s*[^\s\]]")]
+    private static partial Regex ErlangTls();
+
     [GeneratedRegex(@"\bloopback_users[\s,'""\\]+\[\s*\]")]
     private static partial Regex ErlangNoLoopbackUsers();
 
@@ -115,11 +118,18 @@ internal sealed partial class RabbitMqFiles(ImageEnvironment image)
         image.Warn(source, "of settings in Erlang's syntax, only load_definitions and the default user and virtual host apply.");
         foreach (Match match in ErlangEssential().Matches(text))
         {
-            image.Fail(source, $"{match.Groups[1]} is not read in Erlang's syntax, and is unsafe to ignore. Move it to rabbitmq.conf.");
+            image.Security.Report(Unread(match));
+        }
+
+        foreach (Match match in ErlangTls().Matches(text))
+        {
+            image.Security.Report(Unread(match) with { WasAccepted = true });
         }
 
         return ErlangText().Matches(text)
             .Select(match => new Property(match.Groups[1].Value, match.Groups[2].Value, 0) { Source = source })
             .Concat(ErlangNoLoopbackUsers().IsMatch(text) ? [new("loopback_users", "none", 0) { Source = source }] : []);
+
+        UnsupportedSecurity Unread(Match key) => new(source, $"{key.Groups[1]} is not read in Erlang's syntax", "Move it to rabbitmq.conf");
     }
 }

@@ -108,15 +108,15 @@ internal sealed class RabbitMqSettings(ImageEnvironment image, SettingsDocument 
     private static string? AdviceFor(string[] name, string value) => name switch
     {
         ["auth_backends" or "auth_mechanisms", ..] when value != "ANONYMOUS" =>
-            "Use the users of a definitions file, or see docs/operations/authentication.md.",
+            "Use the users of a definitions file, or see docs/operations/authentication.md",
         ["default_permissions", _] or ["default_user_tags", "administrator"] or ["default_users", ..] =>
-            "Declare the user in a definitions file.",
+            "Declare the user in a definitions file",
         ["cluster_formation", "classic_config", "nodes", not "1"]
             or ["cluster_formation", "dns" or "k8s" or "consul" or "etcd" or "aws", ..] =>
-            "Nodes form a cluster with cluster.voters (docs/guides/docker.md).",
-        ["management", "ssl", "port"] or ["management", "listener", "ssl"] => "For HTTPS, set console.tls.",
-        ["ssl_options", "crl_check"] when value != "false" => "Set tls.revocation-list.",
-        ["definitions", "import_backend"] => "Mount the file, and set load_definitions.",
+            "Nodes form a cluster with cluster.voters (docs/guides/docker.md)",
+        ["management", "ssl", "port"] or ["management", "listener", "ssl"] => "For HTTPS, set console.tls",
+        ["ssl_options", "crl_check"] when value != "false" => "Set tls.revocation-list",
+        ["definitions", "import_backend"] => "Mount the file, and set load_definitions",
         _ => null,
     };
 
@@ -169,11 +169,11 @@ internal sealed class RabbitMqSettings(ImageEnvironment image, SettingsDocument 
         }
         else if (AdviceFor(name, value) is { } advice)
         {
-            image.Fail(setting.Label, $"this cannot be applied, and is unsafe to ignore. Remove it. {advice}");
+            image.Security.Report(UnsupportedSecurity.Of(setting.Label, advice));
         }
         else if (RestrictionAdviceFor(name, value, all) is { } alternative)
         {
-            document.UnsupportedSecurity.Add((setting.Label, alternative));
+            image.Security.Report(UnsupportedSecurity.Of(setting.Label, alternative) with { WasAccepted = true });
         }
         else
         {

@@ -39,8 +39,7 @@ internal sealed class SettingsDocument
     /// <inheritdoc cref="LoadedOptions.FirstTopics"/>
     public IReadOnlyList<ImageTopic> FirstTopics { get; set; } = [];
 
-    /// <summary>Gets the restrictions in other products' files that a node cannot enforce.</summary>
-    public List<(string Label, string Advice)> UnsupportedSecurity { get; } = [];
+    public SecurityGuard Security => field ??= new(problems);
 
     /// <inheritdoc cref="LoadedOptions.ReplacesRabbitMq"/>
     public bool ReplacesRabbitMq { get; set; }
@@ -108,7 +107,11 @@ internal sealed class SettingsDocument
 
         foreach (var property in unused.Where(property => ReferenceEquals(Find(property.Name), property)))
         {
-            if (UnusedProperties.Error(property) is { } error)
+            if (UnusedProperties.FindUnsupported(property) is { } key)
+            {
+                Security.Report(key);
+            }
+            else if (UnusedProperties.Error(property) is { } error)
             {
                 problems.Add($"{property.Label}: {error}");
             }

@@ -18,6 +18,7 @@ internal sealed class SettingsReader
     {
         this.problems = problems;
         this.warnings = warnings;
+        Security = new(problems);
         if (settings.Items.TryGetValue(SettingKey.Root, out var root))
         {
             Collect("", root);
@@ -29,10 +30,13 @@ internal sealed class SettingsReader
         (values, problems, warnings) = (all.values, all.problems, all.warnings);
         this.listener = listener;
         PropertyOf = all.PropertyOf;
+        Security = all.Security;
     }
 
     /// <summary>Gets the lookup of the property behind a value, so that messages name the key that the user wrote.</summary>
     public Func<HoconValue, Property?>? PropertyOf { get; init; }
+
+    public SecurityGuard Security { get; init; }
 
     /// <summary>The settings that do not only stand in reference.conf.</summary>
     public IEnumerable<GivenSetting> Given => All.Where(static setting => setting.Place is not null);
@@ -247,6 +251,9 @@ internal sealed class SettingsReader
             problems.Add($"{SettingKey.Root}.{name}: {problem}");
         }
     }
+
+    /// <summary>Returns how messages name a key, with the place where it is set.</summary>
+    public string LabelOf(string name) => Label(name, values[PathOf(name)]);
 
     /// <summary>The key that is read for a name: the listener's own where it is set.</summary>
     private string PathOf(string name) => listener is not null && ListenerKeys.PathOf(listener, name) is var own && values.ContainsKey(own) ? own : name;

@@ -37,7 +37,30 @@ internal static class UnusedProperties
     public static bool IsSecurity(string name) => Suffixes(name).Any(static suffix =>
         Array.Exists(SecurityPrefixes, prefix => suffix.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)));
 
-    /// <summary>Returns why the node must not start with the property, or null if it can be ignored.</summary>
+    /// <summary>Returns null unless the property restricts clients in a way that a node cannot.</summary>
+    public static UnsupportedSecurity? FindUnsupported(Property property)
+    {
+        var (name, value) = (property.Name, property.Value);
+        if (FindPlugIn(name) is { } plugIn && value.Length > 0 && !Array.Exists(plugIn.BuiltIn, type => value == Package + type))
+        {
+            return new(property.Label, $"the Java plug-in {value} cannot be loaded", $"Remove it; {plugIn.Advice}");
+        }
+
+        if (Suffixes(name).Contains("sasl.jaas.config") && value.Contains("unsecuredValidator", StringComparison.Ordinal))
+        {
+            return new(
+                property.Label, "the unsecuredValidator options are not supported", "Remove them, and use the sasl.oauthbearer properties");
+        }
+
+        return Suffixes(name).Contains("ssl.trustmanager.algorithm") && !IsStandardTrustManager(value)
+            ? new(property.Label, $"the trust manager {value} cannot be loaded", "Remove it; the trust store decides on certificates")
+            {
+                WasAccepted = true,
+            }
+            : null;
+    }
+
+    /// <summary>Returns why the property is invalid, or null if it can be ignored.</summary>
     public static string? Error(Property property)
     {
         var (name, value) = (property.Name, property.Value);
@@ -47,24 +70,12 @@ internal static class UnusedProperties
                 + "a group writes dead letters only if it has errors.deadletterqueue.topic.name.";
         }
 
-        if (FindPlugIn(name) is { } plugIn)
-        {
-            return value.Length == 0 || Array.Exists(plugIn.BuiltIn, type => value == Package + type)
-                ? null
-                : $"the Java plug-in {value} cannot be loaded, and ignoring it would weaken security. Remove it; {plugIn.Advice}.";
-        }
-
-        if (Suffixes(name).Contains("sasl.jaas.config") && value.Contains("unsecuredValidator", StringComparison.Ordinal))
-        {
-            return "the unsecuredValidator options are not supported. Remove them, and use the sasl.oauthbearer properties.";
-        }
-
         if (name.TrimEnd('{') == SettingKey.Root)
         {
             return "this is HOCON, not a property. Pass the file with --config.";
         }
 
-        if (IsKnown(name))
+        if (FindPlugIn(name) is not null || IsKnown(name))
         {
             return null;
         }
@@ -112,6 +123,10 @@ internal static class UnusedProperties
         _ when name.StartsWith("rsm.config.", StringComparison.Ordinal) => "tiering.store and the settings under tiering.s3",
         _ => null,
     };
+
+    /// <summary>Java's own algorithms, under any vendor's name, check a certificate against the trust store as we do.</summary>
+    private static bool IsStandardTrustManager(string algorithm) =>
+        algorithm.ToUpperInvariant() is "" or "PKIX" or "SUNPKIX" or "IBMPKIX" or "X509" or "X.509" or "SUNX509" or "IBMX509";
 
     private static bool IsKnown(string name) =>
         Suffixes(name).Any(static suffix => !ListenerKeys.IsKafkas(suffix) && KafkaProperties.IsKafkas(suffix));
