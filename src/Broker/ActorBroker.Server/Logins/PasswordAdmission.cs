@@ -37,6 +37,11 @@ internal sealed class PasswordAdmission(ClusterState cluster, FailedLogins? fail
             return step;
         }
 
+        if (passwordHash is null)
+        {
+            failures?.NoteProof(address, user);
+        }
+
         var principal = $"{identity.Type}:{identity.Name}";
         return ImportMarkers.FindConfinement(cluster.Image.Acls, principal)?.DescribeRefusal(principal) is { } reason
             ? SaslStep.Refuse(reason, reason)

@@ -8,9 +8,15 @@ internal sealed class FailedLogins(TimeProvider time, int maxPerAddress)
     /// <summary>More than a node can hash passwords for in a minute.</summary>
     private const int MaxCounts = 300_000;
 
+    private const int MaxKnownClients = 50_000;
+
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
 
     private readonly Lock gate = new();
+
+    /// <summary>The version of the first password that a user has proved from an address.</summary>
+    private readonly Dictionary<(string Address, string User), int> proved = [];
+
     private Dictionary<(string? Address, int? User), int> attempts = [];
     private long started = time.GetTimestamp();
 
@@ -37,9 +43,36 @@ internal sealed class FailedLogins(TimeProvider time, int maxPerAddress)
     /// <param name="passwordHash">Null if the mechanism hides the password. Otherwise a repeated password counts once.</param>
     public void CountAt(string address, string user, int? passwordHash)
     {
-        if (passwordHash is null || Add((address, HashCode.Combine(user, passwordHash)), 1) <= 1)
+        if (passwordHash is null ? IsHiddenGuess(address, user) : Add((address, HashCode.Combine(user, passwordHash)), 1) <= 1)
         {
             Add((address, HashOf(user)), 1);
+        }
+    }
+
+    /// <summary>Notes a login with a mechanism that hides the password.</summary>
+    public void NoteProof(string address, string user)
+    {
+        var version = VersionOf(user);
+        lock (gate)
+        {
+            if (proved.TryAdd((address, user), version) && proved.Count > MaxKnownClients)
+            {
+                proved.Clear();
+            }
+        }
+    }
+
+    /// <summary>
+    /// SCRAM cannot tell an outdated password from a guess. An address that has proved an earlier password probably has a client that
+    /// still uses it, so it gets the limit of all addresses together.
+    /// </summary>
+    private bool IsHiddenGuess(string address, string user)
+    {
+        var version = VersionOf(user);
+        lock (gate)
+        {
+            return proved.GetValueOrDefault((address, user), version) == version
+                || Add((address, HashCode.Combine(user, version, nameof(proved))), 1) % AddressesAtLimit == 0;
         }
     }
 

@@ -96,6 +96,25 @@ public sealed class ConfinementTests
 
     [Fact]
     [Trait("Category", "Slow")]
+    public async Task A_SCRAM_client_with_the_previous_password_does_not_lock_out_its_address()
+    {
+        await using var cluster = await StartAsync(allowsKafka: true);
+        await TryAsync(cluster, "ops:pw", "/");
+        Assert.True(await UsesKafkaAsync(cluster, "ops", "pw"));
+        await cluster.Kafka.Admin.Users.SetPasswordAsync("ops", "next");
+        await Eventually.Holds(() => UsesKafkaAsync(cluster, "ops", "next"));
+
+        for (var attempt = 0; attempt < 6; attempt++)
+        {
+            Assert.False(await UsesKafkaAsync(cluster, "ops", "pw", TimeSpan.FromSeconds(5)));
+        }
+
+        Assert.Equal(HttpStatusCode.OK, await GetAsync(cluster, "ops:next"));
+        Assert.True(await UsesKafkaAsync(cluster, "ops", "next"));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_restart_applies_changed_passwords_of_a_large_file()
     {
         var path = Path.Combine(Scratch.Create("definitions").FullName, "users.json");
