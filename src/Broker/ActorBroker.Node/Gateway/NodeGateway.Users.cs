@@ -104,6 +104,20 @@ internal sealed partial class NodeGateway : IUserGateway
             select (new AclGrant((sbyte)acl.ResourceType, acl.ResourceName, (sbyte)acl.PatternType, acl.Host, (sbyte)acl.Operation),
                 acl.Permission == AclPermission.Allow);
 
+        public bool HasAcl(string principal, AclGrant rule, bool isAllowed)
+        {
+            var pattern = new AclPattern((ResourceType)rule.ResourceType, (AclPatternType)rule.PatternType, rule.Name);
+            foreach (var (_, acl) in image.Acls.RulesOf(pattern, principal))
+            {
+                if ((sbyte)acl.Operation == rule.Operation && acl.Host == rule.Host && (acl.Permission == AclPermission.Allow) == isAllowed)
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+
         public bool Allows(CallerIdentity caller, sbyte operation, sbyte resourceType, string name) =>
             Access.Allows(caller, (AclOperation)operation, new Resource((ResourceType)resourceType, name), audit: false);
 

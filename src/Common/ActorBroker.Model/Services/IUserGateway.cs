@@ -50,6 +50,9 @@ internal interface IPermissionView
     /// <summary>Returns the ACLs that name a principal.</summary>
     IEnumerable<(AclGrant Rule, bool IsAllowed)> ListAcls(string principal);
 
+    /// <summary>Returns whether exactly this ACL exists.</summary>
+    bool HasAcl(string principal, AclGrant rule, bool isAllowed);
+
     /// <summary>Checks a permission. The operation and the resource type are Kafka's wire codes.</summary>
     bool Allows(CallerIdentity caller, sbyte operation, sbyte resourceType, string name);
 

@@ -82,8 +82,9 @@ internal sealed class UserImport(ManagementScope scope, DefinitionsFile file, To
             throw QueueException.Invalid(error);
         }
 
-        RabbitAcls.FindInexpressible(permission).ToList().ForEach(reason => Skip(entry, reason));
-        Add(entry, permission.GetKey(), accounts.IsStored(permission), () => accounts.SetAsync(permission));
+        var (acls, inexpressible) = RabbitAcls.Translate(permission);
+        inexpressible.ForEach(reason => Skip(entry, reason));
+        Add(entry, permission.GetKey(), accounts.IsStored(permission, acls), () => accounts.SetAsync(permission));
     }
 
     /// <summary>A topic permission only restricts, so skipping it would grant more than RabbitMQ does.</summary>
@@ -107,7 +108,7 @@ internal sealed class UserImport(ManagementScope scope, DefinitionsFile file, To
             var denial = new AclBinding(
                 new(AclResourceType.Topic, ResourceNames.OfExchange(exchange)), RabbitUser.PrincipalOf(entry.User), operation,
                 Permission: AclPermission.Deny);
-            Add(entry, $"{denial}", accounts.ListAcls(entry.User).Contains(denial), () => accounts.CreateAsync([denial]));
+            Add(entry, $"{denial}", accounts.IsStored(denial), () => accounts.CreateAsync([denial]));
             Skip(entry, $"ACLs ignore routing keys, so the {field} pattern '{pattern}' denies all of exchange '{exchange.Name}'. "
                 + $"To allow all keys, remove this entry and the deny ACL on {denial.Resource.Name}.");
         }

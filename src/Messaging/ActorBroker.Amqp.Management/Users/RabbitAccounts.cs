@@ -17,6 +17,10 @@ internal sealed class RabbitAccounts(ManagementScope scope)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
+    private readonly RequestBatcher<AclBinding> newAcls = new(acls => SendAsync(scope.Service.Context, acls));
+    private readonly RequestBatcher<ExportedCredential> newPasswords =
+        new(passwords => scope.Service.Context.Self.Admin.Users.ImportAsync(passwords, scope.Service.Context.Stopping));
+
     /// <summary>Gets whether new users are confined to RabbitMQ's protocols. Those that a confined user creates always are.</summary>
     public bool Confines { private get; init; }
 
@@ -113,9 +117,11 @@ internal sealed class RabbitAccounts(ManagementScope scope)
         && (login.KeepsPassword || Receipts?.Covers(login.User.Name) == true || HasOnly(login.User.Name, CredentialOf(login)))
         && HasAll(login.User.Name, RabbitAcls.Of(login.User));
 
-    public bool IsStored(RabbitPermission permission) =>
-        State.Permissions.GetValueOrDefault((permission.VirtualHost, permission.User)) == permission
-        && HasAll(permission.User, RabbitAcls.Of(permission));
+    /// <param name="acls">The permission's ACLs.</param>
+    public bool IsStored(RabbitPermission permission, IEnumerable<AclBinding> acls) =>
+        State.Permissions.GetValueOrDefault((permission.VirtualHost, permission.User)) == permission && HasAll(permission.User, acls);
+
+    public bool IsStored(AclBinding acl) => Has(View, acl);
 
     public async Task SetAsync(RabbitLogin login)
     {
@@ -149,14 +155,14 @@ internal sealed class RabbitAccounts(ManagementScope scope)
     {
         var (host, user, configure, write, read) = permission;
         DemandPeer(user);
+        var acls = RabbitAcls.Of(permission);
         if (State.Permissions.GetValueOrDefault((host, user)) is var current && current != permission)
         {
-            var granted = current is null ? [] : Confine(user, RabbitAcls.Of(permission));
-            await ReplaceAsync(user, granted, [.. ListGranted(permission).Except(RabbitAcls.Of(permission))]);
+            await ReplaceAsync(user, current is null ? [] : Confine(user, acls), [.. ListGranted(permission).Except(acls)]);
             await scope.Service.Topology.ChangeAsync(new(permission));
         }
 
-        await CreateAsync(Confine(user, RabbitAcls.Of(permission)));
+        await CreateAsync(Confine(user, acls));
         scope.Caller.AuditChange(RabbitUser.PrincipalOf(user), $"set the permissions in vhost '{host}': '{configure}' '{write}' '{read}'");
     }
 
@@ -180,18 +186,23 @@ internal sealed class RabbitAccounts(ManagementScope scope)
     /// <summary>Creates ACLs, and waits until this node decides by them.</summary>
     public async Task CreateAsync(IReadOnlyList<AclBinding> acls)
     {
-        if (acls is not [.., var last])
+        if (acls is not [])
         {
-            return;
+            await newAcls.SendAsync(acls);
+            await UntilAsync(() => acls.All(IsStored));
         }
+    }
 
-        foreach (var result in await Admin.Acls.CreateAsync(acls, Context.Stopping))
+    private static async Task SendAsync(ServiceContext context, List<AclBinding> acls)
+    {
+        foreach (var result in await context.Self.Admin.Acls.CreateAsync(acls, context.Stopping))
         {
             result.ThrowIfFailed();
         }
-
-        await UntilAsync(() => !acls.Select(ToGrant).Except(View.ListAcls(last.Principal).Select(static acl => acl.Rule)).Any());
     }
+
+    private static bool Has(IPermissionView view, AclBinding acl) =>
+        view.HasAcl(acl.Principal, ToGrant(acl), acl.Permission == AclPermission.Allow);
 
     private bool IsConfined(string principal) =>
         View.ListAcls(principal).Any(static acl => !acl.IsAllowed && acl.Rule.Name == ImportSource.RabbitMq.Marker);
@@ -228,13 +239,15 @@ internal sealed class RabbitAccounts(ManagementScope scope)
 
     private IEnumerable<AclBinding> AclsOfTags(string user) => Find(user) is { } found ? RabbitAcls.Of(found) : [];
 
-    private bool HasAll(string user, IEnumerable<AclBinding> acls) => !Confine(user, acls).Except(ListAcls(user)).Any();
-
-    private List<AclBinding> Confine(string user, IEnumerable<AclBinding> acls)
+    private bool HasAll(string user, IEnumerable<AclBinding> acls)
     {
-        string[] hosts = Context.Options.Amqp.LoopbackUsers.Contains(user) ? ["127.0.0.1", "::1"] : ["*"];
-        return [.. acls.SelectMany(_ => hosts, static (acl, host) => acl with { Host = host })];
+        var view = View;
+        return Confine(user, acls).TrueForAll(acl => Has(view, acl));
     }
+
+    private List<AclBinding> Confine(string user, IEnumerable<AclBinding> acls) => Context.Options.Amqp.LoopbackUsers.Contains(user)
+        ? [.. acls.SelectMany(static acl => (AclBinding[])[acl with { Host = "127.0.0.1" }, acl with { Host = "::1" }])]
+        : [.. acls];
 
     private Task RevokeAsync(IEnumerable<AclBinding> acls) =>
         DeleteAclsAsync([.. acls.Select(static acl => AclFilter.Of(acl) with { Host = null })]);
@@ -286,7 +299,7 @@ internal sealed class RabbitAccounts(ManagementScope scope)
     {
         if (wanted is not null)
         {
-            await Admin.Users.ImportAsync([wanted], Context.Stopping);
+            await newPasswords.SendAsync([wanted]);
         }
 
         foreach (var other in Enum.GetValues<ScramMechanism>()

@@ -20,20 +20,48 @@ internal static class RabbitAcls
     }
 
     /// <summary>Returns a sentence and a remedy for each pattern that grants nothing.</summary>
-    public static IEnumerable<string> FindInexpressible(RabbitPermission permission) =>
-        from field in FieldsOf(permission)
-        where PermissionPattern.Parse(field.Pattern) is null
-        select $"ACLs cannot express the {field.Name} pattern '{field.Pattern}', so it grants nothing. "
-            + @"Use anchored names and prefixes with escaped periods, such as ^(orders\..*|audit)$. "
-            + "A prefix can have only letters, digits, periods, underscores and hyphens, so end it before a colon.";
+    public static List<string> FindInexpressible(RabbitPermission permission) => Translate(permission).Inexpressible;
 
-    /// <summary>In RabbitMQ, every user of a virtual host can list and passively declare all its queues and exchanges.</summary>
-    public static IEnumerable<AclBinding> Of(RabbitPermission permission) =>
-        from field in FieldsOf(permission).Append((Name: "", Pattern: ".*", Operations: [AclOperation.Describe]))
-        from part in PermissionPattern.Parse(field.Pattern)?.Parts ?? []
-        from resource in ResourcesOf(new(permission.VirtualHost, part.Text), part.IsPrefix)
-        from operation in field.Operations
-        select new AclBinding(resource, RabbitUser.PrincipalOf(permission.User), operation);
+    public static List<AclBinding> Of(RabbitPermission permission) => Translate(permission).Acls;
+
+    /// <summary>Returns the results of both <see cref="Of(RabbitPermission)"/> and <see cref="FindInexpressible"/>.</summary>
+    public static (List<AclBinding> Acls, List<string> Inexpressible) Translate(RabbitPermission permission)
+    {
+        var principal = RabbitUser.PrincipalOf(permission.User);
+        List<AclBinding> acls = [];
+        List<string> inexpressible = [];
+        string? parsed = null;
+        List<AclResource>? resources = null;
+        foreach (var (name, pattern, operations) in FieldsOf(permission))
+        {
+            // Most users have the same pattern in several fields.
+            resources = pattern == parsed ? resources : ResourcesOf(permission.VirtualHost, pattern);
+            parsed = pattern;
+            if (resources is null)
+            {
+                inexpressible.Add($"ACLs cannot express the {name} pattern '{pattern}', so it grants nothing. "
+                    + @"Use anchored names and prefixes with escaped periods, such as ^(orders\..*|audit)$. "
+                    + "A prefix can have only letters, digits, periods, underscores and hyphens, so end it before a colon.");
+                continue;
+            }
+
+            foreach (var resource in resources)
+            {
+                foreach (var operation in operations)
+                {
+                    acls.Add(new(resource, principal, operation));
+                }
+            }
+        }
+
+        // In RabbitMQ, every user of a virtual host can list and passively declare all its queues and exchanges.
+        foreach (var prefix in ResourceNames.PrefixesOf(permission.VirtualHost))
+        {
+            acls.Add(new(Prefixed(prefix), principal, AclOperation.Describe));
+        }
+
+        return (acls, inexpressible);
+    }
 
     public static AclBinding MarkerOf(string user, AclPermission permission) =>
         new(new(AclResourceType.Topic, ImportSource.RabbitMq.Marker), RabbitUser.PrincipalOf(user), AclOperation.Describe, "*", permission);
@@ -64,6 +92,10 @@ internal static class RabbitAcls
         ("write", permission.Write, [AclOperation.Write]),
         ("read", permission.Read, [AclOperation.Read]),
     ];
+
+    /// <summary>Returns null if ACLs cannot express the pattern.</summary>
+    private static List<AclResource>? ResourcesOf(string virtualHost, string pattern) =>
+        PermissionPattern.Parse(pattern)?.Parts.SelectMany(part => ResourcesOf(new(virtualHost, part.Text), part.IsPrefix)).ToList();
 
     /// <summary>RabbitMQ has no Kafka topics, so no pattern grants the exchange of one.</summary>
     private static IEnumerable<AclResource> ResourcesOf(EntityName name, bool isPrefix) =>

@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace ActorBroker.Queues.Topology;
 
 /// <summary>The names and prefixes that one of RabbitMQ's permission patterns matches, for those that match nothing else.</summary>
@@ -13,6 +15,9 @@ internal sealed record PermissionPattern(IReadOnlyList<(string Text, bool IsPref
     private const char Start = '\u0001';
     private const char End = '\u0002';
     private const char Anything = '\u0003';
+
+    private static readonly SearchValues<char> Plain =
+        SearchValues.Create("-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz");
 
     /// <summary>Returns null if ACLs cannot express the pattern exactly.</summary>
     /// <example><c>^(orders\..*|audit)$</c> is the prefix <c>orders.</c> and the name <c>audit</c>.</example>
@@ -84,6 +89,14 @@ internal sealed record PermissionPattern(IReadOnlyList<(string Text, bool IsPref
         if (Skip(ref rest, "(?:") || Skip(ref rest, "("))
         {
             return depth < MaxDepth && Expand(ref rest, depth + 1) is { } group && Skip(ref rest, ")") ? group : null;
+        }
+
+        // A run of plain characters is one item, except for its last, which a ? may follow.
+        if (rest.IndexOfAnyExcept(Plain) is > 1 and var end)
+        {
+            var run = rest[..(end - 1)].ToString();
+            rest = rest[(end - 1)..];
+            return [run];
         }
 
         var (symbol, length) = rest switch

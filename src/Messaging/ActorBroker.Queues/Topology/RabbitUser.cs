@@ -16,7 +16,7 @@ internal sealed record RabbitUser(string Name, string Tags) : Definition
 
     public string[] ListTags() => Tags.Split(',', StringSplitOptions.RemoveEmptyEntries);
 
-    public bool HasAnyTag(params string[] tags) => ListTags().Intersect(tags).Any();
+    public bool HasAnyTag(params string[] tags) => Array.Exists(ListTags(), tags.Contains);
 
     public override string GetKey() => KeyOf("user", Name);
 }

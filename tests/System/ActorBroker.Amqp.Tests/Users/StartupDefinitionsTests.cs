@@ -1,6 +1,8 @@
+using System.Text.Json;
 using ActorBroker.Amqp.Tests.Management;
 using ActorBroker.Amqp.Tests.Protocol;
 using ActorBroker.Client;
+using ActorBroker.Records;
 using static ActorBroker.Amqp.Tests.Users.LoginNode;
 
 namespace ActorBroker.Amqp.Tests.Users;
@@ -52,6 +54,39 @@ public sealed class StartupDefinitionsTests
 
         Assert.Equal((200, 200), (await TryAsync(cluster, "web:first", "shop"), await TryAsync(cluster, "worker:sécret", "shop")));
         Assert.Equal(530, await TryAsync(cluster, "web:first", "/"));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Many_users_share_the_writes_of_the_metadata()
+    {
+        const int Users = 256;
+        var path = Path.Combine(Scratch.Create("definitions").FullName, "users.json");
+        var names = Enumerable.Range(0, Users).Select(static index => $"u{index}").ToList();
+        await File.WriteAllTextAsync(path, JsonSerializer.Serialize(new
+        {
+            users = names.Select(static name => new { name, password = "secret" }),
+            permissions = names.Select(static user => new { user, vhost = "/", configure = $"^{user}$", write = "", read = "" }),
+        }));
+
+        var data = Scratch.Create("node").FullName;
+        await using var cluster = await AmqpCluster.StartAsync(
+            1, options => Configure(options).Config("amqp.definitions", path).DataDirectory = data);
+
+        Assert.Equal((200, 403), (await DeclareAsync("u255", "u255"), await DeclareAsync("u0", "u1")));
+        var journal = Directory.GetFiles(data, "*.log", SearchOption.AllDirectories)
+            .Single(static file => file.Contains("__cluster_metadata", StringComparison.Ordinal));
+        var batches = 0;
+        foreach (var _ in new BatchEntries(await File.ReadAllBytesAsync(journal)))
+        {
+            batches++;
+        }
+
+        // Each user has a marker, a password and permissions.
+        Assert.InRange(batches, 3, 3 * Users / 2);
+
+        Task<int> DeclareAsync(string user, string queue) =>
+            TryAsync(cluster, $"{user}:secret", "/", channel => channel.QueueDeclareAsync(queue, true, false, false));
     }
 
     private static async Task<string> WriteAsync()
