@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Model;
 using Amqp.Framing;
 using Amqp.Types;
 
@@ -20,6 +21,11 @@ internal readonly partial record struct EventSelector(EventStart Start, long Fro
 {
     private const string FilterName = "apache.org:selector-filter:string";
     private const ulong FilterCode = 0x468c_0000_0004;
+
+    /// <summary>Gets the number in the selector, which <see cref="From"/> exceeds by one unless it is inclusive.</summary>
+    private long Supplied { get; init; }
+
+    private bool IsSequenceNumber { get; init; }
 
     /// <summary>Returns the selector among a source's filters, under whatever name; empty if it has none.</summary>
     public static Map FindFilter(Attach request)
@@ -68,7 +74,21 @@ internal readonly partial record struct EventSelector(EventStart Start, long Fro
 
         return number < 0
             ? new(EventStart.Earliest)
-            : new(isTime ? EventStart.Time : EventStart.Offset, match.Groups["inclusive"].Success ? number : number + 1);
+            : new(isTime ? EventStart.Time : EventStart.Offset, match.Groups["inclusive"].Success ? number : number + 1)
+            {
+                Supplied = number,
+                IsSequenceNumber = match.Groups["field"].Value == "sequence-number",
+            };
+    }
+
+    /// <summary>Returns the error for an offset beyond a partition's end. Programs recognize it by Azure's wording.</summary>
+    public ConditionException BeyondEnd(TopicPartition partition, long endOffset)
+    {
+        var kind = IsSequenceNumber ? "sequence number" : "offset";
+        return new(
+            Conditions.ArgumentError,
+            $"The supplied {kind} '{Supplied}' is invalid. The last {kind} in the system is '{endOffset - 1}' for {partition}. " +
+            "If the hub was recreated, delete the readers' checkpoints.");
     }
 
     [GeneratedRegex(

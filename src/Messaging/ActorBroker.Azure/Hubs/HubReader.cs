@@ -37,10 +37,7 @@ internal sealed class HubReader(Hub hub, TopicPartition? onlyPartition, EventSel
             {
                 EventStart.Earliest => LogPosition.At(starts[partition]),
                 EventStart.Offset when selector.From <= ends[partition] || given.LeaderEpoch >= 0 || !given.MayBeIn(hub.TopicId) => given,
-                EventStart.Offset => throw new ConditionException(
-                    Conditions.ArgumentError,
-                    $"The supplied position is invalid: it starts at offset {selector.From} of {partition}. The last offset in the " +
-                    $"system is '{ends[partition] - 1}'. If the hub was recreated, delete the readers' checkpoints."),
+                EventStart.Offset => throw selector.BeyondEnd(partition, ends[partition]),
                 _ => LogPosition.At(times[partition] >= 0 ? times[partition] : ends[partition]),
             };
         }

@@ -31,6 +31,21 @@ public sealed class HubReaderTests(AzureClusters clusters)
         Assert.Contains("system is '1000'", (await Assert.ThrowsAsync<ArgumentException>(() => TakeAsync(beyond))).Message);
     }
 
+    [Theory]
+    [InlineData("offset", true)]
+    [InlineData("offset", false)]
+    [InlineData("sequence number", false)]
+    public async Task A_position_beyond_the_end_is_rejected_in_the_words_that_programs_recover_by(string kind, bool isInclusive)
+    {
+        await using var hub = await CreateAsync(clusters.Single);
+        await hub.SendAsync("a", "b");
+        var position = kind == "offset" ? EventPosition.FromOffset("7", isInclusive) : EventPosition.FromSequenceNumber(7, isInclusive);
+
+        var error = await Assert.ThrowsAsync<ArgumentException>(() => TakeAsync(hub.Receiver(position)));
+
+        Assert.StartsWith($"The supplied {kind} '7' is invalid. The last {kind} in the system is '1'", error.Message);
+    }
+
     [Fact]
     [Trait("Category", "Slow")]
     public async Task A_checkpoint_from_before_a_truncation_resumes_where_the_logs_diverge()
