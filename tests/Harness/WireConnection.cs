@@ -45,6 +45,8 @@ public sealed class WireConnection : IDisposable
         }
     }
 
+    public string ClientId { get; init; } = "harness";
+
     /// <summary>Sends one request and waits for its answer; nothing else may be in flight.</summary>
     public TResponse Call<TResponse>(IApiRequest request, short version)
         where TResponse : IApiResponse, new()
@@ -59,7 +61,7 @@ public sealed class WireConnection : IDisposable
     {
         var correlationId = ++this.correlationId;
         using var writer = new ProtocolWriter();
-        ProtocolFrames.WriteRequest(writer, request, version, correlationId, "harness");
+        ProtocolFrames.WriteRequest(writer, request, version, correlationId, ClientId);
         SendRaw(writer.ToArray());
         return correlationId;
     }

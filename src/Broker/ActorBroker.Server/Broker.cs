@@ -7,6 +7,7 @@ using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Replicas.Upkeep;
+using ActorBroker.Server.Access;
 using ActorBroker.Server.Configs;
 using ActorBroker.Server.Logins;
 using ActorBroker.Server.Network;
@@ -51,6 +52,7 @@ public sealed partial class Broker
         NodeId = options.Node.Id;
         Live = live;
         Configs = new ConfigView(live);
+        ServiceState = new ServiceState(options);
         cookie = options.Cluster.Cookie;
         DelegationTokens = new DelegationTokens(options.DelegationTokens, cluster, policyTime);
         ProducerIds = new ProducerIds(NextProducerIds) { Floor = () => cluster.Image.ProducerIdFloor };
@@ -74,6 +76,8 @@ public sealed partial class Broker
     public Tally WaitingAppends { get; } = new();
 
     public DataDirectories DataDirectories { get; }
+
+    internal ServiceState ServiceState { get; }
 
     /// <summary>Gets or sets the recent writers and readers of the topics; null if they are not tracked.</summary>
     internal TopicClientTable? TopicClients { get; set; }

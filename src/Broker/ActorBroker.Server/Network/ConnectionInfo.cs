@@ -58,6 +58,9 @@ public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint
     /// <inheritdoc cref="ClientSoftwareName"/>
     public string? ClientSoftwareVersion { get; set; }
 
+    /// <summary>Gets whether the client is ActorBroker's, of any release. Its commands, links and services all use that client.</summary>
+    internal bool IsOwnClient => ClientSoftwareName == "actorbroker-client";
+
     /// <summary>Whether answers have nobody to go to any more; a parked request may be given up then (it must still be completed).</summary>
     public bool IsClosed => isClosed;
 

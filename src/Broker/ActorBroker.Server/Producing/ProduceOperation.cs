@@ -114,6 +114,12 @@ internal sealed class ProduceOperation
                 Fail(answer, new ProduceError(ErrorCode.InvalidTopicException, $"Cannot append to internal topic {topic}."), new TopicPartition(topic!, data.Index));
                 return;
             }
+
+            if (broker.ServiceState.FindWriteRejection(context, broker.Cluster.Image, topic!) is { } reason)
+            {
+                Fail(answer, new ProduceError(ErrorCode.InvalidTopicException, reason), new TopicPartition(topic!, data.Index));
+                return;
+            }
         }
 
         if (error == ErrorCode.None && id != Guid.Empty && partition!.TopicId.Value != id)

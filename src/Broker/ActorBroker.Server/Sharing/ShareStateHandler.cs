@@ -49,7 +49,7 @@ public abstract class ShareStateHandler<TRequest>(Broker broker, ShareStateCoord
         var error = broker.HasShareGroups ? context.Check(AclOperation.ClusterAction, Resource.Cluster) : ErrorCode.UnsupportedVersion;
 
         // ShareGroupAdmin.DescribeStatesAsync reads without a leader epoch, so that it fences no leader.
-        var isInspection = request is ShareStateRequest.Read && context.Connection.ClientSoftwareName == "actorbroker-client";
+        var isInspection = request is ShareStateRequest.Read && context.Connection.IsOwnClient;
         if (error == ErrorCode.None && !isInspection && request is ShareStateRequest.Initialize { StateEpoch: < 0 }
             or ShareStateRequest.Read { LeaderEpoch.Value: < 0 }
             or ShareStateRequest.Write { StateEpoch: < 0 } or ShareStateRequest.Write { LeaderEpoch.Value: < 0 })

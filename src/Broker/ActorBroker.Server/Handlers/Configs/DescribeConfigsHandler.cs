@@ -65,6 +65,12 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         }
 
         var (error, message, settings) = Find((ConfigResourceType)resource.ResourceType, resource.ResourceName);
+        if ((ConfigResourceType)resource.ResourceType == ConfigResourceType.Topic && !context.Connection.IsOwnClient)
+        {
+            // Our own links and backups skip read-only settings too, and must copy these.
+            settings = settings.Select(PortableConfigs.Mark);
+        }
+
         result.ErrorCode = error;
         result.ErrorMessage = message;
         result.Configs = [.. settings

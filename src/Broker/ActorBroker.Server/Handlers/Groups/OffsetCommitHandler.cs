@@ -13,7 +13,7 @@ namespace ActorBroker.Server.Handlers;
 /// each partition may state its time), a retention of the client's own in 2 to 4, leader epochs from 6 (KIP-320), static members from 7, member epochs from 9 and topic ids from 10 (KIP-848).
 /// Version 0 was ZooKeeper's; here it is a simple consumer's. Errors, by partition: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, OFFSET_METADATA_TOO_LARGE,
 /// UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION, STALE_MEMBER_EPOCH, UNSUPPORTED_VERSION, GROUP_ID_NOT_FOUND, REBALANCE_IN_PROGRESS, INVALID_COMMIT_OFFSET_SIZE, COORDINATOR_LOAD_IN_PROGRESS,
-/// COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.
+/// COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR; INVALID_GROUP_ID if MirrorMaker commits to a service's group.
 /// </summary>
 public sealed class OffsetCommitHandler(Broker broker, GroupCoordinators groups)
     : ApiHandler<OffsetCommitRequest>(OffsetCommitRequest.MinVersion, OffsetCommitRequest.MaxVersion)
@@ -29,6 +29,12 @@ public sealed class OffsetCommitHandler(Broker broker, GroupCoordinators groups)
 
     protected override void Handle(RequestContext context, OffsetCommitRequest request)
     {
+        if (broker.ServiceState.IsMirroredCommit(context, request.GroupId))
+        {
+            context.Complete(Refuse(context, request, ErrorCode.InvalidGroupId));
+            return;
+        }
+
         var response = new OffsetCommitResponse();
         var offsets = new List<OffsetToCommit>();
         var answers = new List<OffsetCommitResponse.OffsetCommitResponsePartition>();

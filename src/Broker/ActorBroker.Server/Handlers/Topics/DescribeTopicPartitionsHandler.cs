@@ -59,6 +59,7 @@ public sealed class DescribeTopicPartitionsHandler(Broker broker) : AsyncApiHand
             var shown = topic.Partitions.Skip(first).Take(left).ToList();
             left -= shown.Count;
             var described = Describe(topic, shown, visible);
+            described.IsInternal = broker.ServiceState.IsInternalTo(context.Connection, name);
             described.TopicAuthorizedOperations = context.OperationsOn(Resource.Topic(name));
             response.Topics.Add(described);
             if (first + shown.Count < topic.Partitions.Count)
@@ -83,7 +84,6 @@ public sealed class DescribeTopicPartitionsHandler(Broker broker) : AsyncApiHand
     {
         Name = topic.Name,
         TopicId = topic.Id.Value,
-        IsInternal = TopicName.IsInternal(topic.Name),
         Partitions = [.. partitions.Select(partition => new DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponsePartition
         {
             PartitionIndex = partition.Index,

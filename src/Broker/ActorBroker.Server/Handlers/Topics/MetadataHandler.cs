@@ -69,7 +69,7 @@ public sealed class MetadataHandler(Broker broker) : AsyncApiHandler<MetadataReq
         context.Allows(AclOperation.Describe, Resource.Topic(name))
         && (context.Allows(AclOperation.Create, Resource.Cluster) || context.Allows(AclOperation.Create, Resource.Topic(name)));
 
-    private static MetadataResponse.MetadataResponseTopic Answer(
+    private MetadataResponse.MetadataResponseTopic Answer(
         MetadataRequest.MetadataRequestTopic asked, ListenerView view, HashSet<string>? rejected)
     {
         var topic = asked.Name is { } given ? view.Image.FindTopic(given) : view.Image.FindTopic(new TopicId(asked.TopicId));
@@ -93,11 +93,11 @@ public sealed class MetadataHandler(Broker broker) : AsyncApiHandler<MetadataReq
         return new() { ErrorCode = error, Name = shown, TopicId = asked.TopicId, IsInternal = asked.Name is not null && TopicName.IsInternal(asked.Name) };
     }
 
-    private static MetadataResponse.MetadataResponseTopic Describe(TopicImage topic, ListenerView view) => new()
+    private MetadataResponse.MetadataResponseTopic Describe(TopicImage topic, ListenerView view) => new()
     {
         Name = topic.Name,
         TopicId = topic.Id.Value,
-        IsInternal = TopicName.IsInternal(topic.Name),
+        IsInternal = broker.ServiceState.IsInternalTo(view.Context.Connection, topic.Name),
         TopicAuthorizedOperations = view.ShowsOperations ? view.Context.OperationsOn(Resource.Topic(topic.Name)) : OperationsNotAsked,
         Partitions = [.. topic.Partitions.Select(partition => Describe(partition, view))],
     };

@@ -1,0 +1,25 @@
+using System.Collections.Frozen;
+using System.Globalization;
+using ActorBroker.Model.Configs;
+
+namespace ActorBroker.Server.Configs;
+
+/// <summary>Marks the topic settings that Kafka 4 rejects as read-only, which makes MirrorMaker create its copy without them.</summary>
+internal static class PortableConfigs
+{
+    private const int KafkaMinSegmentBytes = 1 << 20;
+
+    private static readonly FrozenSet<string> UnknownToKafka =
+    [
+        TopicConfigNames.FlushMode, TopicConfigNames.MessageDownconversionEnable, TopicConfigNames.MessageFormatVersion,
+        TopicConfigNames.MessageTimestampDifferenceMaxMs, SchemaValidation.KeySetting, SchemaValidation.KeyStrategySetting,
+        SchemaValidation.ValueSetting, SchemaValidation.ValueStrategySetting, SchemaValidation.ContextSetting,
+        SchemaValidation.LevelSetting, SubjectSource.Setting,
+    ];
+
+    public static DescribedConfig Mark(DescribedConfig setting) =>
+        UnknownToKafka.Contains(setting.Name) || IsSmallSegment(setting) ? setting with { IsReadOnly = true } : setting;
+
+    private static bool IsSmallSegment(DescribedConfig setting) => setting.Name == TopicConfigNames.SegmentBytes
+        && int.TryParse(setting.Value, CultureInfo.InvariantCulture, out var bytes) && bytes < KafkaMinSegmentBytes;
+}
