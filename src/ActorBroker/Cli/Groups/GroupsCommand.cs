@@ -3,6 +3,7 @@ using System.Globalization;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Options;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Cli.Groups;
@@ -215,6 +216,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
                 context.Error.WriteLine($"Warning: Consumer group '{group.GroupId}' is rebalancing.");
             }
 
+            committed = [.. committed.Where(offset => !QueueServiceOptions.IsHubOrigin(group.GroupId, offset.Partition.Topic))];
             shown.Add(
                 withState ? State(group, arguments)
                 : arguments.GetValue(members) ? Members(group, arguments)

@@ -3,6 +3,7 @@ using ActorBroker.Coordinators;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Figures;
+using ActorBroker.Model.Options;
 using ActorBroker.Replicas.Partitions;
 
 namespace ActorBroker.Node.Figures;
@@ -27,8 +28,14 @@ internal sealed class LagReader(ClusterState cluster, LocalPartitions partitions
         return [.. read.Select(group => Of(group, ends)), .. idle.FiguresAt(ends).Where(figures => !ids.Contains(figures.Group))];
     }
 
-    private static ReadGroup ReadOf(RestingGroup idle) =>
-        new(idle.Id, [.. from one in idle.Positions where one.Offset.Value >= 0 select new ReadPartition(one.Partition, one.Offset.Value)]);
+    private static ReadGroup ReadOf(RestingGroup idle) => ReadOf(idle.Id, idle.Positions.Select(static one => (one.Partition, one.Offset)));
+
+    private static ReadGroup ReadOf(string groupId, IEnumerable<(TopicPartition Partition, Offset Offset)> offsets) => new(groupId,
+    [
+        .. from one in offsets
+           where one.Offset.Value >= 0 && !QueueServiceOptions.IsHubOrigin(groupId, one.Partition.Topic)
+           select new ReadPartition(one.Partition, one.Offset.Value),
+    ]);
 
     private void RefreshIdle()
     {
@@ -62,7 +69,7 @@ internal sealed class LagReader(ClusterState cluster, LocalPartitions partitions
         foreach (var group in active.Where(static group => group.Type != GroupType.Share))
         {
             var reply = await groups.AskAsync<GroupReply.FetchOffsets>(group.GroupId, new GroupRequest.FetchOffsets(CoordinatorCall.NextToken(), null)).ConfigureAwait(false);
-            read.Add(new ReadGroup(group.GroupId, [.. reply.Offsets.Where(static offset => offset.Offset.Value >= 0).Select(static offset => new ReadPartition(offset.Partition, offset.Offset.Value))]));
+            read.Add(ReadOf(group.GroupId, reply.Offsets.Select(static one => (one.Partition, one.Offset))));
         }
 
         var sharing = active.Where(static group => group.Type == GroupType.Share)

@@ -3,6 +3,8 @@ namespace ActorBroker.Model.Options;
 /// <summary>Queues, exchanges and bindings, for AMQP clients. The service is loaded at its first use.</summary>
 internal sealed record QueueServiceOptions
 {
+    private const string HubGroupInfix = "-hub-";
+
     /// <summary>The topic that stores the definitions of queues, exchanges, bindings and policies.</summary>
     [NodeSetting("topic")]
     public string Topic { get; init; } = "_actorbroker-queues";
@@ -74,5 +76,9 @@ internal sealed record QueueServiceOptions
     public string FeedGroupPrefix => $"{Topic}-feed-";
 
     /// <summary>Gets the prefix of the groups that store how far the readers of event hubs have come.</summary>
-    internal string HubGroupPrefix => $"{Topic}-hub-";
+    internal string HubGroupPrefix => Topic + HubGroupInfix;
+
+    /// <summary>Returns whether a group's offset only carries an event hub's topic id. It is not a position, and has no lag.</summary>
+    internal static bool IsHubOrigin(string group, string topic) => group.StartsWith(topic, StringComparison.Ordinal)
+        && group.AsSpan(topic.Length).StartsWith(HubGroupInfix, StringComparison.Ordinal) && group.Contains('/', StringComparison.Ordinal);
 }

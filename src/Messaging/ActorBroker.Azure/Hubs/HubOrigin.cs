@@ -4,7 +4,10 @@ using ActorBroker.Model;
 namespace ActorBroker.Azure.Hubs;
 
 /// <summary>Stores the id of the topic that a consumer group first read under a hub's name.</summary>
-/// <remarks>Bookmarks are deleted with their topic, so the id is the metadata of an offset in the queues' state topic.</remarks>
+/// <remarks>
+/// Bookmarks are deleted with their topic, so the id is the metadata of an offset in the queues' state topic. Whatever shows a lag
+/// recognizes that offset by <see cref="Model.Options.QueueServiceOptions.IsHubOrigin"/>.
+/// </remarks>
 internal sealed class HubOrigin(Hub hub, string consumerGroup)
 {
     /// <summary>The offsets of a group without members expire unless they are committed again.</summary>

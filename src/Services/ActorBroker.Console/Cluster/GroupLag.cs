@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Model;
+using ActorBroker.Model.Options;
 
 namespace ActorBroker.WebConsole.Cluster;
 
@@ -21,6 +22,7 @@ internal sealed record GroupLag(
     public static async Task<IReadOnlyList<GroupLag>> MeasureAsync(
         KafkaAdmin admin, IReadOnlyList<SurveyedGroup> groups, ClusterPicture picture, CancellationToken cancellation)
     {
+        groups = [.. groups.Select(WithOnlyPositions)];
         var topics = picture.Topics.ToDictionary(static topic => topic.Name);
         var ends = picture.Ends ?? new Dictionary<TopicPartition, long>();
         var uncommitted = groups.Select(group => FindUncommitted(group, topics)).ToList();
@@ -35,6 +37,11 @@ internal sealed record GroupLag(
                 ? Math.Max(0, end - start)
                 : null;
     }
+
+    private static SurveyedGroup WithOnlyPositions(SurveyedGroup group) => group with
+    {
+        Offsets = [.. group.Offsets.Where(offset => !QueueServiceOptions.IsHubOrigin(group.Description.GroupId, offset.Partition.Topic))],
+    };
 
     private static List<TopicPartition> FindUncommitted(SurveyedGroup group, Dictionary<string, TopicDescription> topics)
     {

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Http;
 using ActorBroker.Model;
+using ActorBroker.Model.Options;
 using ActorBroker.Protocol;
 using ActorBroker.Rest.Common;
 
@@ -141,7 +142,8 @@ internal static class V3GroupRoutes
     {
         var offsets = await request.Caller.Admin.ListGroupOffsetsAsync(group.GroupId, cancellation: request.Cancellation)
             .ConfigureAwait(false);
-        var committed = offsets.Where(static item => item.Offset >= 0).ToList();
+        var committed = offsets
+            .Where(item => item.Offset >= 0 && !QueueServiceOptions.IsHubOrigin(group.GroupId, item.Partition.Topic)).ToList();
         var ends = await request.OffsetsAsync(committed.Select(static item => item.Partition), OffsetSpec.Latest).ConfigureAwait(false);
         var lags = committed.Select(item => new MemberLag(
             item.Partition, item.Offset, ends[item.Partition],

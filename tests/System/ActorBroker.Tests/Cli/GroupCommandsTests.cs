@@ -7,6 +7,19 @@ namespace ActorBroker.Tests.Cli;
 public sealed class GroupCommandsTests(RunningNode node) : IClassFixture<RunningNode>
 {
     [Fact]
+    public async Task The_group_with_a_hubs_topic_id_is_described_without_a_lag()
+    {
+        const string Group = "_actorbroker-queues-hub-billing/telemetry";
+        await node.Run("", "topics", "--create", "--topic", "_actorbroker-queues");
+        await node.Run("", "groups", "--reset-offsets", "--group", Group, "--topic", "_actorbroker-queues", "--to-earliest", "--execute");
+
+        var described = await node.Run("", "groups", "--describe", "--group", Group);
+
+        Assert.Equal(0, described.ExitCode);
+        Assert.DoesNotContain(Group, described.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_groups_offsets_are_committed_shown_moved_and_deleted()
     {
         await node.Run("", "topics", "--create", "--topic", "orders");

@@ -2,6 +2,7 @@ using ActorBroker.Coordination;
 using ActorBroker.Coordination.Groups;
 using ActorBroker.Coordinators;
 using ActorBroker.Model;
+using ActorBroker.Model.Options;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
@@ -154,6 +155,7 @@ public sealed class OffsetFetchHandler(Broker broker, GroupCoordinators groups)
 
         var reply = await groups.AskAsync<GroupReply.FetchOffsets>(groupId, fetch with { IsFromClient = true }).ConfigureAwait(false);
         bool IsShown(FetchedOffset offset) => !IsOfEarlierTopic(offset)
+            && (context.Connection.IsOwnClient || !QueueServiceOptions.IsHubOrigin(groupId, offset.Partition.Topic))
             && (!context.IsRestricted || context.Allows(AclOperation.Describe, Resource.Topic(offset.Partition.Topic)));
         return (reply.Error.ToErrorCode(), fetch.Partitions is null ? reply.Offsets.Where(IsShown) : reply.Offsets.Select(offset => IsShown(offset) ? offset : Nothing(offset.Partition)));
     }
