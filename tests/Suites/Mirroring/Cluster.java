@@ -9,27 +9,33 @@ import org.apache.kafka.common.*;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.*;
 
-/** Three nodes of either system, and Java clients for them. */
+/** Nodes of either system, and Java clients for them. */
 final class Cluster {
     static final int NODES = 3;
 
     final String bootstrap;
+    final int port;
     final Admin admin;
     private final String launcher;
     private final Path directory;
-    private final int port;
+    private final int nodes;
 
-    Cluster(String launcher, Path directory, int port) {
+    Cluster(String launcher, Path directory, int port, int nodes) {
         this.launcher = launcher;
         this.directory = directory;
         this.port = port;
-        bootstrap = IntStream.range(0, NODES).mapToObj(i -> "127.0.0.1:" + (port + i)).collect(Collectors.joining(","));
+        this.nodes = nodes;
+        bootstrap = IntStream.range(0, nodes).mapToObj(i -> "127.0.0.1:" + (port + i)).collect(Collectors.joining(","));
         admin = Admin.create(configure(Map.of()));
     }
 
     void start(String... settings) throws Exception {
         var sets = Stream.of(settings).flatMap(setting -> Stream.of("--set", setting));
-        launch("start", Stream.concat(Stream.of("--nodes", NODES, "--port", port), sets).toArray());
+        launch("start", Stream.concat(Stream.of("--nodes", nodes, "--port", port), sets).toArray());
+    }
+
+    void stop() throws Exception {
+        launch("stop");
     }
 
     void kill(int node) throws Exception {
@@ -51,7 +57,7 @@ final class Cluster {
 
     void awaitInSync() throws Exception {
         Checks.eventually(() -> {
-            Checks.requireEqual("brokers of " + this, NODES, admin.describeCluster().nodes().get().size());
+            Checks.requireEqual("brokers of " + this, nodes, admin.describeCluster().nodes().get().size());
             var names = admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get();
             for (var topic : admin.describeTopics(names).allTopicNames().get().values()) {
                 for (var partition : topic.partitions()) {

@@ -7,15 +7,22 @@ import java.util.Random;
 public final class MirroringSuite {
     public static void main(String[] arguments) {
         var only = List.of(System.getProperty("only").split(","));
-        if (!List.of("migration", "faults", "divergence").containsAll(only)) {
-            System.err.println("Unknown scenario in " + only + ". Use migration, faults or divergence.");
+        if (!List.of("mirrormaker", "migration", "faults", "divergence").containsAll(only)) {
+            System.err.println("Unknown scenario in " + only + ". Use mirrormaker, migration, faults or divergence.");
             System.exit(2);
         }
 
         var work = Path.of(System.getProperty("work"));
         int port = Integer.getInteger("port");
-        var source = new Cluster(System.getProperty("launcher"), work.resolve("kafka"), port);
-        var target = new Cluster("deploy/local-cluster", work.resolve("actorbroker"), port + Cluster.NODES);
+        if (only.contains("mirrormaker")) {
+            Checks.attempt("mirrormaker", new MirrorMakerScenario(work, port + 2 * Cluster.NODES)::run);
+        }
+        if (only.equals(List.of("mirrormaker"))) {
+            System.exit(Checks.summarize());
+        }
+
+        var source = new Cluster(System.getProperty("launcher"), work.resolve("kafka"), port, Cluster.NODES);
+        var target = new Cluster("deploy/local-cluster", work.resolve("actorbroker"), port + Cluster.NODES, Cluster.NODES);
         Checks.log("seed " + Long.getLong("seed"));
         if (Checks.attempt("start", () -> start(source, target))) {
             if (only.contains("migration")) {

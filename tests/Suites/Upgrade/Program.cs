@@ -4,7 +4,7 @@ using ActorBroker.Upgrade.Kept;
 using ActorBroker.Upgrade.Services;
 
 // See the scripts run and keep, which build what is needed, start this, and stop the nodes that it leaves.
-var options = new Options(args, "program", "work", "earlier", "config", "from", "keep");
+var options = new Options(args, "program", "work", "earlier", "config", "from", "keep", "only");
 var (program, work) = (options.Text("program", "artifacts/actorbroker/actorbroker"), options.Text("work", "artifacts/upgrade/nodes"));
 if (options.Text("keep", "") is { Length: > 0 } version)
 {
@@ -13,6 +13,18 @@ if (options.Text("keep", "") is { Length: > 0 } version)
 }
 
 var report = new CheckReport("upgrade");
+var earlier = options.Text("earlier", "");
+if (earlier is not "" && Release.Find(options.Text("from", "")).HasTenants)
+{
+    await new EarlierCopies(program, earlier, work, report).RunAsync();
+}
+
+if (options.Text("only", "") == "copies")
+{
+    report.Close();
+    return report.ExitCode;
+}
+
 var suite = new Suite(program, work, report);
 foreach (var release in Release.All.Prepend(Release.FirstImports).Where(static release => release.HasImports))
 {
@@ -43,7 +55,7 @@ foreach (var release in Release.All.Prepend(Release.FirstMqtt).Where(static rele
     await MqttFixture.CheckAsync(program, work, release, report);
 }
 
-if (options.Text("earlier", "") is { Length: > 0 } earlier)
+if (earlier is not "")
 {
     var (from, config) = (Release.Find(options.Text("from", "")), options.Text("config", ""));
     await suite.RollAsync(from, earlier, config);
