@@ -8,6 +8,7 @@ using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Metadata.Decisions;
 using ActorBroker.Model;
+using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Configs;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
@@ -406,6 +407,9 @@ internal sealed class NodeIncarnation : IDisposable
             Storage = storage,
         };
         node.Broker.QuotaUsage = () => quotas.Used(environment.Clocks.Policy);
+        var servingSince = environment.Clocks.Waits.GetTimestamp();
+        node.Broker.Resources = () => ResourceReader.Read(
+            node.Broker, environment.Memory ?? MemoryBudget.Unlimited, environment.Clocks.Waits.GetElapsedTime(servingSince));
         using var partitionMemory = node.Broker.PartitionMemory =
             environment.Memory is { } budget ? new(node.Broker, budget, environment.Clocks.Waits) : null;
         using var aclMemory = node.Broker.AclMemory =

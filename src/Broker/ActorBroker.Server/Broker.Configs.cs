@@ -16,6 +16,9 @@ public sealed partial class Broker
     /// <summary>Gets or sets the source of <see cref="LimitEntries.Usage"/>.</summary>
     internal Func<IReadOnlyList<Model.Figures.QuotaFigures>>? QuotaUsage { get; set; }
 
+    /// <summary>Gets or sets the source of <see cref="Model.Figures.NodeResources.EntryName"/>.</summary>
+    internal Func<Model.Figures.NodeResources>? Resources { get; set; }
+
     /// <summary>Gets or sets the source of <see cref="ServiceProblemsEntry"/>; null if the process hosts no services.</summary>
     internal Func<IReadOnlyList<string>>? ServiceProblems { get; set; }
 

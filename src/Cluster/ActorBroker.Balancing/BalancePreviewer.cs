@@ -97,7 +97,7 @@ internal sealed class BalancePreviewer(KafkaAdmin admin, BalanceRequest request,
         }
 
         var quorum = await admin.DescribeQuorumAsync(cancellation);
-        if (quorum.Voters.Any(voter => request.Brokers.Contains(voter.NodeId)) && !VoterRemoval.HasMajorityWithout(quorum, stopping))
+        if (quorum.Voters.Any(voter => request.Brokers.Contains(voter.NodeId)) && !quorum.HasMajorityWithout(stopping))
         {
             warnings.Add("Stopping the brokers in maintenance leaves the metadata quorum without a majority.");
         }

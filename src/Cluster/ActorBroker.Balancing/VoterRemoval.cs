@@ -6,8 +6,6 @@ namespace ActorBroker.Balancing;
 /// <summary>Takes decommissioned nodes out of the metadata quorum without losing its majority.</summary>
 internal static class VoterRemoval
 {
-    private const int UnresponsiveAfterMs = 3_000;
-
     /// <summary>Returns why the nodes cannot give up their votes, or null if they can.</summary>
     public static string? Refusal(QuorumDescription quorum, IReadOnlyList<int> leaving)
     {
@@ -17,16 +15,12 @@ internal static class VoterRemoval
             return null;
         }
 
-        var down = remaining.FindAll(voter => voter.LastFetchTimestamp < ResponsiveSince(quorum));
+        var down = remaining.FindAll(voter => !quorum.IsResponsive(voter));
         return remaining.Count == 0 ? "No voter of the metadata quorum would remain. Add a controller first."
             : 2 * down.Count < remaining.Count ? null
             : "The metadata quorum would lose its majority. "
                 + $"Start the unresponsive controller(s) {string.Join(", ", down.Select(static voter => voter.NodeId))} first.";
     }
-
-    /// <summary>Returns whether the quorum stays available if the nodes stop but remain voters.</summary>
-    public static bool HasMajorityWithout(QuorumDescription quorum, IReadOnlyList<int> stopping) => quorum.Voters.Count
-        < 2 * quorum.Voters.Count(voter => !stopping.Contains(voter.NodeId) && voter.LastFetchTimestamp >= ResponsiveSince(quorum));
 
     /// <summary>Removes at most one voter, and returns whether none of the nodes was still a voter.</summary>
     public static async Task<bool> StepAsync(KafkaAdmin admin, IReadOnlyList<int> leaving, CancellationToken cancellation)
@@ -63,7 +57,4 @@ internal static class VoterRemoval
 
         return false;
     }
-
-    private static long ResponsiveSince(QuorumDescription quorum) =>
-        quorum.Voters.Max(static voter => voter.LastFetchTimestamp) - UnresponsiveAfterMs;
 }

@@ -42,6 +42,7 @@ internal sealed class LoadedHost : IAsyncDisposable
             Memory = owner.Memory,
             FailedLogins = owner.FailedLogins,
             Started = owner.Started,
+            ListPorts = ListPorts,
         };
         services = new ServiceHost(serviceNode, factories, loggers)
         {
@@ -202,6 +203,19 @@ internal sealed class LoadedHost : IAsyncDisposable
         foreach (var protocol in protocols.Values)
         {
             protocol.Dispose();
+        }
+    }
+
+    private PortStatus[] ListPorts()
+    {
+        lock (gate)
+        {
+            return
+            [
+                .. from port in owner.Ports
+                   let isFull = protocols.GetValueOrDefault(port.Service ?? "")?.Listener.Open >= port.Protocol?.MaxConnections
+                   select new PortStatus(port.Setting ?? "", port.Address, port.Encryption?.CertificateExpiry, isFull),
+            ];
         }
     }
 

@@ -90,6 +90,8 @@ internal sealed class NodeServices : IAsyncDisposable
     /// <summary>Gets the clock that the services share with the node, which checks it against the cluster's.</summary>
     public TimeProvider Time { get; }
 
+    public IReadOnlyList<ServicePort> Ports => ports;
+
     /// <summary>Gets the ports that failed to open. The host's health board takes them over once it is loaded.</summary>
     public List<(string Service, string Text)> PortProblems { get; } = [];
 

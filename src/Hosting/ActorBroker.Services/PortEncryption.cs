@@ -24,6 +24,16 @@ internal sealed class PortEncryption(
     private readonly TlsOptions started = options;
     private TlsOptions? applied;
 
+    /// <summary>Gets the end of the certificate that the next client gets.</summary>
+    public DateTimeOffset CertificateExpiry
+    {
+        get
+        {
+            TryFollowChanges();
+            return credentials.Current.Certificate.NotAfter;
+        }
+    }
+
     /// <returns>The decrypted stream, and the principal of the client certificate if there is one.</returns>
     public async Task<(Stream Stream, string? Principal)> AcceptAsync(Stream plain)
     {

@@ -1,11 +1,14 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using ActorBroker.Metadata;
 using ActorBroker.Model.Budgets;
+using ActorBroker.Model.Configs;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using ActorBroker.Node;
+using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Services;
 
@@ -53,6 +56,12 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
         ? [.. image.Brokers.Values.Where(static broker => !broker.Fenced).Select(static broker => broker.Id.Value).Order()]
         : [];
 
+    public IReadOnlyList<int> Brokers => [.. find()?.Image?.Brokers.Keys.Select(static id => id.Value).Order() ?? Enumerable.Empty<int>()];
+
+    public required Func<IReadOnlyList<PortStatus>> ListPorts { get; init; }
+
+    public IReadOnlyList<PortStatus> Ports => ListPorts();
+
     public INodeGateway? Gateway => find()?.Gateway;
 
     public IReadOnlyList<int> LiveWorkers => find()?.Workers.Live ?? [];
@@ -86,6 +95,19 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
     public IEnumerable<string> Topics => find()?.Image?.Topics.Keys ?? [];
 
     public TopicOwner? OwnerOf(string topic) => find()?.Image?.OwnerOf(topic);
+
+    public ReplicaStatus? ReplicasOf(string topic)
+    {
+        if (find() is not { CurrentOptions: { } live } node || node.Image?.FindTopic(topic)?.Partitions is not [var partition, ..])
+        {
+            return null;
+        }
+
+        var minInSync = TopicConfigs.ValueOf(TopicConfigNames.MinInsyncReplicas, TopicOverridesOf(topic), live.Topics.Defaults);
+        return new(
+            [.. partition.Replicas.Select(static id => id.Value)], [.. partition.Isr.Select(static id => id.Value)],
+            int.Parse(minInSync, CultureInfo.InvariantCulture));
+    }
 
     public IWorkGroup JoinWorkers(WorkKind kind) => find()!.Workers.Join(kind);
 

@@ -18,8 +18,8 @@ internal sealed class ManagementService : IHttpService
 
     public IEnumerable<ServiceRoute> Routes => new[]
     {
-        NodeApi.Routes, VirtualHostApi.Routes, QueueApi.Routes, MessageApi.Routes, ExchangeApi.Routes, BindingApi.Routes, PolicyApi.Routes,
-        ConnectionApi.Routes, DefinitionsApi.Routes, AzureConfigApi.Routes, UserApi.Routes,
+        NodeApi.Routes, HealthApi.Routes, VirtualHostApi.Routes, QueueApi.Routes, MessageApi.Routes, ExchangeApi.Routes, BindingApi.Routes,
+        PolicyApi.Routes, ConnectionApi.Routes, DefinitionsApi.Routes, AzureConfigApi.Routes, UserApi.Routes,
     }.SelectMany(static routes => routes).Select(Mount);
 
     public Task StartAsync(ServiceContext context, CancellationToken stopping)

@@ -4,6 +4,7 @@ using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
+using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Services.Runtime;
 
@@ -41,6 +42,12 @@ internal interface IServiceNode
 
     /// <summary>Gets the ids of the unfenced brokers in ascending order.</summary>
     IReadOnlyList<int> LiveBrokers { get; }
+
+    /// <summary>Gets the ids of all registered brokers in ascending order, including those that are down.</summary>
+    IReadOnlyList<int> Brokers => LiveBrokers;
+
+    /// <summary>Gets the ports that the services have opened.</summary>
+    IReadOnlyList<PortStatus> Ports => [];
 
     /// <summary>Gets the in-process transport; null until the node has opened its logs.</summary>
     INodeGateway? Gateway { get; }
@@ -83,6 +90,9 @@ internal interface IServiceNode
 
     /// <summary>Returns a topic's owner, without I/O; null if it has none, or this node does not know the topic.</summary>
     TopicOwner? OwnerOf(string topic) => null;
+
+    /// <summary>Returns the replicas of a topic's first partition, without I/O; null if this node does not know the topic.</summary>
+    ReplicaStatus? ReplicasOf(string topic) => null;
 
     /// <summary>Joins the workers of one kind. On a node without the worker role, the group runs nothing.</summary>
     IWorkGroup JoinWorkers(WorkKind kind) => new LocalWorkGroup(kind);

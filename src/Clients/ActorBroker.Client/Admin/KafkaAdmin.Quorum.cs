@@ -21,7 +21,17 @@ public sealed record QuorumReplica(int NodeId, Guid DirectoryId, long LogEndOffs
 /// <param name="LeaderId">The id of the active controller; -1 if there is none.</param>
 /// <param name="HighWatermark">The offset up to which a majority of voters has stored the journal on disk.</param>
 public sealed record QuorumDescription(
-    int LeaderId, int LeaderEpoch, long HighWatermark, IReadOnlyList<QuorumReplica> Voters, IReadOnlyList<QuorumReplica> Observers);
+    int LeaderId, int LeaderEpoch, long HighWatermark, IReadOnlyList<QuorumReplica> Voters, IReadOnlyList<QuorumReplica> Observers)
+{
+    private const int UnresponsiveAfterMs = 3_000;
+
+    internal bool IsResponsive(QuorumReplica voter) =>
+        voter.LastFetchTimestamp >= Voters.Max(static one => one.LastFetchTimestamp) - UnresponsiveAfterMs;
+
+    /// <summary>Returns whether the quorum stays available if the nodes stop but remain voters.</summary>
+    internal bool HasMajorityWithout(IReadOnlyList<int> stopping) =>
+        Voters.Count < 2 * Voters.Count(voter => !stopping.Contains(voter.NodeId) && IsResponsive(voter));
+}
 
 public sealed partial class KafkaAdmin
 {

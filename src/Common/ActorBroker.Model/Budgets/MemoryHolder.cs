@@ -39,6 +39,9 @@ internal sealed class MemoryHolder(MemoryAccount account, MemoryUse use)
     /// <summary>Gets whether the holder had to wait or was refused in the last minute.</summary>
     public bool IsHeldBack => Volatile.Read(ref deniedMs) > Budget.NowMs - ReportMs;
 
+    /// <summary>Gets whether a lease is waiting now because the node is short of memory, and not because of a quota.</summary>
+    public bool AwaitsSharedMemory => waiters is { Count: > 0 } && IsHeldBack && Bytes > 0 && SharedRoom < QuotaRoom;
+
     private MemoryBudget Budget => account.Budget;
 
     /// <summary>Gets whether a shortage only slows this use. A burst must not cause errors for the user's other uses.</summary>

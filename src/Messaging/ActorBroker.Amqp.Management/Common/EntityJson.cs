@@ -11,6 +11,8 @@ internal static class EntityJson
 
     public static string NodeName(int node) => Queues.RabbitIdentity.NodeName(node);
 
+    public static JsonArray NodeNames(IEnumerable<int> nodes) => new([.. nodes.Select(static node => JsonValue.Create(NodeName(node)))]);
+
     public static JsonNode Of(FieldTable table) =>
         table.Count == 0 ? new JsonObject() : JsonNode.Parse(FieldJson.Write<object?>(Distinct(table), FieldJson.WriteValue))!;
 

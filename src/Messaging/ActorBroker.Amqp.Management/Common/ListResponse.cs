@@ -91,19 +91,25 @@ internal static class ListResponse
         return item;
     }
 
-    private static Func<string, bool> CreateFilter(ManagementCall call)
+    /// <exception cref="QueueException">The parameter is not a regular expression.</exception>
+    public static Func<string, bool> CreateRegexFilter(string parameter, string pattern, TimeProvider time)
     {
-        var wanted = call.Query("name") ?? "";
         try
         {
-            return call.QueryFlag("use_regex")
-                ? CreateMatcher(PcrePattern.Translate(wanted), call.Service.Context.Time)
-                : name => name.Contains(wanted, StringComparison.OrdinalIgnoreCase);
+            return CreateMatcher(PcrePattern.Translate(pattern), time);
         }
         catch (Exception error) when (error is ArgumentException or NotSupportedException)
         {
-            throw QueueException.Invalid($"the parameter name is not a supported regular expression: {error.Message}");
+            throw QueueException.Invalid($"the parameter {parameter} is not a supported regular expression: {error.Message}");
         }
+    }
+
+    private static Func<string, bool> CreateFilter(ManagementCall call)
+    {
+        var wanted = call.Query("name") ?? "";
+        return call.QueryFlag("use_regex")
+            ? CreateRegexFilter("name", wanted, call.Service.Context.Time)
+            : name => name.Contains(wanted, StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>Lookarounds and backreferences need backtracking, whose time is limited for the whole list.</summary>

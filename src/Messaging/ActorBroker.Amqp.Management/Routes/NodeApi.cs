@@ -2,22 +2,18 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using ActorBroker.Amqp.Management.Common;
 using ActorBroker.Client;
-using ActorBroker.Model;
-using ActorBroker.Model.Options;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
 namespace ActorBroker.Amqp.Management.Routes;
 
-/// <summary>The overview, the nodes and the health checks.</summary>
+/// <summary>The overview and the nodes.</summary>
 internal static class NodeApi
 {
     /// <summary>The release of RabbitMQ whose behavior is implemented. Frameworks choose features by it.</summary>
     public const string RabbitVersion = "4.2.5";
 
     public const string Product = "ActorBroker";
-
-    private const int DiskTimeoutMs = 5000;
 
     public static string? ProductVersion { get; } =
         typeof(NodeApi).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0];
@@ -30,27 +26,12 @@ internal static class NodeApi
         new("GET", "cluster-name", "Returns the cluster's id.",
             static call => call.WriteAsync(new JsonObject { ["name"] = call.Service.Context.ClusterId })),
         new("GET", "feature-flags", "Lists the feature flags that frameworks check.", ListFeatureFlagsAsync),
-        ManagementRoute.List("nodes", "Lists the live brokers.", static async call =>
-            await call.WriteListAsync(await NodesOfAsync(call), static node => $"{node["name"]}", static node => node)),
-        new("GET", "nodes/{name}", "Returns a live broker.", GetNodeAsync),
-        new("GET", "aliveness-test/{vhost}", "Checks that a virtual host exists.", static call =>
-            call.State.HasVirtualHost(call.VirtualHost)
-                ? CheckAsync(call, true, "")
-                : throw QueueException.NoVirtualHost(call.VirtualHost)),
-        new("GET", "health/checks/alarms", "Fails while any queue blocks its publishers.", static async call =>
-            await CheckAlarmsAsync(call, (await call.Service.ListStatsAsync()).Values)),
-        new("GET", "health/checks/local-alarms", "Fails while a queue on this node blocks its publishers.", static call =>
-            CheckAlarmsAsync(call, call.Service.Hosts.Active.Select(static one => one.Stats))),
-        new("GET", "health/checks/virtual-hosts", "Fails if some definitions are unreadable.", static call =>
-            CheckAsync(call, call.State.InvalidRecords == 0, "some definitions are not valid; run actorbroker doctor")),
-        new("GET", "health/checks/is-in-service", "Fails unless the node is ready.", static call =>
-            CheckAsync(call, call.Service.Context.Node.Health.IsReady, "the node is not ready")),
-        new("GET", "health/checks/ready-to-serve-clients", "Fails unless the node accepts AMQP clients.", static call =>
-            CheckListenerAsync(call, static one => one.Protocol != "http")),
-        new("GET", "health/checks/port-listener/{port}", "Fails unless AMQP or this API listens on a port.", static call =>
-            CheckListenerAsync(call, one => $"{one.Address.Port}" == call.Request.Route("port"))),
-        new("GET", "health/checks/protocol-listener/{protocol}", "Fails unless a protocol has a listener.", static call =>
-            CheckListenerAsync(call, one => one.Protocol == ProtocolOf(call.Request.Route("protocol")))),
+        ManagementRoute.List("nodes", "Lists the brokers, including those that are down.", ListNodesAsync),
+        new("GET", "nodes/{name}", "Returns a broker.", GetNodeAsync) { Query = ["memory"] },
+        new("GET", "nodes/{name}/memory", "Returns what a broker's memory is used for, in bytes.", static async call =>
+            await call.WriteAsync(new JsonObject { ["memory"] = (await FindNodeAsync(call)).DescribeMemory() })),
+        new("GET", "nodes/{name}/memory/relative", "Returns what a broker's memory is used for, in percent.", static async call =>
+            await call.WriteAsync(new JsonObject { ["memory"] = (await FindNodeAsync(call)).DescribeMemoryShares() })),
     ];
 
     private static async Task GetOverviewAsync(ManagementCall call)
@@ -88,11 +69,7 @@ internal static class NodeApi
                 .Sum(static one => one.Ready + one.PendingDeadLetters);
             view["listeners"] = new JsonArray(
             [
-                .. ListenersOf(context).Select(one => new JsonObject
-                {
-                    ["node"] = EntityJson.NodeName(context.NodeId), ["protocol"] = one.Protocol, ["ip_address"] = one.Address.Host,
-                    ["port"] = one.Address.Port,
-                }),
+                .. ProtocolListener.Of(context).Select(static listener => listener.Describe()),
             ]);
         }
 
@@ -130,71 +107,28 @@ internal static class NodeApi
         ]));
     }
 
-    private static async Task<IEnumerable<JsonObject>> NodesOfAsync(ManagementCall call)
+    private static async Task ListNodesAsync(ManagementCall call)
     {
         call.DemandCluster(AclOperation.Describe);
-        var disks = (await ListDisksAsync(call)).Where(static disk => disk.UsableBytes >= 0).ToLookup(static disk => disk.BrokerId);
-        return call.Service.Context.LiveBrokers.Select(node =>
-        {
-            var view = new JsonObject { ["name"] = EntityJson.NodeName(node), ["type"] = "disc", ["running"] = true };
-            if (disks.Contains(node))
-            {
-                view["disk_free"] = disks[node].Min(static disk => disk.UsableBytes);
-            }
-
-            return view;
-        });
+        var nodes = await NodeStatus.ReadAsync(call);
+        await call.WriteListAsync(nodes, static node => node.Name, static node => node.Describe());
     }
 
-    /// <summary>Returns nothing while a broker does not respond, so that the nodes are still listed.</summary>
-    private static async Task<IReadOnlyList<LogDirDescription>> ListDisksAsync(ManagementCall call)
+    private static async Task GetNodeAsync(ManagementCall call)
     {
-        using var timeout = call.Service.Context.Time.Timeout(DiskTimeoutMs, call.Request.Cancellation);
-        try
+        var node = await FindNodeAsync(call);
+        var view = node.Describe();
+        if (call.QueryFlag("memory"))
         {
-            return await call.Service.Context.Self.Admin.DescribeLogDirsAsync(partitions: [], cancellation: timeout.Token);
+            view["memory"] = node.DescribeMemory();
         }
-        catch (Exception error) when (error is KafkaException or IOException or OperationCanceledException)
-        {
-            return [];
-        }
+
+        await call.WriteAsync(view);
     }
 
-    private static async Task GetNodeAsync(ManagementCall call) => await call.WriteAsync(
-        (await NodesOfAsync(call)).FirstOrDefault(node => $"{node["name"]}" == call.Request.Route("name"))
-        ?? throw new QueueException(QueueError.NotFound, $"no live node '{call.Request.Route("name")}'"));
-
-    private static string ProtocolOf(string name) => name.ToLowerInvariant() switch
+    private static Task<NodeStatus> FindNodeAsync(ManagementCall call)
     {
-        "amqp091" or "amqp0-9-1" => "amqp",
-        "amqps" or "amqp091/ssl" => "amqp/ssl",
-        "management" or "https" => "http",
-        var other => other,
-    };
-
-    /// <summary>Returns the listeners that are configured, and that have not reported a failure.</summary>
-    private static IEnumerable<(string Protocol, HostPort Address)> ListenersOf(ServiceContext context)
-    {
-        var (amqp, failures) = (context.Options.Amqp, context.Health.Read().Where(static finding => finding.Check == "listener").ToList());
-        (string Protocol, HostPort? Address)[] all =
-            [("amqp", amqp.Listener), ("amqp/ssl", amqp.TlsListener), ("http", amqp.ManagementListener)];
-        return from one in all
-               where one.Address is not null
-                   && !failures.Exists(failure => failure.Text.Contains($" {one.Address} ", StringComparison.Ordinal))
-               select (one.Protocol, one.Address!);
-    }
-
-    private static Task CheckListenerAsync(ManagementCall call, Func<(string Protocol, HostPort Address), bool> isWanted) =>
-        CheckAsync(call, ListenersOf(call.Service.Context).Any(isWanted), "No active listener");
-
-    private static Task CheckAlarmsAsync(ManagementCall call, IEnumerable<QueueStats> stats) =>
-        CheckAsync(call, !stats.Any(static one => one.IsBlocked), "a queue blocks its publishers; run actorbroker doctor");
-
-    private static Task CheckAsync(ManagementCall call, bool isHealthy, string reason)
-    {
-        call.Response.StatusCode = isHealthy ? 200 : 503;
-        return call.WriteAsync(isHealthy
-            ? new JsonObject { ["status"] = "ok" }
-            : new JsonObject { ["status"] = "failed", ["reason"] = reason });
+        call.DemandCluster(AclOperation.Describe);
+        return NodeStatus.FindAsync(call, call.Request.Route("name"));
     }
 }

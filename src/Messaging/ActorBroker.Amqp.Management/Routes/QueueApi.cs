@@ -52,6 +52,11 @@ internal static class QueueApi
     {
         ["publish"] = stats.Sum(static one => one.Counters.Published),
         ["deliver_get"] = stats.Sum(static one => one.Counters.Delivered),
+        ["deliver"] = stats.Select(static one => one.Counters)
+            .Sum(static all => all.Delivered - all.PushedAutoAck - all.Pulled - all.PulledAutoAck),
+        ["deliver_no_ack"] = stats.Sum(static one => one.Counters.PushedAutoAck),
+        ["get"] = stats.Sum(static one => one.Counters.Pulled),
+        ["get_no_ack"] = stats.Sum(static one => one.Counters.PulledAutoAck),
         ["redeliver"] = stats.Sum(static one => one.Counters.Redelivered),
         ["ack"] = stats.Sum(static one => one.Counters.Acknowledged),
         ["dead_letter"] = stats.Sum(static one => one.Counters.DeadLettered),
@@ -59,6 +64,10 @@ internal static class QueueApi
         ["reject_publish"] = stats.Sum(static one => one.Counters.Overflowed),
         ["publish_details"] = RateOf(stats, static rates => rates.Published),
         ["deliver_get_details"] = RateOf(stats, static rates => rates.Delivered),
+        ["deliver_details"] = RateOf(stats, static all => Math.Max(0, all.Delivered - all.PushedAutoAck - all.Pulled - all.PulledAutoAck)),
+        ["deliver_no_ack_details"] = RateOf(stats, static rates => rates.PushedAutoAck),
+        ["get_details"] = RateOf(stats, static rates => rates.Pulled),
+        ["get_no_ack_details"] = RateOf(stats, static rates => rates.PulledAutoAck),
         ["redeliver_details"] = RateOf(stats, static rates => rates.Redelivered),
         ["ack_details"] = RateOf(stats, static rates => rates.Acknowledged),
     };
@@ -149,6 +158,12 @@ internal static class QueueApi
         if (queue.Kind.CountsDeliveries)
         {
             view["delivery_limit"] = QueueSettings.Of(queue, policy).DeliveryLimit is { } limit ? limit : "unlimited";
+        }
+
+        if (queue is { Type: not "classic", Topic: { } topic } && call.Service.Context.Node.ReplicasOf(topic) is { } replicas)
+        {
+            view["members"] = EntityJson.NodeNames(replicas.Replicas);
+            view["online"] = EntityJson.NodeNames(replicas.InSync);
         }
 
         if (stats is null)

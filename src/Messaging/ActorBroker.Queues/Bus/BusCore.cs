@@ -267,7 +267,8 @@ internal sealed class BusCore
 
     /// <summary>Locks or finishes a message, and returns what <paramref name="deliver"/> has returned for it.</summary>
     /// <param name="owner">The consumer with which the lock ends; null for a timed lock.</param>
-    public int HandOut(BusEntry entry, BusConsumer? owner, bool finishes, long nowMs, Func<BusEntry, int> deliver)
+    /// <param name="isPushed">Whether it goes to a subscribed consumer.</param>
+    public int HandOut(BusEntry entry, BusConsumer? owner, bool finishes, long nowMs, Func<BusEntry, int> deliver, bool isPushed = false)
     {
         if (!finishes)
         {
@@ -275,7 +276,7 @@ internal sealed class BusCore
         }
 
         var bytes = deliver(entry);
-        Counters.Delivered++;
+        Counters.CountDeliveries(1, isPushed, finishes);
         Counters.Redelivered += entry.IsRedelivered ? 1 : 0;
         store.Messages.Evict(entry);
         if (finishes)
@@ -386,5 +387,5 @@ internal sealed class BusCore
     }
 
     private int Deliver(BusConsumer consumer, BusEntry entry, BusConsumer? owner, long nowMs) =>
-        HandOut(entry, owner, consumer.Holder.Traits.IsAutoAck, nowMs, handed => output.Deliver(consumer, handed));
+        HandOut(entry, owner, consumer.Holder.Traits.IsAutoAck, nowMs, handed => output.Deliver(consumer, handed), isPushed: true);
 }

@@ -484,7 +484,7 @@ internal sealed class QueueCore : IProgressSource
         }
 
         var bytes = deliver(holder, entry);
-        Counters.Delivered++;
+        Counters.CountDeliveries(1, holder.IsSubscribed, isAutoAck);
         Counters.Redelivered += entry.IsRedelivered ? 1 : 0;
         if (isAutoAck)
         {
@@ -519,7 +519,16 @@ internal sealed record QueueCounters
 {
     public long Published { get; set; }
 
+    /// <summary>Gets or sets all deliveries. Those that the next three counters lack went to consumers that acknowledge.</summary>
     public long Delivered { get; set; }
+
+    /// <summary>Gets or sets the deliveries to consumers that do not acknowledge.</summary>
+    public long PushedAutoAck { get; set; }
+
+    /// <summary>Gets or sets the messages that clients have requested, and must acknowledge.</summary>
+    public long Pulled { get; set; }
+
+    public long PulledAutoAck { get; set; }
 
     public long Redelivered { get; set; }
 
@@ -532,4 +541,12 @@ internal sealed record QueueCounters
 
     /// <summary>Gets or sets the publishes that were rejected because the queue was full.</summary>
     public long Overflowed { get; set; }
+
+    public void CountDeliveries(int count, bool isPushed, bool isAutoAck)
+    {
+        Delivered += count;
+        PushedAutoAck += isPushed && isAutoAck ? count : 0;
+        Pulled += !isPushed && !isAutoAck ? count : 0;
+        PulledAutoAck += !isPushed && isAutoAck ? count : 0;
+    }
 }

@@ -1,7 +1,14 @@
 namespace ActorBroker.Queues.Core;
 
 /// <summary>A queue's messages per second.</summary>
-internal sealed record QueueRates(double Published, double Delivered, double Redelivered, double Acknowledged);
+internal sealed record QueueRates(double Published, double Delivered, double Redelivered, double Acknowledged)
+{
+    public double PushedAutoAck { get; init; }
+
+    public double Pulled { get; init; }
+
+    public double PulledAutoAck { get; init; }
+}
 
 /// <summary>Averages a queue's counters over the last 5 to 10 seconds. It has no clock. This class is thread-safe.</summary>
 internal sealed class QueueRateMeter(long startMs)
@@ -29,7 +36,12 @@ internal sealed class QueueRateMeter(long startMs)
         var (fromMs, from, _, _) = window;
         return new(
             Rate(counters.Published - from.Published), Rate(counters.Delivered - from.Delivered),
-            Rate(counters.Redelivered - from.Redelivered), Rate(counters.Acknowledged - from.Acknowledged));
+            Rate(counters.Redelivered - from.Redelivered), Rate(counters.Acknowledged - from.Acknowledged))
+        {
+            PushedAutoAck = Rate(counters.PushedAutoAck - from.PushedAutoAck),
+            Pulled = Rate(counters.Pulled - from.Pulled),
+            PulledAutoAck = Rate(counters.PulledAutoAck - from.PulledAutoAck),
+        };
 
         double Rate(long count) => 1000.0 * Math.Max(0, count) / Math.Max(MinWindowMs, nowMs - fromMs);
     }

@@ -14,6 +14,12 @@ public sealed class DataDirectories(IReadOnlyList<string> configured, LogManager
 
     public IReadOnlyList<string> Paths => configured;
 
+    /// <summary>Gets the free space of the fullest online directory at its last check; null if none is online.</summary>
+    internal long? MinAvailableBytes =>
+        logs.Directories.Where(static one => !one.State.IsOffline).Min(static one => (long?)one.State.Space.AvailableBytes);
+
+    internal bool IsAnyFull => logs.Directories.Any(static one => one.State is { IsOffline: false, IsFull: true });
+
     /// <summary>Whether the directory failed, at start or since.</summary>
     public bool IsOffline(string path) => !logs.Directories.Any(directory => directory.Path == path && !directory.State.IsOffline);
 

@@ -54,6 +54,7 @@ public sealed partial class QueueMonitoringTests
         var blocked = api.PublishAsync("memory", "next");
 
         await Eventually.Holds(async () => (await api.SendAsync("GET health/checks/alarms")).Status == 503);
+        Assert.Equal(["true false"], ManagementUser.Rows(await api.GetAsync("nodes"), "mem_alarm", "disk_free_alarm"));
         Assert.Contains("queues.max-transient-memory", Assert.Single(cluster.Kafka.Nodes[0].ServiceProblems));
         await api.ExpectAsync(204, "DELETE queues/@/memory/contents");
         Assert.True(await blocked);

@@ -9,6 +9,8 @@ namespace ActorBroker.Console.Tests.Services;
 [Collection(nameof(SecuredCluster))]
 public sealed partial class EveryRouteTests(SecuredCluster cluster)
 {
+    private const string Leaderless = "health/checks/quorum-queues-without-elected-leaders";
+
     private static readonly Dictionary<string, ServiceRoute> Declared = ServiceCatalog.Of(new BrokerOptions())
         .Where(static service => service.Prefix is not null)
         .SelectMany(static service => ((IHttpService)service.Create(static () => null)).Routes
@@ -26,7 +28,10 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
             "overview", "whoami", "cluster-name", "feature-flags", "queues", "exchanges", "bindings", "connections", "channels",
             "consumers", "service-bus",
             "connections/username/{user}", "health/checks/alarms", "health/checks/local-alarms", "health/checks/virtual-hosts",
-            "health/checks/is-in-service"),
+            "health/checks/is-in-service", "healthchecks/node", "health/checks/metadata-store/initialized",
+            "health/checks/metadata-store/initialized/with-data", "health/checks/below-node-connection-limit",
+            "health/checks/reached-target-cluster-size", "health/checks/node-is-quorum-critical", $"{Leaderless}/all-vhosts",
+            $"{Leaderless}/all-vhosts/pattern/{{pattern}}"),
     ];
 
     /// <summary>Health checks that every user may call. They fail, because the cluster has no AMQP listener.</summary>
@@ -42,7 +47,8 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
         .. Management(
             "aliveness-test/{vhost}", "queues/{vhost}", "exchanges/{vhost}", "bindings/{vhost}", "consumers/{vhost}",
             "vhosts/{vhost}/connections",
-            "vhosts/{vhost}/channels"),
+            "vhosts/{vhost}/channels", "healthchecks/node/{name}", "health/checks/certificate-expiration/{within}/{unit}",
+            $"{Leaderless}/vhost/{{vhost}}", $"{Leaderless}/vhost/{{vhost}}/pattern/{{pattern}}"),
     ];
 
     /// <summary>Valid input for the console, which validates a request before the cluster authorizes it.</summary>

@@ -2,6 +2,7 @@ using System.Text;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
@@ -87,6 +88,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             AddIfRequested(OpenDoorsEntry.Name, ConfigType.List, () => string.Join(',', OpenDoorsEntry.Find(broker.Options)));
             AddIfRequested(ConfiguredUsersEntry.Name, ConfigType.String, () => ConfiguredUsersEntry.Format(broker.Options));
             AddIfRequested(LimitEntries.Usage, ConfigType.String, () => LimitEntries.FormatUsage(broker.QuotaUsage?.Invoke() ?? []));
+            AddIfRequested(NodeResources.EntryName, ConfigType.String, () => broker.Resources?.Invoke().Format() ?? "null");
             AddIfRequested(SecretsReport.EntryName, ConfigType.String, () => broker.DescribeSecrets?.Invoke().Format() ?? "null");
             AddIfRequested(InventoryEntry.Name, ConfigType.String, () => InventoryEntry.Format(Inventory.Of(broker.Live.Current)));
             AddIfRequested(RemoteStoreEntries.Store, ConfigType.String, () => broker.Live.Current.Tiering.Store ?? "");
