@@ -25,6 +25,9 @@ public sealed record SettingSources
     /// <summary>Gets whether the files may be only a part of a node's settings, so that no key counts as unused by its role.</summary>
     internal bool ChecksAllRoles { get; init; }
 
+    /// <summary>Gets whether the caller replaces the listeners and the data directories, as a test cluster does.</summary>
+    internal bool IsCompletedByCaller { get; init; }
+
     /// <summary><c>--properties</c>; null for none.</summary>
     public string? PropertiesFile { get; init; }
 
@@ -177,7 +180,7 @@ public static class OptionsLoader
             AkkaHocon = akka.Hocon,
             ClusterAkkaHocon = options.Cluster.IsClustered ? ClusterProfile.AkkaHocon : null,
         };
-        var hazards = StartHazards.Find(document, options, image);
+        var hazards = StartHazards.Find(document, options, sources, image);
         warnings.InsertRange(0, hazards.Select(static hazard => $"{hazard.What}. {hazard.Advice}."));
         return new LoadedOptions(options, Abridge(warnings))
         {

@@ -1,5 +1,3 @@
-using ActorBroker.Model.Options;
-
 namespace ActorBroker.Configuration;
 
 /// <summary>A restriction in another product's file or variable that a node cannot enforce.</summary>
@@ -35,9 +33,9 @@ internal sealed class SecurityGuard(List<string> problems)
     }
 
     /// <summary>Decides on the keys that depend on the node's data, and returns the warnings.</summary>
-    public List<(string What, string Advice)> Finish(BrokerOptions options)
+    public List<(string What, string Advice)> Finish(Func<bool> isNewNode)
     {
-        if (accepted is [] || StoredIdentity.Find(options) is null)
+        if (accepted is [] || isNewNode())
         {
             accepted.ForEach(Reject);
             return [];

@@ -35,7 +35,11 @@ internal static class NodeSettings
     {
         var replicas = Math.Min(wanted.Brokers, 3);
         string[] replicated = [$"offsets.topic.replication.factor={replicas}", $"transaction.state.log.replication.factor={replicas}", $"share.coordinator.state.topic.replication.factor={replicas}"];
-        var given = OptionsLoader.Load(new SettingSources { Sets = [.. Defaults, .. replicated, .. wanted.Configs.Select(static config => $"{config.Key}={config.Value}")] });
+        var given = OptionsLoader.Load(new SettingSources
+        {
+            Sets = [.. Defaults, .. replicated, .. wanted.Configs.Select(static config => $"{config.Key}={config.Value}")],
+            IsCompletedByCaller = true,
+        });
         var loaded = MemoryDefaults.Apply(given).Options;
         var listener = new ListenerOptions
         {

@@ -7,6 +7,7 @@ public sealed class SecurityGuardTests : IDisposable
     private const string Jaas = "KAFKA_OPTS=-Djava.security.auth.login.config=";
     private const string Ldap = "KafkaServer { com.example.LdapModule required; };";
     private const string Image = "ACTORBROKER_IMAGE=true";
+    private const string Rabbit = $"{Image} ACTORBROKER_IMAGE_RABBITMQ=true";
     private const string Users = """{"users":[{"name":"ann","password":"secret"}]}""";
 
     private readonly SettingsFiles files = new();
@@ -16,11 +17,11 @@ public sealed class SecurityGuardTests : IDisposable
     [Theory]
     [InlineData("ssl.trustmanager.algorithm=Spiffe", "", "unused", "", "trust manager Spiffe")]
     [InlineData("listener.name.plaintext.ssl.trustmanager.algorithm=Spiffe", "", "unused", "", "trust manager Spiffe")]
-    [InlineData(Scram, $"{Jaas}ROOT/jaas.conf", "jaas.conf", Ldap, "com.example.LdapModule")]
+    [InlineData(Scram, $"{Jaas}/jaas.conf", "jaas.conf", Ldap, "com.example.LdapModule")]
     [InlineData(Scram, "KAFKA_OPTS=-Djdk.tls.disabledAlgorithms=RSA", "unused", "", "-Djdk.tls.disabledAlgorithms")]
     [InlineData("amqp.definitions=ROOT/users.json", "", "users.json", Users, "Set amqp.require-login")]
-    [InlineData("", Image, "etc/rabbitmq/rabbitmq.conf", "ssl_options.depth = 0\nssl_options.verify = verify_peer", "ssl_options.depth")]
-    [InlineData("", Image, "etc/rabbitmq/advanced.config", "[{rabbit, [{ssl_options, [{verify, verify_peer}]}]}].", "ssl_options")]
+    [InlineData("", Rabbit, "etc/rabbitmq/rabbitmq.conf", "ssl_options.depth = 0\nssl_options.verify = verify_peer", "ssl_options.depth")]
+    [InlineData("", Rabbit, "etc/rabbitmq/advanced.config", "[{rabbit, [{ssl_options, [{verify, verify_peer}]}]}].", "ssl_options")]
     public void A_key_that_an_earlier_release_ignored_stops_only_a_new_node(
         string properties, string variables, string file, string text, string expected)
     {
@@ -43,7 +44,7 @@ public sealed class SecurityGuardTests : IDisposable
     [InlineData(Scram, $"{Image} {Jaas}/jaas.conf", "jaas.conf", Ldap, "com.example.LdapModule")]
     [InlineData("", $"{Image} JAVA_TOOL_OPTIONS=-Djavax.net.ssl.trustStore=a", "unused", "", "-Djavax.net.ssl.trustStore")]
     [InlineData("mqtt.acl-file=ROOT/acl", "", "acl", "user ann\ntopic a", "Set mqtt.require-login")]
-    [InlineData("", Image, "etc/rabbitmq/rabbitmq.conf", "auth_backends.1 = ldap", "auth_backends.1")]
+    [InlineData("", Rabbit, "etc/rabbitmq/rabbitmq.conf", "auth_backends.1 = ldap", "auth_backends.1")]
     public void A_key_that_no_release_ignored_also_stops_a_node_with_data(
         string properties, string variables, string file, string text, string expected)
     {
@@ -85,7 +86,7 @@ public sealed class SecurityGuardTests : IDisposable
     {
         PropertiesFile = properties is "" ? null : files.Write("server.properties", properties.Replace("ROOT", files.Root)),
         Environment = variables.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(static variable => variable.Split('=', 2))
-            .ToDictionary(static parts => parts[0], parts => parts[1].Replace("ROOT", files.Root)),
+            .ToDictionary(static parts => parts[0], static parts => parts[1]),
         ImageRoot = files.Root,
         DataDir = Path.Join(files.Root, "data"),
     });
