@@ -76,15 +76,18 @@ internal sealed class PasswordReceipts : IDerivedPasswords
             return;
         }
 
-        foreach (var batch in batches)
+        Parallel.ForEach(batches, batch =>
         {
             var stored = batch.Select(static one => one.User).Distinct().ToDictionary(static user => user, findStored);
             if (ReceiptOf(batch, stored.GetValueOrDefault) is var receipt && saved.Contains(receipt))
             {
-                matching[batch.Key] = receipt;
-                covered.UnionWith(stored.Keys.Where(user => stored[user] is not null));
+                lock (matching)
+                {
+                    matching[batch.Key] = receipt;
+                    covered.UnionWith(stored.Keys.Where(user => stored[user] is not null));
+                }
             }
-        }
+        });
     }
 
     private string ReceiptOf(IEnumerable<(string User, string Secret)> batch, Func<string, ExportedCredential?> find)

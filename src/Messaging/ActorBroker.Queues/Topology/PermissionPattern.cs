@@ -30,9 +30,21 @@ internal sealed record PermissionPattern(IReadOnlyList<(string Text, bool IsPref
             return null;
         }
 
-        var parts = alternatives.ConvertAll(Classify);
-        return parts.Contains(null) ? null
-            : new([.. parts.Select(static part => part!.Value).Where(static part => part is not ("", false)).Distinct()]);
+        List<(string Text, bool IsPrefix)> parts = [];
+        foreach (var alternative in alternatives)
+        {
+            if (Classify(alternative) is not { } part)
+            {
+                return null;
+            }
+
+            if (part is not ("", false) && !parts.Contains(part))
+            {
+                parts.Add(part);
+            }
+        }
+
+        return new(parts);
     }
 
     public bool Matches(string name) =>
@@ -78,11 +90,15 @@ internal sealed record PermissionPattern(IReadOnlyList<(string Text, bool IsPref
                 item.Add("");
             }
 
-            current = [.. current.SelectMany(_ => item, static (head, tail) => head + tail)];
+            current = Combine(current, item);
         }
 
         return [.. finished, .. current];
     }
+
+    private static List<string> Combine(List<string> heads, List<string> tails) => heads.Count == 1 && tails.Count == 1
+        ? [heads[0] + tails[0]]
+        : [.. heads.SelectMany(_ => tails, static (head, tail) => head + tail)];
 
     private static List<string>? ReadItem(ref ReadOnlySpan<char> rest, int depth)
     {

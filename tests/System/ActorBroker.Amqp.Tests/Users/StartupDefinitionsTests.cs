@@ -73,6 +73,8 @@ public sealed class StartupDefinitionsTests
         await using var cluster = await AmqpCluster.StartAsync(
             1, options => Configure(options).Config("amqp.definitions", path).DataDirectory = data);
 
+        var last = new AclFilter { Principal = "User:u255", Permission = AclPermission.Allow };
+        await Eventually.Holds(async () => (await cluster.Kafka.Admin.Acls.DescribeAsync(last)).Count > 0);
         Assert.Equal((200, 403), (await DeclareAsync("u255", "u255"), await DeclareAsync("u0", "u1")));
         var journal = Directory.GetFiles(data, "*.log", SearchOption.AllDirectories)
             .Single(static file => file.Contains("__cluster_metadata", StringComparison.Ordinal));
