@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ActorBroker.Metadata;
 
-/// <summary>An immutable map that is as cheap to load as a dictionary. Later changes are stored in a tree above the loaded entries.</summary>
+/// <summary>An immutable map that loads as fast as a dictionary. Later changes are stored in a tree above the loaded entries.</summary>
 internal sealed class LayeredMap<TKey, TValue>
     where TKey : notnull
 {

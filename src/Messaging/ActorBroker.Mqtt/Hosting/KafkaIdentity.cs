@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Model.Services;
 using ActorBroker.Mqtt.Messages;
 using ActorBroker.Mqtt.Sessions;
+using ActorBroker.Mqtt.Topics;
 using ActorBroker.Mqtt.Wire;
 using ActorBroker.Services.Runtime;
 using ActorBroker.Services.Runtime.Access;
@@ -56,7 +57,7 @@ internal sealed class KafkaIdentity(Caller caller, IServiceNode node) : IClientI
         var permissions = ((IUserGateway)node.Gateway!).Permissions ?? throw new IOException("the node does not know the permissions yet");
         var identity = user.ToIdentity();
         var rules = SessionAccess.PermissionsOf(
-            Topics.PermissionIndex.Of(node.Options.Mqtt),
+            PermissionIndex.Of(node.Options.Mqtt),
             user.Principal, identity.Groups.Principals, Encoding.UTF8.GetString(message.ClientId.Span));
         if (rules.IsDenied(isPublish: true, message.Topic) || !rules.IsAllowed(isPublish: true, message.Topic))
         {
