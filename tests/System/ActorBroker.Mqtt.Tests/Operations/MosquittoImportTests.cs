@@ -100,6 +100,23 @@ public sealed class MosquittoImportTests : RawTest
         Assert.Empty(await Kafka.Admin.Users.DescribeAsync());
     }
 
+    [Fact]
+    public async Task Doctor_lists_the_devices_without_a_marker()
+    {
+        await StartAsync(1, static options => options.User("admin", "secret")
+            .Acl(new(new(AclResourceType.Topic, "unused"), "User:alice", AclOperation.Describe)).Http = true);
+        var login = "--command-config " + Write("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\n"
+            + "sasl.username=admin\nsasl.password=secret");
+        await Cluster.RunAsync($"mqtt import-users {Write(Passwords)} --grant mqtt {login}");
+        Assert.DoesNotContain("not confined", await Cluster.RunAsync($"doctor {login}", null));
+
+        // Release 1.0.0 stored the passwords without markers.
+        await Kafka.Admin.Acls.DeleteAsync([new() { Permission = AclPermission.Deny }]);
+        await Cluster.RunAsync($"acls add --operation Describe --topic imported:mosquitto --allow-principal User:new {login}");
+
+        Assert.Matches(@"not\s+confined\s+to\s+MQTT:\s+meter,\s+old\b", await Cluster.RunAsync($"doctor {login}", null));
+    }
+
     [Theory]
     [InlineData("true", 0, 1)]
     [InlineData("false", 0x87, 0x87)]

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.IO.Compression;
 using System.Net;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorBroker.Client;
 
@@ -155,6 +156,60 @@ public sealed class ImageTests : IDisposable
 
         Assert.Equal(exitCode, result.ExitCode);
         Assert.Contains(advice, result.Output);
+    }
+
+    [Fact]
+    public async Task The_health_check_of_a_container_without_a_node_advises_disabling_it()
+    {
+        var (exitCode, output) = await RunAsync([], "--image-health");
+
+        Assert.Equal(1, exitCode);
+        Assert.Contains("disable its health check", output);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Category", "Slow")]
+    public async Task A_node_is_not_ready_before_its_imported_users_exist(bool usesHttp)
+    {
+        const int Users = 1000;
+        var metrics = FreePorts.One();
+        var path = Path.Combine(directory.FullName, "users.json");
+        await File.WriteAllTextAsync(path, JsonSerializer.Serialize(
+            new { users = Enumerable.Range(0, Users).Select(static index => new { name = $"u{index}", password = "secret" }) }));
+        var node = Spawn(
+        [
+            $"ACTORBROKER__AMQP__LISTENER=127.0.0.1:{FreePorts.One()}", "ACTORBROKER__AMQP__REQUIRE_LOGIN=true",
+            $"ACTORBROKER__AMQP__DEFINITIONS={path}", $"ACTORBROKER__METRICS__LISTENER=127.0.0.1:{metrics}",
+        ], "start");
+        _ = node.StandardOutput.ReadToEndAsync();
+        await using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = $"127.0.0.1:{port}" });
+
+        // Kafka's port serves during the import.
+        await admin.DescribeClusterAsync();
+        await Eventually.Holds(async () => usesHttp
+            ? await GetAsync(metrics, "/health/ready", "localhost") == HttpStatusCode.OK
+            : (await RunAsync([], "--image-health")).ExitCode == 0);
+
+        Assert.Equal(Users, (await admin.Users.DescribeAsync()).Count);
+    }
+
+    [Fact]
+    public async Task Any_user_can_write_the_data_directories()
+    {
+        // Only root can change an owner, and the modes are what lets other users in.
+        var tools = directory.CreateSubdirectory("tools").FullName;
+        File.CreateSymbolicLink(Path.Combine(tools, "chown"), "/bin/true");
+        var start = new ProcessStartInfo(Path.Combine(Checkout.Root, "deploy", "image", "assemble"), [directory.FullName]);
+        start.Environment["PATH"] = $"{tools}:{start.Environment["PATH"]}";
+        using var assemble = Process.Start(start)!;
+        await assemble.WaitForExitAsync();
+
+        string[] paths = ["var/lib/actorbroker", "var/lib/kafka/data", "bitnami/kafka/data", "kafka", "var/lib/redpanda/data"];
+        const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
+        Assert.Equal(0, assemble.ExitCode);
+        Assert.All(paths, path => Assert.Equal(Others, new DirectoryInfo(Path.Combine(directory.FullName, path)).UnixFileMode & Others));
     }
 
     [Fact]
