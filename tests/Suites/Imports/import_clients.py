@@ -4,6 +4,7 @@ import contextlib
 import hashlib
 import hmac
 import http.client
+import json
 import socket
 import ssl
 import struct
@@ -18,10 +19,12 @@ def text(value):
     return struct.pack(">h", len(value.encode())) + value.encode()
 
 
-def http_status(port, path, login):
+def http_status(port, path, login, method="GET", body=None):
     headers = {"Authorization": f"Basic {base64.b64encode(':'.join(login).encode()).decode()}"}
+    if method != "GET":
+        headers["Content-Type"] = "application/json"
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=60)) as connection:
-        connection.request("GET", path, headers=headers)
+        connection.request(method, path, None if body is None else json.dumps(body), headers)
         return connection.getresponse().status
 
 

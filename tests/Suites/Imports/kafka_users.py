@@ -1,14 +1,19 @@
-"""Starts Apache Kafka and ActorBroker with one server.properties, and gives them the same ACLs."""
+"""Starts Apache Kafka and ActorBroker with one server.properties, and gives them the same ACLs.
+
+Kafka's answer on its own port is also the limit for our REST API and our console.
+"""
+import itertools
 import shutil
 import struct
 
 from free_port import free_port
-from import_clients import Kafka, text, tls_answers
+from import_clients import Kafka, http_status, text, tls_answers
 from import_servers import ADMIN, PEERS, make_certificates, node, peer, run, wait_until
 
 LAUNCHER = PEERS / "kafka" / "cluster"
 TOPICS = ["orders", "orders.eu", "ord", "Orders", "audit", "queue.jobs"]
 LISTENERS = 20
+CONSOLE = LISTENERS + 2
 DENIED = 29
 
 
@@ -22,6 +27,27 @@ def requests(topic):
         "create": (19, 2, one + struct.pack(">ihiii?", 1, 1, 0, 0, 1000, True), 0),
         "delete": (20, 1, one + struct.pack(">i", 1000), 0),
     }
+
+
+def http_requests(topic):
+    """Returns each request's method, path and body, by its API and the action on Kafka's port that needs the same permission."""
+    return {
+        ("REST", "describe"): ("GET", f"/rest/topics/{topic}/partitions", None),
+        ("REST", "produce"): ("POST", f"/rest/topics/{topic}/records", "x"),
+        ("REST", "fetch"): ("GET", f"/rest/topics/{topic}/partitions/0/records?timeout=0", None),
+        ("console", "describe"): ("GET", f"/api/v1/topics/{topic}", None),
+        ("console", "produce"): ("POST", f"/api/v1/topics/{topic}/messages", {"value": "x"}),
+        ("console", "fetch"): ("GET", f"/api/v1/topics/{topic}/messages?from=beginning&limit=1", None),
+        ("console", "create"): ("POST", "/api/v1/topics?validateOnly=true", {"name": topic, "partitions": 1}),
+        ("console", "delete"): ("DELETE", f"/api/v1/topics/{topic}", None),
+    }
+
+
+def create(port, topic):
+    """Kafka hides a missing permission to delete if the topic does not exist."""
+    with Kafka(port + 1) as admin:
+        admin.plain(*ADMIN)
+        admin.call(19, 2, struct.pack(">i", 1) + text(topic) + struct.pack(">ihiii?", 1, 1, 0, 0, 30000, False))
 
 
 def allows(client, topic, action):
@@ -70,19 +96,38 @@ def ask(folder, port, users):
     wait_until(lambda: as_user(*ADMIN, lambda client: client.call(30, 1, struct.pack(">i", len(acls)) + b"".join(acls))), "the ACLs")
     as_user(*ADMIN, lambda client: client.call(30, 1, struct.pack(">i", 1) + last))
     wait_until(lambda: as_user("u0", "u0-secret", lambda client: allows(client, "last", "describe")), "the last ACL")
+    for topic in TOPICS:
+        create(port, topic)
     answers = {}
     for user in users:
         with Kafka(port + 1) as client:
             answers[user, "login"] = client.plain(user, f"{user}-secret")
-            answers |= {(user, (action, topic)): allows(client, topic, action) for topic in TOPICS for action in requests(topic)}
+            for topic in TOPICS:
+                answers |= {(user, (action, topic)): allows(client, topic, action) for action in requests(topic)}
+                if answers[user, ("delete", topic)]:
+                    create(port, topic)
     for index in range(LISTENERS):
         answers |= {(f"tls{index}", key): value for key, value in tls_answers(folder, port + 2 + index, Kafka.frame(18, 0, b""))}
     return answers
 
 
+def ask_http(port, users):
+    answers = {}
+    for user, topic in itertools.product(users, TOPICS):
+        for (api, action), (method, path, body) in http_requests(topic).items():
+            status = http_status(port + CONSOLE, path, (user, f"{user}-secret"), method, body)
+            # 409 is the response to an authorized creation, because the topic exists.
+            if status not in (200, 403, 404, 409):
+                raise RuntimeError(f"{method} {path} of {user} has the status {status}")
+            answers[user, (action, topic, api)] = status in (200, 409)
+        if answers[user, ("delete", topic, "console")]:
+            create(port, topic)
+    return answers
+
+
 def compare(folder, rng, count):
     make_stores(folder)
-    port = free_port(*range(1, LISTENERS + 2), 100)
+    port = free_port(*range(1, CONSOLE + 1), 100)
     users = {f"u{index}": [random_acl(rng, f"u{index}") for _ in range(rng.randint(1, 6) if index else 0)] for index in range(count)}
     tls = {f"tls{index}": random_tls(rng, folder) for index in range(LISTENERS)}
     listeners = {"PLAINTEXT": "PLAINTEXT", "USERS": "SASL_PLAINTEXT"} | {name.upper(): "SSL" for name in tls}
@@ -99,6 +144,14 @@ def compare(folder, rng, count):
     ]
     with peer(LAUNCHER, folder / "kafka", port, settings):
         theirs = ask(folder, port, users)
-    with node(folder, "--properties", folder / "kafka" / "1.properties", "--data-dir", folder / "data", "--set", "console.enabled=false"):
+    console = ["--set", f"console.listener=127.0.0.1:{port + CONSOLE}", "--set", "console.client-listener=USERS"]
+    with node(folder, "--properties", folder / "kafka" / "1.properties", "--data-dir", folder / "data", *console):
         ours = ask(folder, port, users)
-    return theirs, ours, lambda _name, _request: None
+        over_http = ask_http(port, users)
+    theirs |= {(user, request): theirs[user, request[:2]] for user, request in over_http}
+
+    def reason_for(user, request):
+        is_hidden = (user, request) in over_http and not theirs[user, ("describe", request[1])]
+        return "HTTP needs Describe, as Kafka's clients do (docs/reference/rest.md)" if is_hidden else None
+
+    return theirs, ours | over_http, reason_for
