@@ -11,6 +11,8 @@ namespace ActorBroker.Queues;
 [Flags]
 internal enum PublishChecks
 {
+    None = 0,
+
     /// <summary>A user id must be the publisher's own name.</summary>
     UserId = 1,
 

@@ -23,7 +23,7 @@ internal sealed class DeadLetterReplay(ManagementCall call, QueueDefinition sour
 
     private static readonly QueueMessage NoMessage = new("", "", MessageProperties.None, default);
 
-    private readonly SessionPublisher publisher = call.Session.CreatePublisher(0);
+    private readonly SessionPublisher publisher = call.Session.CreatePublisher(PublishChecks.None);
     private readonly List<QueueDelivery> skipped = [];
     private readonly SortedDictionary<string, long> replayed = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, long> reasons = new(StringComparer.Ordinal);

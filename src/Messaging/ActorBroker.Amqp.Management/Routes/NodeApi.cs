@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using ActorBroker.Amqp.Management.Common;
 using ActorBroker.Client;
+using ActorBroker.Queues;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;
 
@@ -11,7 +12,7 @@ namespace ActorBroker.Amqp.Management.Routes;
 internal static class NodeApi
 {
     /// <summary>The release of RabbitMQ whose behavior is implemented. Frameworks choose features by it.</summary>
-    public const string RabbitVersion = "4.2.5";
+    public const string RabbitVersion = RabbitIdentity.Version;
 
     public const string Product = "ActorBroker";
 
