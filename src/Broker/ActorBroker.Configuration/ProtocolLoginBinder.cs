@@ -27,7 +27,7 @@ internal static class ProtocolLoginBinder
 
         foreach (var path in options.Amqp.Definitions)
         {
-            TryRead(read, "amqp.definitions", path, () => CheckDefinitions(read, options, path));
+            TryRead(read, "amqp.definitions", path, () => CheckDefinitions(read, path));
         }
 
         if (options.Mqtt.AclFile is { } file)
@@ -55,16 +55,6 @@ internal static class ProtocolLoginBinder
     private static bool HasUsers(ListenerOptions listener) =>
         listener is { Sasl: not null } or { Tls.ClientAuthentication: not ClientAuthentication.None };
 
-    /// <summary>Returns whether a protocol's clients have no way to log in.</summary>
-    private static bool IsAnonymous(BrokerOptions options, bool requiresLogin, TlsOptions? tls) =>
-        !requiresLogin && tls is not { ClientAuthentication: not ClientAuthentication.None } && !options.Listeners.Any(HasUsers);
-
-    private static UnsupportedSecurity UnusedUsers(SettingsReader read, string setting, string path, string loginSetting) =>
-        new(read.LabelOf(setting), $"{path} has rules for users, but all clients are anonymous", $"Set {loginSetting}");
-
-    private static bool ListsUsers(JsonElement definitions) => definitions.ValueKind == JsonValueKind.Object
-        && definitions.TryGetProperty("users", out var users) && users.ValueKind == JsonValueKind.Array && users.GetArrayLength() > 0;
-
     private static void CheckDefaultUser(SettingsReader read, BrokerOptions options)
     {
         var amqp = options.Amqp;
@@ -79,17 +69,13 @@ internal static class ProtocolLoginBinder
         }
     }
 
-    private static void CheckDefinitions(SettingsReader read, BrokerOptions options, string path)
+    private static void CheckDefinitions(SettingsReader read, string path)
     {
         foreach (var file in AmqpOptions.FilesOf(path))
         {
             try
             {
-                using var json = JsonDocument.Parse(TextInput.ReadText(file, TextInput.MaxDataBytes), new() { AllowTrailingCommas = true });
-                if (ListsUsers(json.RootElement) && IsAnonymous(options, options.Amqp.RequiresLogin, options.Amqp.Tls))
-                {
-                    read.Security.Report(UnusedUsers(read, "amqp.definitions", file, "amqp.require-login") with { WasAccepted = true });
-                }
+                JsonDocument.Parse(TextInput.ReadText(file, TextInput.MaxDataBytes), new() { AllowTrailingCommas = true }).Dispose();
             }
             catch (JsonException error)
             {
@@ -103,9 +89,11 @@ internal static class ProtocolLoginBinder
     {
         var file = new MosquittoAclFile(TextInput.ReadText(path, TextInput.MaxDataBytes));
         file.Errors.ForEach(error => read.Add("mqtt.acl-file", $"{path}, {error}"));
-        if (file.HasUsers && IsAnonymous(options, options.Mqtt.RequiresLogin, options.Mqtt.Tls))
+        if (file.HasUsers && options.Mqtt is { RequiresLogin: false } and not { Tls.ClientAuthentication: not ClientAuthentication.None }
+            && !options.Listeners.Any(HasUsers))
         {
-            read.Security.Report(UnusedUsers(read, "mqtt.acl-file", path, "mqtt.require-login"));
+            read.Security.Report(
+                new(read.LabelOf("mqtt.acl-file"), $"{path} has rules for users, but all clients are anonymous", "Set mqtt.require-login"));
         }
 
         return options with { Mqtt = options.Mqtt with { FilePermissions = file.Rules } };

@@ -43,7 +43,8 @@ internal sealed class ManagementService : IHttpService
         // The console's port may have no login that waits. A user that is added too early would take the default user's place.
         await context.Services.GetAsync<StartupDefinitions>(ProtocolLogins.DefinitionsService, request.Cancellation);
         var queues = (await context.Services.GetAsync<QueueService>(QueueService.Name, request.Cancellation))!;
-        var call = new ManagementCall(request, queues, await queues.Topology.GetCurrentAsync());
+        var state = route.IsForMonitors ? queues.Topology.State : await queues.Topology.GetCurrentAsync();
+        var call = new ManagementCall(request, queues, state);
         UserApi.DemandManagementUser(call);
         await route.Handle(call);
     })

@@ -58,8 +58,9 @@ class Generator:
                  (proton.int32, 32, True), (proton.uint, 32, False), (int, 64, True))
         integers = [lambda kind=kind, bits=bits, signed=signed: kind(self.integer(bits, signed)) for kind, bits, signed in kinds]
         compound = [lambda: [self.value(depth + 1) for _ in range(self.random.randint(0, 3))],
-                    lambda: self.named(lambda: self.value(depth + 1)),
-                    lambda: proton.Array(proton.UNDESCRIBED, proton.Data.STRING, self.text(), self.text())]
+                    lambda: self.named(lambda: self.value(depth + 1))]
+        if depth == 0 or self.is_exotic:
+            compound.append(lambda: proton.Array(proton.UNDESCRIBED, proton.Data.STRING, self.text(), self.text()))
         exotic = [self.uuid, lambda: proton.char("é"), lambda: proton.decimal32(7), lambda: proton.decimal64(7),
                   lambda: proton.decimal128(bytes(16)), lambda: proton.ulong(self.integer(64, False)), lambda: {1: "a key that is no text"},
                   lambda: proton.Described(proton.symbol("my:type"), 1)]

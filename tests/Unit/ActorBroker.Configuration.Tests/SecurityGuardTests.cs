@@ -19,7 +19,6 @@ public sealed class SecurityGuardTests : IDisposable
     [InlineData("listener.name.plaintext.ssl.trustmanager.algorithm=Spiffe", "", "unused", "", "trust manager Spiffe")]
     [InlineData(Scram, $"{Jaas}/jaas.conf", "jaas.conf", Ldap, "com.example.LdapModule")]
     [InlineData(Scram, "KAFKA_OPTS=-Djdk.tls.disabledAlgorithms=RSA", "unused", "", "-Djdk.tls.disabledAlgorithms")]
-    [InlineData("amqp.definitions=ROOT/users.json", "", "users.json", Users, "Set amqp.require-login")]
     [InlineData("", Rabbit, "etc/rabbitmq/rabbitmq.conf", "ssl_options.depth = 0\nssl_options.verify = verify_peer", "ssl_options.depth")]
     [InlineData("", Rabbit, "etc/rabbitmq/advanced.config", "[{rabbit, [{ssl_options, [{verify, verify_peer}]}]}].", "ssl_options")]
     public void A_key_that_an_earlier_release_ignored_stops_only_a_new_node(
@@ -58,7 +57,7 @@ public sealed class SecurityGuardTests : IDisposable
     [Theory]
     [InlineData("ssl.trustmanager.algorithm=SunX509", "", "")]
     [InlineData(Scram, "JAVA_TOOL_OPTIONS=-Djavax.net.ssl.trustStore=a", "")]
-    [InlineData("amqp.definitions=ROOT/file", "", """{"users":[],"queues":[]}""")]
+    [InlineData("amqp.definitions=ROOT/file", "", Users)]
     [InlineData("amqp.definitions=ROOT/file\namqp.require-login=true", "", Users)]
     public void A_key_that_restricts_no_client_of_this_node_stops_nothing(string properties, string variables, string text)
     {

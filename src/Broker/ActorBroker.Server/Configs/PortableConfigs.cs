@@ -17,8 +17,12 @@ internal static class PortableConfigs
         SchemaValidation.LevelSetting, SubjectSource.Setting,
     ];
 
-    public static DescribedConfig Mark(DescribedConfig setting) =>
-        UnknownToKafka.Contains(setting.Name) || IsSmallSegment(setting) ? setting with { IsReadOnly = true } : setting;
+    /// <param name="isOwned">Whether a service has created the topic. A queue's has a limit that only Kafka 4.4 and later know.</param>
+    public static DescribedConfig Mark(DescribedConfig setting, bool isOwned) =>
+        UnknownToKafka.Contains(setting.Name) || IsSmallSegment(setting)
+            || (isOwned && setting.Name == TopicConfigNames.MaxDecompressedMessageBytes)
+            ? setting with { IsReadOnly = true }
+            : setting;
 
     private static bool IsSmallSegment(DescribedConfig setting) => setting.Name == TopicConfigNames.SegmentBytes
         && int.TryParse(setting.Value, CultureInfo.InvariantCulture, out var bytes) && bytes < KafkaMinSegmentBytes;

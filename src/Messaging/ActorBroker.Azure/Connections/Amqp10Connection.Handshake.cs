@@ -126,7 +126,8 @@ internal sealed partial class Amqp10Connection
             OfferedCapabilities = [new Symbol("ANONYMOUS-RELAY"), new Symbol("LINK_PAIR_V1_0")],
             Properties = new()
             {
-                [new Symbol("product")] = "ActorBroker",
+                // RabbitMQ's Python client refuses any other product.
+                [new Symbol("product")] = "RabbitMQ",
                 [new Symbol("version")] = RabbitIdentity.Version,
                 [new Symbol("information")] = $"ActorBroker {typeof(AzureTrace).Assembly.GetName().Version!.ToString(3)}",
                 [new Symbol("cluster_name")] = endpoint.Context.ClusterId,

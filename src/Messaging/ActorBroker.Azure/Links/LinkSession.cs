@@ -235,6 +235,12 @@ internal sealed class LinkSession(LinkHost host, ushort channel, Begin begin)
 
     private void OnAttach(Attach attach)
     {
+        // RabbitMQ forgets a link that it refuses, so some of its clients use the handle again without a detach.
+        if (attach.HasField(1) && links.GetValueOrDefault(attach.Handle) is { HasSentDetach: true })
+        {
+            OnDetach(new() { Handle = attach.Handle, Closed = true });
+        }
+
         if (attach.LinkName is null || !attach.HasField(1) || links.ContainsKey(attach.Handle))
         {
             throw attach.LinkName is null || !attach.HasField(1)

@@ -32,7 +32,7 @@ internal abstract class SessionLink(LinkSession session, Attach request, uint ha
 
     protected LinkHost Host => session.Host;
 
-    protected bool HasSentDetach => hasSentDetach;
+    public bool HasSentDetach => hasSentDetach;
 
     public void Start() => opening = AttachAsync();
 

@@ -24,6 +24,9 @@ internal sealed class LinkUser(ServiceContext context, Caller caller, QueueServi
     /// <inheritdoc cref="TierLimits.Of"/>
     public TierLimits? Tier { get; } = TierLimits.Of(context.Options);
 
+    /// <summary>Gets or sets the size of the direct replies that wait for credit on all of this user's links.</summary>
+    public long WaitingReplyBytes { get; set; }
+
     public EntityDirectory Entities { get; } = new(queues, caller);
 
     /// <summary>Gets the quota for sends to queues. While it is exceeded, the connection does not read.</summary>

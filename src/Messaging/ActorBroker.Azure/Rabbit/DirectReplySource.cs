@@ -17,7 +17,6 @@ internal sealed class DirectReplySource : LinkSource
     private readonly LinkUser user;
     private readonly ISourceLink link;
     private readonly string address;
-    private long waitingBytes;
 
     public DirectReplySource(LinkUser user, ISourceLink link)
     {
@@ -39,7 +38,7 @@ internal sealed class DirectReplySource : LinkSource
     {
         while (link.CanSend && replies.TryDequeue(out var reply))
         {
-            waitingBytes -= reply.Footprint;
+            user.WaitingReplyBytes -= reply.Footprint;
             user.FetchQuota.Add(link.Send(reply, new() { FollowsRabbitMq = true, DefaultKey = address }));
         }
     }
@@ -47,6 +46,8 @@ internal sealed class DirectReplySource : LinkSource
     public override Task CloseAsync()
     {
         user.Queues.Outlets.Replies.Close(address);
+        user.WaitingReplyBytes -= replies.Sum(static reply => (long)reply.Footprint);
+        replies.Clear();
         return Task.CompletedTask;
     }
 
@@ -57,13 +58,14 @@ internal sealed class DirectReplySource : LinkSource
             return;
         }
 
-        if (waitingBytes > user.Context.Options.Amqp.MaxUnconfirmedBytes)
+        if (user.WaitingReplyBytes > user.Context.Options.Amqp.MaxUnconfirmedBytes)
         {
-            link.Fail(ConditionException.OverLimit($"The client has not received {waitingBytes} bytes of replies, so they are dropped."));
+            link.Fail(ConditionException.OverLimit(
+                $"The connection has not received {user.WaitingReplyBytes} bytes of replies, so those for this link are dropped."));
             return;
         }
 
-        waitingBytes += reply.Footprint;
+        user.WaitingReplyBytes += reply.Footprint;
         replies.Enqueue(reply);
         link.Wake();
     }

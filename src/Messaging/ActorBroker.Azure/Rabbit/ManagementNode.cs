@@ -189,7 +189,9 @@ internal sealed class ManagementNode(LinkUser user, Func<byte[], Task> renewAsyn
             ["auto_delete"] = queue.IsAutoDelete,
             ["exclusive"] = queue.Connection is not null,
             ["type"] = queue.Kind.Type,
-            ["arguments"] = FieldValues.Encode(queue.Arguments),
+
+            // RabbitMQ's Go client panics on an empty map.
+            ["arguments"] = FieldValues.Encode(queue.Arguments.With("x-queue-type", queue.Kind.Type)),
             ["leader"] = RabbitIdentity.NodeName(leader),
             ["replicas"] = replicas.Select(RabbitIdentity.NodeName).ToArray(),
             ["message_count"] = (ulong)stats.Ready,

@@ -30,6 +30,11 @@ internal sealed class QueueSource(LinkUser user, QueueReceiver receiver, ISource
     /// <summary>Gets whether the client expects locks, as Azure's SDKs do.</summary>
     private bool SettlesSecond => Link.Request.RcvSettleMode == ReceiverSettleMode.Second && (sdk != ClientSdk.Generic || !IsPreSettled);
 
+    /// <summary>Gets how a message returns that has not failed. RabbitMQ 4.2 counts every return against a delivery limit.</summary>
+    private Settlement Unfailed => !SettlesSecond && User.Queues.Topology.State.SettingsOf(Queue).HasExplicitDeliveryLimit
+        ? Settlement.Requeue
+        : Settlement.Restore;
+
     public async Task<LinkSource> OpenAsync()
     {
         var source = (Source)Link.Request.Source;
@@ -74,10 +79,10 @@ internal sealed class QueueSource(LinkUser user, QueueReceiver receiver, ISource
         {
             Accepted => Settlement.Acknowledge,
             Rejected or Modified { UndeliverableHere: true } => Settlement.Reject,
-            Released => Settlement.Restore,
+            Released => Unfailed,
 
             // Azure's SDKs abandon a message without this flag, and expect the delivery to count.
-            Modified { DeliveryFailed: false } when !SettlesSecond => Settlement.Restore,
+            Modified { DeliveryFailed: false } when !SettlesSecond => Unfailed,
             _ => Settlement.Requeue,
         };
         if (outcome is Modified { MessageAnnotations.Count: > 0 } modified)

@@ -14,6 +14,9 @@ internal sealed record RabbitAddress(string Exchange, string? Key)
     /// <summary>Gets whether the address has the first format, which RabbitMQ 3 used.</summary>
     public bool IsFirstFormat { get; init; }
 
+    /// <summary>Gets whether the address is <c>/queues/NAME</c>, which only RabbitMQ's clients use.</summary>
+    public bool IsQueuePath { get; init; }
+
     /// <summary>Gets whether a link creates the queue if it is missing.</summary>
     public bool Declares { get; init; }
 
@@ -25,7 +28,8 @@ internal sealed record RabbitAddress(string Exchange, string? Key)
     /// <summary>Returns null if the text has neither format. A name without a prefix counts as none of them.</summary>
     public static RabbitAddress? Parse(string text) => text.Split('/') switch
     {
-        ["", "queues", _, ..] when text["/queues/".Length..] is not "" and var name => OfQueue(Uri.UnescapeDataString(name)),
+        ["", "queues", _, ..] when text["/queues/".Length..] is not "" and var name =>
+            OfQueue(Uri.UnescapeDataString(name)) with { IsQueuePath = true },
         ["", "exchanges", not ("" or "amq.default") and var name, .. { Length: <= 1 } rest] =>
             new(Uri.UnescapeDataString(name), Uri.UnescapeDataString(rest.FirstOrDefault(""))),
         var parts => ParseFirstFormat(text, parts) is { } address ? address with { IsFirstFormat = true } : null,

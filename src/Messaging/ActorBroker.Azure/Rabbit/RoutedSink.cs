@@ -18,6 +18,7 @@ internal sealed class RoutedSink(LinkUser user, RabbitAddress address, BusConnec
 {
     private readonly TopicAddress? topic = address.Queue is { } name ? TopicAddress.Parse(name) : null;
     private Task waiting = Task.CompletedTask;
+    private bool hasFoundQueue;
 
     /// <summary>Gets whether the queue exists for this link, and is deleted with it.</summary>
     public bool IsDynamic { get; init; }
@@ -63,6 +64,7 @@ internal sealed class RoutedSink(LinkUser user, RabbitAddress address, BusConnec
         else if (state.Queues.GetValueOrDefault(NameOf(name)) is { } queue)
         {
             permissions.DemandDefaultRoute(user.Session.VirtualHost, [queue]);
+            hasFoundQueue = true;
         }
         else if (topic is not null)
         {
@@ -75,7 +77,7 @@ internal sealed class RoutedSink(LinkUser user, RabbitAddress address, BusConnec
         else
         {
             permissions.DemandQueue(AclOperation.Write, NameOf(name));
-            throw QueueException.NoEntity(name);
+            throw Missing(name);
         }
     }
 
@@ -114,12 +116,23 @@ internal sealed class RoutedSink(LinkUser user, RabbitAddress address, BusConnec
 
     public override Task CloseAsync() => IsDynamic ? user.Session.DeleteQueueAsync(address.Queue!) : Task.CompletedTask;
 
+    private Exception Missing(string name) => address.IsQueuePath && hasFoundQueue
+        ? new ConditionException(Conditions.ResourceDeleted, $"The queue '{name}' has been deleted.")
+        : QueueException.NoEntity(name);
+
     private QueueMessage Convert(QueueMessage sent)
     {
         try
         {
             // A key or a token covers only its own paths, so its holder must not name further queues.
             var message = SenderFields.Import(sent, allowsCopies: user.Caller.Admission is null);
+            if (topic is not null)
+            {
+                // Kafka's and MQTT's clients get the ids as they were sent, without RabbitMQ's prefix for a UUID.
+                var (id, correlation) = (sent.Properties.MessageId, sent.Properties.CorrelationId);
+                message = message with { Properties = message.Properties with { MessageId = id, CorrelationId = correlation } };
+            }
+
             return user.Publisher.FindForgery(message.Properties) is { } forgery
                 ? throw new ConditionException(Conditions.Unauthorized, forgery, 401)
                 : message;
@@ -159,7 +172,7 @@ internal sealed class RoutedSink(LinkUser user, RabbitAddress address, BusConnec
         {
             if (address.Queue is { } name)
             {
-                throw QueueException.NoEntity(name);
+                throw Missing(name);
             }
 
             user.Queues.CountUnroutable();

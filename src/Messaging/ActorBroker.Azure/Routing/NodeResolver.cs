@@ -179,10 +179,18 @@ internal sealed class NodeResolver(ConnectionAccess access, ConnectionErrors err
             return isOrdinary || TopicAddress.Parse(name) is not null ? parsed : null;
         }
 
+        // An entity may have the name of a prefix, such as queue, and its messages are not for RabbitMQ's addresses.
+        if (IsEntity(parsed?.Queue) || (path.Contains("/$", StringComparison.Ordinal) && IsEntity(path.Split('/')[0])))
+        {
+            return null;
+        }
+
         // Other clients expect an error for a name that does not exist.
         var isRabbitClient = access.NamedHost is not null || user.Session.Permissions.RabbitUser is not null;
         var createsQueue = isRabbitClient && Sdk == ClientSdk.Generic && !HubNodes.Exists(user, path);
         return parsed ?? (createsQueue ? RabbitAddress.ParseName(address) : null);
+
+        bool IsEntity(string? entity) => entity is not null && state.FindEntity(entity) is { Kind.HasBusOperations: true };
     }
 
     /// <summary>Returns the queue or entity of a path, or null if it names a hub.</summary>

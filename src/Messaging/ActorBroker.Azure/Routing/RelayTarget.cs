@@ -1,6 +1,9 @@
 using ActorBroker.Azure.Messages;
 using ActorBroker.Azure.Nodes;
+using ActorBroker.Azure.Rabbit;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Queues.Topology;
+using Amqp.Framing;
 
 namespace ActorBroker.Azure.Routing;
 
@@ -39,6 +42,9 @@ internal sealed class RelayTarget(int maxBytes, Func<string, Task<Attachment<Lin
 
     public override Task CloseAsync() => Task.WhenAll(destinations.Values.Select(static one => one.Node.CloseAsync()));
 
+    private static bool IsMissing(Exception error) =>
+        error is QueueException { Kind: QueueError.NotFound } or ConditionException { Condition: Conditions.ResourceDeleted };
+
     /// <summary>A responder sends to a new address for each of its clients, so it must not run out of destinations.</summary>
     private void MakeSpace()
     {
@@ -70,6 +76,11 @@ internal sealed class RelayTarget(int maxBytes, Func<string, Task<Attachment<Lin
             destination.Check();
             destination.Node.Receive(payload, delivery);
             unflushed.Add(destination.Node);
+        }
+        catch (Exception error) when (IsMissing(error) && RabbitAddress.Parse(address) is { IsQueuePath: true })
+        {
+            // RabbitMQ treats a message to a missing queue as unroutable.
+            delivery.Settle(new Released());
         }
         catch (Exception error)
         {

@@ -14,6 +14,7 @@ internal static class Conditions
     public const string NotAllowed = "amqp:not-allowed";
     public const string NotFound = "amqp:not-found";
     public const string NotImplemented = "amqp:not-implemented";
+    public const string ResourceDeleted = "amqp:resource-deleted";
     public const string ResourceLimitExceeded = "amqp:resource-limit-exceeded";
     public const string ResourceLocked = "amqp:resource-locked";
     public const string Unauthorized = "amqp:unauthorized-access";

@@ -120,11 +120,12 @@ internal static class HeaderConversions
         }
 
         var own = IndexOf(draft.Sent.OwnProperties ?? FieldTable.Empty);
+        var annotations = IndexOf(draft.Sent.Annotations);
         List<KeyValuePair<string, object?>> properties = [];
         foreach (var (name, value) in headers.Fields)
         {
             var isCompound = value is FieldTable or object?[];
-            if (own.TryGetValue(name, out var sent) && (isCompound || draft.Sent.Annotations.TryGet(name, out _)))
+            if (own.TryGetValue(name, out var sent) && (isCompound || annotations.ContainsKey(name)))
             {
                 properties.Add(new(name, sent));
             }

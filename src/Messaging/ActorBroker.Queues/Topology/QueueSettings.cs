@@ -39,6 +39,9 @@ internal sealed record QueueSettings
     /// <summary>Gets how often a message may be returned.</summary>
     public long? DeliveryLimit { get; init; }
 
+    /// <summary>Gets whether an argument or a policy has set <see cref="DeliveryLimit"/>.</summary>
+    public bool HasExplicitDeliveryLimit { get; init; }
+
     public string? DeadLetterExchange { get; init; }
 
     public string? DeadLetterRoutingKey { get; init; }
@@ -73,6 +76,7 @@ internal sealed record QueueSettings
                 _ => OverflowMode.DropHead,
             },
             DeliveryLimit = !isQuorum ? null : limits is [] ? QuorumDeliveryLimit : limits.Where(static limit => limit >= 0).Min(),
+            HasExplicitDeliveryLimit = isQuorum && limits.Exists(static limit => limit >= 0),
             DeadLetterExchange = Text(QueueArguments.DeadLetterExchange),
             DeadLetterRoutingKey = Text(QueueArguments.DeadLetterRoutingKey),
             DeadLetterPolicy = Equals(Text(QueueArguments.DeadLetterExchange), arguments[QueueArguments.DeadLetterExchange])

@@ -15,7 +15,7 @@ internal sealed class MirrorAclPlanner(ClusterImage image, ClusterLink link, Lin
     public (NewAcl[] Create, Acl[] Delete) Plan(IReadOnlyList<Acl> source)
     {
         var wanted = Select(source).ToHashSet();
-        var local = image.Acls.ById.Select(static entry => new NewAcl(entry.Key, entry.Value with { DecimalRange = null })).ToList();
+        var local = image.Acls.All.Select(static entry => new NewAcl(entry.Key, entry.Value with { DecimalRange = null })).ToList();
         wanted.UnionWith(OfMovedClients(local.ConvertAll(static entry => entry.Acl)));
         var create = wanted.Except(local.Select(static entry => entry.Acl)).Where(IsFollowed).OrderBy(IsAllow);
         var delete = local.Where(entry => !wanted.Contains(entry.Acl) && entry.Id == IdOf(entry.Acl)).Select(static entry => entry.Acl);

@@ -118,6 +118,22 @@ public sealed class NodeMonitoringTests(AmqpClusters clusters)
 
     [Fact]
     [Trait("Category", "Slow")]
+    public async Task The_last_node_reports_the_dead_ones()
+    {
+        await using var cluster = await AmqpCluster.StartAsync(3);
+        using var api = new ManagementUser(cluster) { VirtualHost = "/" };
+        await api.DeclareAsync("jobs", "{'x-queue-type':'quorum'}");
+
+        await cluster.Kafka.Nodes[1].KillAsync();
+        await cluster.Kafka.Nodes[2].KillAsync();
+        await api.ExpectAsync(503, "PUT queues/@/other", "{}");
+
+        Assert.Equal(["true", "false", "false"], Rows(await api.GetAsync("nodes"), "running"));
+        Assert.Equal("nodedown", $"{(await api.ExpectAsync(503, "GET healthchecks/node/actorbroker%403"))["reason"]}");
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_queue_without_a_leader_fails_the_checks_that_include_it()
     {
         const string Check = "quorum-queues-without-elected-leaders";

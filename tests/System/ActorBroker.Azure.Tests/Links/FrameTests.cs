@@ -56,6 +56,20 @@ public sealed class FrameTests(AzureClusters clusters)
     }
 
     [Fact]
+    public async Task The_handle_of_a_refused_link_is_free_without_a_detach()
+    {
+        var queue = await Cluster.CreateAsync();
+        using var client = await RawLinkClient.OpenAsync(Cluster.PortOf());
+        var handle = await client.AttachAsync("missing", receives: false);
+        await client.ExpectAsync<Detach>();
+
+        await client.AttachAsync(queue, receives: false, attach => attach.Handle = handle);
+        await client.ExpectAsync<Flow>();
+
+        Assert.Null(await client.DeliverAsync(handle, RawLinkClient.Encode(new Message("x"))));
+    }
+
+    [Fact]
     public async Task A_bad_or_aborted_message_fails_only_its_delivery()
     {
         var queue = await Cluster.CreateAsync(static entity => entity with { MaxMessageKilobytes = 1 });

@@ -13,6 +13,7 @@ public sealed class ManagementNodeTests(AzureClusters clusters)
     {
         await using var clients = await OpenAsync(clusters.Single);
 
+        Assert.Equal("RabbitMQ", clients.ServerOpen.Properties[new Symbol("product")]);
         Assert.Equal(4, Version.Parse((string)clients.ServerOpen.Properties[new Symbol("version")]).Major);
     }
 
@@ -42,6 +43,16 @@ public sealed class ManagementNodeTests(AzureClusters clusters)
         Assert.Contains(queue["leader"], (string[])queue["replicas"]);
         Assert.Equal<object>([2UL, 1UL], [purged["message_count"], deleted["message_count"]]);
         Assert.Equal(404, (await clients.ManageAsync($"GET {path}")).Status);
+    }
+
+    [Fact]
+    public async Task A_queue_without_arguments_reports_its_type_as_one()
+    {
+        await using var clients = await OpenAsync(clusters.Single);
+
+        var (_, queue) = await clients.ManageAsync($"GET /queues/{await clients.DeclareAsync()}");
+
+        Assert.Equal("classic", ((Map)((Map)queue!)["arguments"])["x-queue-type"]);
     }
 
     [Fact]

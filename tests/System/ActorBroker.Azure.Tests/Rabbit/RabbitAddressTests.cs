@@ -35,6 +35,28 @@ public sealed class RabbitAddressTests(AzureClusters clusters)
     }
 
     [Fact]
+    public async Task A_deleted_queue_ends_its_sender_and_is_unroutable_for_the_relay()
+    {
+        await using var clients = await OpenAsync(clusters.Single);
+        var queue = await clients.DeclareAsync();
+        var direct = new SenderLink(clients.Session, "direct", $"/queues/{queue}");
+        var relay = new SenderLink(clients.Session, "relay", null);
+        await direct.SendAsync(Data("x"), Eventually.Deadline);
+        await relay.SendAsync(Data("x", new() { To = $"/queues/{queue}" }), Eventually.Deadline);
+
+        await clients.Rabbit.QueueDeleteAsync(queue);
+
+        var deleted = await Assert.ThrowsAsync<AmqpException>(() => direct.SendAsync(Data("x"), Eventually.Deadline));
+        Assert.Equal(Conditions.ResourceDeleted, deleted.Error.Condition);
+        foreach (var name in new[] { queue, AmqpCluster.UniqueName() })
+        {
+            var message = Data("x", new() { To = $"/queues/{name}" });
+            var released = await Assert.ThrowsAsync<AmqpException>(() => relay.SendAsync(message, Eventually.Deadline));
+            Assert.Equal(global::Amqp.ErrorCode.MessageReleased, released.Error.Condition);
+        }
+    }
+
+    [Fact]
     public async Task A_name_is_percent_encoded()
     {
         await using var clients = await OpenAsync(clusters.Single);

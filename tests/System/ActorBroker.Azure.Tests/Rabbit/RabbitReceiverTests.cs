@@ -73,6 +73,47 @@ public sealed class RabbitReceiverTests(AzureClusters clusters)
         Assert.Equal(1u, (await NextAsync(receiver)).Header.DeliveryCount);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Every_return_counts_against_an_explicit_delivery_limit(bool releases)
+    {
+        await using var clients = await OpenAsync(clusters.Single);
+        var dead = await clients.DeclareAsync();
+        var queue = await clients.DeclareAsync(
+            ("x-queue-type", "quorum"), ("x-delivery-limit", 1), ("x-dead-letter-exchange", ""), ("x-dead-letter-routing-key", dead));
+        await clients.PublishAsync(queue);
+        var receiver = await clients.ReceiveFromAsync($"/queues/{queue}");
+        Action<Message> giveBack = releases ? receiver.Release : message => receiver.Modify(message, deliveryFailed: false);
+
+        giveBack(await NextAsync(receiver));
+        giveBack(await NextAsync(receiver));
+
+        Assert.Equal("delivery_limit"u8.ToArray(), (await clients.GetAsync(dead)).BasicProperties.Headers!["x-first-death-reason"]);
+    }
+
+    [Fact]
+    public async Task The_receivers_of_direct_replies_share_their_connections_limit()
+    {
+        await using var clients = await OpenAsync(clusters.Single);
+        List<ReceiverLink> links = [];
+
+        for (var count = 0; count < 4; count++)
+        {
+            var (link, source) = await clients.ReceiveFromAsync(new Attach
+            {
+                SndSettleMode = SenderSettleMode.Settled,
+                Source = new Source { Dynamic = true, Capabilities = [new Symbol("rabbitmq:volatile-queue")] },
+            });
+            links.Add(link);
+            await clients.SendAsync(source.Address, Data(new string('x', 3 << 20)));
+        }
+
+        await Eventually.Holds(() => links[^1].IsClosed);
+        Assert.Equal(Conditions.ResourceLimitExceeded, links[^1].Error.Condition);
+        Assert.False(links[0].IsClosed);
+    }
+
     [Fact]
     public async Task A_quorum_queue_keeps_annotations_through_a_new_leader_and_into_a_dead_letter()
     {

@@ -69,7 +69,8 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         if ((ConfigResourceType)resource.ResourceType == ConfigResourceType.Topic && !context.Connection.IsOwnClient)
         {
             // Our own links and backups skip read-only settings too, and must copy these.
-            settings = settings.Select(PortableConfigs.Mark);
+            var isOwned = broker.Cluster.Image.OwnerOf(resource.ResourceName) is not null;
+            settings = settings.Select(setting => PortableConfigs.Mark(setting, isOwned));
         }
 
         result.ErrorCode = error;
