@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using ActorBroker.Amqp.Management.Common;
 using ActorBroker.Queues.Clients;
-using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Peers;
 using ActorBroker.Queues.Topology;

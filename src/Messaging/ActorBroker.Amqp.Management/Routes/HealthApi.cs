@@ -23,7 +23,7 @@ internal static class HealthApi
                 : throw QueueException.NoVirtualHost(call.VirtualHost)),
         new("GET", "healthchecks/node", "Fails unless the node is ready.", CheckReadyAsync),
         new("GET", "healthchecks/node/{name}", "Fails while a broker is down.", static async call =>
-            await CheckAsync(call, (await NodeStatus.FindAsync(call, call.Request.Route("name"))).IsRunning, "nodedown")),
+            await CheckAsync(call, (await MonitoredNode.FindAsync(call, call.Request.Route("name"))).IsRunning, "nodedown")),
         new("GET", "health/checks/alarms", "Fails while any node has an alarm, or any queue blocks its publishers.", static call =>
             CheckAlarmsAsync(call, only: null)),
         new("GET", "health/checks/local-alarms", "Fails while this node has an alarm, or a queue on it blocks its publishers.",
@@ -63,7 +63,7 @@ internal static class HealthApi
 
     private static async Task CheckAlarmsAsync(ManagementCall call, int? only)
     {
-        var reading = NodeStatus.ReadAsync(call, only);
+        var reading = MonitoredNode.ReadAsync(call, only);
         var stats = only is null ? (await call.Service.ListStatsAsync()).Values : call.Service.Hosts.Active.Select(static one => one.Stats);
         var nodes = await reading;
         JsonNode[] alarms =
@@ -75,7 +75,7 @@ internal static class HealthApi
         var reason = isBlocked ? "a queue blocks its publishers" : "a node is short of memory or disk space";
         await CheckAsync(call, !isBlocked && alarms is [], $"{reason}; run actorbroker doctor", ("alarms", alarms));
 
-        static JsonObject Alarm(NodeStatus node, string resource) => new() { ["node"] = node.Name, ["resource"] = resource };
+        static JsonObject Alarm(MonitoredNode node, string resource) => new() { ["node"] = node.Name, ["resource"] = resource };
     }
 
     private static Task CheckCertificatesAsync(ManagementCall call)

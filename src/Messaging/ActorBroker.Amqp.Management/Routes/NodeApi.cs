@@ -111,7 +111,7 @@ internal static class NodeApi
     private static async Task ListNodesAsync(ManagementCall call)
     {
         call.DemandCluster(AclOperation.Describe);
-        var nodes = await NodeStatus.ReadAsync(call);
+        var nodes = await MonitoredNode.ReadAsync(call);
         await call.WriteListAsync(nodes, static node => node.Name, static node => node.Describe());
     }
 
@@ -127,9 +127,9 @@ internal static class NodeApi
         await call.WriteAsync(view);
     }
 
-    private static Task<NodeStatus> FindNodeAsync(ManagementCall call)
+    private static Task<MonitoredNode> FindNodeAsync(ManagementCall call)
     {
         call.DemandCluster(AclOperation.Describe);
-        return NodeStatus.FindAsync(call, call.Request.Route("name"));
+        return MonitoredNode.FindAsync(call, call.Request.Route("name"));
     }
 }

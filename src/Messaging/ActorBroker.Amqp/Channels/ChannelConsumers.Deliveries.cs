@@ -1,7 +1,6 @@
 using ActorBroker.Amqp.Wire;
 using ActorBroker.Queues;
 using ActorBroker.Queues.Clients;
-using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;

@@ -89,8 +89,9 @@ internal static class FieldValues
     }
 
     /// <summary>Returns whether Azure's .NET SDKs can read a value as a property or an annotation.</summary>
-    public static bool HasDotNetType(object? value) =>
-        value is not (FieldTable or object?[] or FieldArray or TypedText { Type: TypedText.Encoded });
+    public static bool HasDotNetType(object? value) => value is TypedText { Type: TypedText.Encoded } encoded
+        ? IsDotNetDecimal(Convert.FromBase64String(encoded.Text))
+        : value is not (FieldTable or object?[] or FieldArray);
 
     /// <inheritdoc cref="HasDotNetType(object)"/>
     public static bool HasDotNetType(EncodedValue value) => value.IsString || value.IsSymbol || HasDotNetType(Read(value));
@@ -140,6 +141,15 @@ internal static class FieldValues
             : descriptor.Is(UriName) && value.IsString && Utf8.IsValid(value.Content) ? new TypedText("uri", value.Text!)
             : null;
     }
+
+    /// <summary>Azure's SDKs read a decimal whose exponent fits .NET's, and leave stray bits in those that they write.</summary>
+    private static bool IsDotNetDecimal(byte[] encoded) => encoded switch
+    {
+        [Decimal32, var high, var low, ..] => (((high & 0x7F) << 1) | (low >> 7)) - 101 is >= -28 and <= 21,
+        [Decimal64, var high, var low, ..] => (((high & 0x7F) << 3) | (low >> 5)) - 398 is >= -28 and <= 12,
+        [Decimal128, var high, var low, ..] => (((high & 0x7F) << 7) | (low >> 1)) - DecimalBias is >= -28 and <= 0,
+        _ => false,
+    };
 
     /// <summary>Reads IEEE 754's binary integer decimal: a sign, 14 bits of exponent, and the significand.</summary>
     private static decimal? ReadDecimal(UInt128 bits)

@@ -1,6 +1,5 @@
 using ActorBroker.Azure.Messages;
 using ActorBroker.Azure.Wire;
-using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
 using Amqp.Types;
 

@@ -1,5 +1,6 @@
 using ActorBroker.Azure.Nodes;
 using ActorBroker.Azure.Wire;
+using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 using Amqp.Framing;

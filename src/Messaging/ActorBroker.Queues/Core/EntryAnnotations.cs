@@ -1,6 +1,6 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorBroker.Queues.Messages;
-using ActorBroker.Queues.Peers;
 
 namespace ActorBroker.Queues.Core;
 
@@ -24,7 +24,7 @@ internal sealed class EntryAnnotations(IEnumerable<KeyValuePair<long, byte[]>> s
     public void Add(long offset, FieldTable annotations)
     {
         var earlier = encoded.GetValueOrDefault(offset);
-        var merged = JsonSerializer.SerializeToUtf8Bytes(Decode(earlier).With(annotations), QueuePeerJson.Default.FieldTable);
+        var merged = JsonSerializer.SerializeToUtf8Bytes(Decode(earlier).With(annotations), AnnotationJson.Default.FieldTable);
         var total = (totalBytes ??= encoded.Values.Sum(static one => (long)one.Length)) + merged.Length - (earlier?.Length ?? 0);
         if (total > MaxBytes)
         {
@@ -69,5 +69,8 @@ internal sealed class EntryAnnotations(IEnumerable<KeyValuePair<long, byte[]>> s
     }
 
     private static FieldTable Decode(byte[]? bytes) =>
-        bytes is null ? FieldTable.Empty : JsonSerializer.Deserialize(bytes, QueuePeerJson.Default.FieldTable)!;
+        bytes is null ? FieldTable.Empty : JsonSerializer.Deserialize(bytes, AnnotationJson.Default.FieldTable)!;
 }
+
+[JsonSerializable(typeof(FieldTable))]
+internal sealed partial class AnnotationJson : JsonSerializerContext;

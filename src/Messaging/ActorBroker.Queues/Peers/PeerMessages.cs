@@ -224,5 +224,4 @@ internal readonly record struct DeliveryNote(
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(PeerMessage))]
-[JsonSerializable(typeof(FieldTable))]
 internal sealed partial class QueuePeerJson : JsonSerializerContext;

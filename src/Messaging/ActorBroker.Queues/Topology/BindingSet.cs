@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Queues.Conversions;
 using ActorBroker.Queues.Messages;
 
 namespace ActorBroker.Queues.Topology;

@@ -3,6 +3,7 @@ using ActorBroker.Model;
 using ActorBroker.Queues;
 using ActorBroker.Queues.Clients;
 using ActorBroker.Queues.Conversions;
+using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 using ActorBroker.Stomp.Wire;

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Queues.Conversions;
+using ActorBroker.Queues.Messages;
 
 namespace ActorBroker.Azure.Tests.Rabbit;
 

@@ -91,7 +91,8 @@ public sealed class ProtocolConversionTests(AzureClusters clusters)
         Assert.Equal(("a/b", "shop", "guest", "amqp-1.0"), (other.ReplyTo, other.AppId, other.UserId, other.Type));
         Assert.Equal<object?>(
             [5L, new AmqpTimestamp(1_767_355_200), "annotation"u8.ToArray(), new byte[] { 1, 2 }, new List<object> { 1, 2 }],
-            [other.Headers!["count"], other.Headers["time"], other.Headers["x-both"], other.Headers["x-message-id"],
+            [other.Headers!["count"], other.Headers["time"], other.Headers["x-both"],
+                ((BinaryTableValue)other.Headers["x-message-id"]!).Bytes,
                 ((IDictionary<string, object?>)other.Headers["x-tenant"]!)["ids"]]);
         Assert.Equal(("/reply-queue/a/b", "5", "annotation"), (frame["reply-to"], frame["count"], frame["x-both"]));
     }

@@ -1,7 +1,6 @@
 using System.Globalization;
-using ActorBroker.Queues.Messages;
 
-namespace ActorBroker.Queues.Conversions;
+namespace ActorBroker.Queues.Messages;
 
 /// <summary>How each protocol carries the values of one type. A function returns null for a value that it leaves alone.</summary>
 internal sealed record TypeConversion(string Amqp10, string Amqp091, string Stomp, string Rule = "")

@@ -10,7 +10,7 @@ using ActorBroker.Queues.Topology;
 namespace ActorBroker.Amqp.Management.Common;
 
 /// <summary>A broker, as RabbitMQ's monitors read it.</summary>
-internal sealed record NodeStatus(int Id, bool IsRunning)
+internal sealed record MonitoredNode(int Id, bool IsRunning)
 {
     /// <summary>Telegraf waits three seconds for a response, and must get one while a broker hangs.</summary>
     private const int TimeoutMs = 2500;
@@ -41,7 +41,7 @@ internal sealed record NodeStatus(int Id, bool IsRunning)
     private bool BlocksTransients { get; init; }
 
     /// <param name="only">The only broker to query; null for all.</param>
-    public static async Task<List<NodeStatus>> ReadAsync(ManagementCall call, int? only = null)
+    public static async Task<List<MonitoredNode>> ReadAsync(ManagementCall call, int? only = null)
     {
         var context = call.Service.Context;
         using var timeout = context.Time.Timeout(TimeoutMs, call.Request.Cancellation);
@@ -54,7 +54,7 @@ internal sealed record NodeStatus(int Id, bool IsRunning)
     }
 
     /// <exception cref="QueueException">The cluster has no such broker.</exception>
-    public static async Task<NodeStatus> FindAsync(ManagementCall call, string name) =>
+    public static async Task<MonitoredNode> FindAsync(ManagementCall call, string name) =>
         call.Service.Context.Node.Brokers.Where(id => EntityJson.NodeName(id) == name).ToList() is [var node]
             ? (await ReadAsync(call, node))[0]
             : throw new QueueException(QueueError.NotFound, $"no node '{name}'");
@@ -98,7 +98,7 @@ internal sealed record NodeStatus(int Id, bool IsRunning)
         };
 
     /// <summary>A broker that is only slow still runs. One that refuses connections does not, even if no controller can fence it.</summary>
-    private static async Task<NodeStatus> QueryAsync(ServiceContext context, ConnectionPool connections, int id, CancellationToken timeout)
+    private static async Task<MonitoredNode> QueryAsync(ServiceContext context, ConnectionPool connections, int id, CancellationToken timeout)
     {
         if (id != context.NodeId && !context.LiveBrokers.Contains(id))
         {
@@ -132,7 +132,7 @@ internal sealed record NodeStatus(int Id, bool IsRunning)
         }
     }
 
-    private static async Task<HashSet<int>> FindBlockingNodesAsync(ManagementCall call, int? only, CancellationToken timeout)
+    private static async Task<HashSet<int>> FindBlockingNodesAsync(ManagementCall call, int? only, CancellationToken cancellation)
     {
         var transients = call.State.Queues.Values.Where(queue => queue.Home is { } home && home.Node == (only ?? home.Node))
             .Select(static queue => queue.Id).ToHashSet();
@@ -140,7 +140,7 @@ internal sealed record NodeStatus(int Id, bool IsRunning)
         {
             IEnumerable<QueueStats> stats = transients.Count == 0 ? []
                 : only == call.Service.Context.NodeId ? call.Service.Hosts.Active.Select(static one => one.Stats)
-                : (await call.Service.ListStatsAsync().WaitAsync(timeout)).Values;
+                : (await call.Service.ListStatsAsync().WaitAsync(cancellation)).Values;
             return [.. stats.Where(one => one.IsBlocked && transients.Contains(one.Queue)).Select(static one => one.Node)];
         }
         catch (OperationCanceledException)

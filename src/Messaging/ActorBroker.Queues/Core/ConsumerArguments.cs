@@ -1,7 +1,7 @@
-using ActorBroker.Queues.Core;
 using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
 
-namespace ActorBroker.Queues.Topology;
+namespace ActorBroker.Queues.Core;
 
 /// <summary>Validates a consumer's arguments, named as in basic.consume. Unknown arguments have no effect, as in RabbitMQ.</summary>
 internal static class ConsumerArguments
