@@ -7,7 +7,6 @@ using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Replicas.Upkeep;
-using ActorBroker.Server.Access;
 using ActorBroker.Server.Configs;
 using ActorBroker.Server.Logins;
 using ActorBroker.Server.Network;

@@ -142,12 +142,13 @@ internal static class FieldValues
             : null;
     }
 
-    /// <summary>Azure's SDKs read a decimal whose exponent fits .NET's, and leave stray bits in those that they write.</summary>
+    /// <summary>Some of Azure's SDKs write a wrong exponent, and read it back because they use only the low byte of the scale.</summary>
     private static bool IsDotNetDecimal(byte[] encoded) => encoded switch
     {
         [Decimal32, var high, var low, ..] => (((high & 0x7F) << 1) | (low >> 7)) - 101 is >= -28 and <= 21,
         [Decimal64, var high, var low, ..] => (((high & 0x7F) << 3) | (low >> 5)) - 398 is >= -28 and <= 12,
-        [Decimal128, var high, var low, ..] => (((high & 0x7F) << 7) | (low >> 1)) - DecimalBias is >= -28 and <= 0,
+        [Decimal128, var high, var low, ..] =>
+            DecimalBias - (((high & 0x7F) << 7) | (low >> 1)) is >= 0 and var scale && (byte)scale <= 28,
         _ => false,
     };
 

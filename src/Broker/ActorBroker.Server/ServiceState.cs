@@ -5,7 +5,7 @@ using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Server.Network;
 
-namespace ActorBroker.Server.Access;
+namespace ActorBroker.Server;
 
 /// <summary>Keeps tools that copy a cluster away from the topics and groups of its services. See docs/internals/services.md.</summary>
 /// <remarks>Clients choose their own names, so these rules prevent accidents. ACLs decide who is trusted.</remarks>
