@@ -8,7 +8,6 @@ using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
 using ActorBroker.Node;
-using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Services;
 

@@ -4,7 +4,6 @@ using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Model.Services;
-using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Services.Runtime;
 

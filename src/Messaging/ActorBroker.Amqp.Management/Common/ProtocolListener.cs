@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using ActorBroker.Services.Runtime.Listeners;
 
 namespace ActorBroker.Amqp.Management.Common;
 

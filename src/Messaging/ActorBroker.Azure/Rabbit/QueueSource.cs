@@ -1,6 +1,5 @@
 using ActorBroker.Azure.Messages;
 using ActorBroker.Azure.Nodes;
-using ActorBroker.Azure.Routing;
 using ActorBroker.Azure.ServiceBus;
 using ActorBroker.Azure.Wire;
 using ActorBroker.Model;

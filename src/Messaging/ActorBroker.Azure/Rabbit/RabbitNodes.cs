@@ -1,5 +1,4 @@
 using ActorBroker.Azure.Nodes;
-using ActorBroker.Azure.Routing;
 using ActorBroker.Azure.ServiceBus;
 using ActorBroker.Azure.Wire;
 using ActorBroker.Client;

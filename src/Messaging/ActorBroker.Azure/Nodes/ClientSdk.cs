@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Amqp.Framing;
 
-namespace ActorBroker.Azure.Routing;
+namespace ActorBroker.Azure.Nodes;
 
 /// <summary>The service for which a client is written. On Azure, hubs and entities are in separate namespaces.</summary>
 internal enum ClientSdk

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace ActorBroker.Services.Runtime.Listeners;
+namespace ActorBroker.Services.Runtime;
 
 /// <summary>A port on which this node's services listen.</summary>
 /// <param name="Setting">The setting that configures the port, such as <c>amqp.listener</c>.</param>
