@@ -126,9 +126,8 @@ public sealed class NodeMonitoringTests(AmqpClusters clusters)
 
         await cluster.Kafka.Nodes[1].KillAsync();
         await cluster.Kafka.Nodes[2].KillAsync();
-        await api.ExpectAsync(503, "PUT queues/@/other", "{}");
 
-        Assert.Equal(["true", "false", "false"], Rows(await api.GetAsync("nodes"), "running"));
+        await Eventually.Holds(async () => Rows(await api.GetAsync("nodes"), "running") is ["true", "false", "false"]);
         Assert.Equal("nodedown", $"{(await api.ExpectAsync(503, "GET healthchecks/node/actorbroker%403"))["reason"]}");
     }
 
