@@ -98,7 +98,8 @@ internal sealed record MonitoredNode(int Id, bool IsRunning)
         };
 
     /// <summary>A broker that is only slow still runs. One that refuses connections does not, even if no controller can fence it.</summary>
-    private static async Task<MonitoredNode> QueryAsync(ServiceContext context, ConnectionPool connections, int id, CancellationToken timeout)
+    private static async Task<MonitoredNode> QueryAsync(
+        ServiceContext context, ConnectionPool connections, int id, CancellationToken timeout)
     {
         if (id != context.NodeId && !context.LiveBrokers.Contains(id))
         {
