@@ -71,7 +71,7 @@ internal static class FieldConversions
         HasAmqp10Type(properties.Headers) ? properties with { Headers = Convert(properties.Headers!, ToAmqp091) } : properties;
 
     public static object? ToAmqp10(object? value) =>
-        value is FieldTimestamp or FieldDecimal or FieldTable or object?[]? Apply(value, static type => type.ToAmqp10) : value;
+        value is object?[] or FieldTimestamp or FieldDecimal or FieldTable ? Apply(value, static type => type.ToAmqp10) : value;
 
     /// <summary>Returns the text of a STOMP header; null for a value without one.</summary>
     public static string? ToText(object? value) => value switch
