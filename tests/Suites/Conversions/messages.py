@@ -62,7 +62,7 @@ class Generator:
         if depth == 0 or self.is_exotic:
             compound.append(lambda: proton.Array(proton.UNDESCRIBED, proton.Data.STRING, self.text(), self.text()))
         exotic = [self.uuid, lambda: proton.char("é"), lambda: proton.decimal32(7), lambda: proton.decimal64(7),
-                  lambda: proton.decimal128(bytes(16)), lambda: proton.ulong(self.integer(64, False)), lambda: {1: "a key that is no text"},
+                  lambda: proton.decimal128(bytes(16)), lambda: proton.ulong(self.integer(64, False)), lambda: {1: "non-string key"},
                   lambda: proton.Described(proton.symbol("my:type"), 1)]
         return self.choose(
             *integers, self.text, lambda: self.word().encode(), lambda: proton.symbol(self.word()), lambda: self.random.random() < 0.5,

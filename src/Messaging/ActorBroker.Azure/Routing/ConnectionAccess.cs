@@ -124,7 +124,7 @@ internal sealed class ConnectionAccess(ClientEndpoint endpoint, IMessagingClient
             : throw Denied($"Unauthorized access to '{path}'. Put a valid token for it on $cbs, or authenticate with SASL PLAIN.");
     }
 
-    /// <summary>Returns the user who has logged in. A key or a token covers only paths, and does not count.</summary>
+    /// <summary>Returns the authenticated user. Keys and tokens are excluded, because they are scoped to paths.</summary>
     /// <param name="purpose">What the client wants, for the error.</param>
     public Task<LinkUser> RequireLoginAsync(string purpose) => login is not null && !(isLoginImplied && usesTokens)
         ? UserOfAsync(login)
