@@ -30,14 +30,16 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
             "connections/username/{user}", "health/checks/alarms", "health/checks/local-alarms", "health/checks/virtual-hosts",
             "health/checks/is-in-service", "healthchecks/node", "health/checks/metadata-store/initialized",
             "health/checks/metadata-store/initialized/with-data", "health/checks/below-node-connection-limit",
-            "health/checks/reached-target-cluster-size", "health/checks/node-is-quorum-critical", $"{Leaderless}/all-vhosts",
-            $"{Leaderless}/all-vhosts/pattern/{{pattern}}"),
+            "health/checks/reached-target-cluster-size", $"{Leaderless}/all-vhosts", $"{Leaderless}/all-vhosts/pattern/{{pattern}}"),
     ];
 
     /// <summary>Health checks that every user may call. They fail, because the cluster has no AMQP listener.</summary>
     private static readonly string[] FailingChecks =
         Management(
             "health/checks/ready-to-serve-clients", "health/checks/port-listener/{port}", "health/checks/protocol-listener/{protocol}");
+
+    /// <summary>Every user may call this check too. It fails, because each of the cluster's two voters is needed for a majority.</summary>
+    private const string QuorumCheck = "GET /rabbitmq/api/health/checks/node-is-quorum-critical";
 
     /// <summary>Routes that first look up a name, or need a WebSocket. The services' own tests check their permissions.</summary>
     private static readonly string[] RejectedEarlier =
@@ -100,6 +102,7 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
             Filtered.Contains(route) ? response.StartsWith("200 ") && !response.Contains(SecuredCluster.Topic)
                 : RejectedEarlier.Contains(route) ? response[..3] is "400" or "404"
                 : FailingChecks.Contains(route) ? response.StartsWith("503 ") && response.Contains("No active listener")
+                : route == QuorumCheck ? response.StartsWith("503 ") && response.Contains("would lose its majority")
                 : response.StartsWith("403 "),
             response);
     }
