@@ -1,63 +1,151 @@
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { changePartitions, request } from "../api/client";
 import { asProblem } from "../api/hooks";
 import type { Group, Problem, ResetRow } from "../api/types";
 import { route } from "../router";
 import { count, plural } from "../ui/format";
 import { ActionDialog, Failure, Field, Skeleton } from "../ui/parts";
-import { Table } from "../ui/Table";
+import { type Column, Table } from "../ui/Table";
 
-type Kind = "earliest" | "latest" | "offset" | "time" | "by";
-const kinds: [Kind, string][] = [["earliest", "earliest"], ["latest", "latest"], ["time", "timestamp"], ["offset", "specific offset"], ["by", "relative offset (+/-)"]];
+const kinds = {
+    ago: "a while ago", earliest: "earliest", latest: "latest", time: "timestamp", offset: "specific offset", by: "relative offset (+/-)",
+};
+type Kind = keyof typeof kinds;
 
-/** Moves a group to other offsets, and shows before what moves and how far. */
-export function ResetOffsets({ group, onClose }: { group: Group; onClose: () => void }): JSX.Element {
-    const [topic, setTopic] = useState("");
-    const [kind, setKind] = useState<Kind>("earliest");
-    const [number, setNumber] = useState(0);
-    const [at, setAt] = useState("");
-    const [rows, setRows] = useState<ResetRow[] | null>(null);
-    const [problem, setProblem] = useState<Problem | null>(null);
+const unitsMs = { minutes: 60_000, hours: 3_600_000, days: 86_400_000 };
+type Unit = keyof typeof unitsMs;
+
+/** Returns the request's `to`, or null while the input is empty or invalid. */
+function targetOf(kind: Kind, text: string, unit: Unit): Record<string, number | boolean> | null {
+    const number = text === "" ? NaN : Number(text);
+    switch (kind) {
+        case "earliest": case "latest": return { [kind]: true };
+        case "time": return Number.isNaN(Date.parse(text)) ? null : { time: Date.parse(text) };
+        case "ago": return number > 0 ? { time: Math.max(0, Math.round(Date.now() - number * unitsMs[unit])) } : null;
+        default: return Number.isSafeInteger(number) ? { [kind]: number } : null;
+    }
+}
+
+interface Props {
+    group: Group;
+    /** Preselects one partition, and skipping one record in it. */
+    partition?: { topic: string; partition: number } | undefined;
+    onClose: () => void;
+}
+
+/** Moves a group to other offsets, after a preview of the records that it skips or reads again. */
+export function ResetOffsets({ group, partition: initial, onClose }: Props): JSX.Element {
+    const [topic, setTopic] = useState(initial?.topic ?? "");
+    const [partition, setPartition] = useState(initial ? String(initial.partition) : "");
+    const [kind, setKind] = useState<Kind>(initial ? "by" : "ago");
+    const [text, setText] = useState("1");
+    const [unit, setUnit] = useState<Unit>("hours");
     const topics = [...new Set(group.offsets.map((one) => one.topic))].sort();
-    const to = kind === "time" ? { time: at === "" ? Date.now() : new Date(at).getTime() } : kind === "earliest" || kind === "latest" ? { [kind]: true } : { [kind]: number };
-    const body = { ...(topic === "" ? {} : { topics: { [topic]: null } }), to };
+    const partitions = group.offsets.filter((one) => one.topic === topic).map((one) => one.partition).sort((a, b) => a - b);
     const path = `${route("groups", group.group)}/reset`;
 
+    // The reset uses the same point in time as its preview.
+    const body = useMemo(() => {
+        const to = targetOf(kind, text, unit);
+        return to && { to, ...(topic === "" ? {} : { topics: { [topic]: partition === "" ? null : [Number(partition)] } }) };
+    }, [topic, partition, kind, text, unit]);
+    const { rows, problem } = usePreview(path, body);
+    const moved = (rows ?? []).filter((row) => row.error === null && (row.moves !== 0 || row.from === null));
+    const total = (sign: number) => moved.reduce((sum, row) => sum + Math.max(0, sign * row.moves), 0);
+    const [skipped, repeated] = [total(1), total(-1)];
+    const onInput = (event: { currentTarget: HTMLInputElement }) => setText(event.currentTarget.value);
+    const chooseKind = (next: Kind) => {
+        setKind(next);
+        setText(next === "ago" ? "1" : "");
+    };
+    const chooseTopic = (next: string) => {
+        setTopic(next);
+        setPartition("");
+    };
+    return (
+        <ActionDialog title={`Reset offsets for ${group.group}`} act="Reset" wide danger={skipped > 0} ready={moved.length > 0}
+            onClose={onClose} done={`Reset the offsets of ${group.group} in ${plural(moved.length, "partition")}`}
+            work={() => changePartitions("POST", path, { ...body, dryRun: false })}>
+            {group.members > 0 && (
+                <p class="is-warning">
+                    The group has {plural(group.members, "active member")}. Stop all consumers first, or they would overwrite the new
+                    offsets.
+                </p>
+            )}
+            <div class="row">
+                <Field label="Reset to">
+                    <select value={kind} onChange={(event) => chooseKind(event.currentTarget.value as Kind)}>
+                        {Object.entries(kinds).map(([value, name]) => <option key={value} value={value}>{name}</option>)}
+                    </select>
+                </Field>
+                {kind === "time" && <Field label="Time"><input type="datetime-local" step={1} value={text} onInput={onInput} /></Field>}
+                {kind === "offset" && <Field label="Offset"><input type="number" min={0} value={text} onInput={onInput} /></Field>}
+                {kind === "by" && <Field label="Shift by"><input type="number" value={text} onInput={onInput} /></Field>}
+                {kind === "ago" && (
+                    <>
+                        <Field label="Go back"><input type="number" min={0} step="any" value={text} onInput={onInput} /></Field>
+                        <Field label="Unit">
+                            <select value={unit} onChange={(event) => setUnit(event.currentTarget.value as Unit)}>
+                                {Object.keys(unitsMs).map((name) => <option key={name}>{name}</option>)}
+                            </select>
+                        </Field>
+                    </>
+                )}
+            </div>
+            <div class="row">
+                <Field label="Topic">
+                    <select value={topic} onChange={(event) => chooseTopic(event.currentTarget.value)}>
+                        <option value="">all committed partitions</option>
+                        {topics.map((one) => <option key={one}>{one}</option>)}
+                    </select>
+                </Field>
+                <Field label="Partition">
+                    <select value={partition} disabled={topic === ""} onChange={(event) => setPartition(event.currentTarget.value)}>
+                        <option value="">all</option>
+                        {partitions.map((one) => <option key={one} value={one}>{one}</option>)}
+                    </select>
+                </Field>
+            </div>
+            {skipped > 0 && <p class="is-critical" role="alert">The group will skip up to {plural(skipped, "unread record")}.</p>}
+            {repeated > 0 && <p>The group will read up to {plural(repeated, "record")} again.</p>}
+            {body === null ? <p class="muted">Enter {kind === "time" ? "a time" : "a number"} to see the new offsets.</p>
+                : problem ? <Failure problem={problem} />
+                : rows === null ? <Skeleton rows={4} /> : (
+                    <div class="preview" tabIndex={0} role="region" aria-label="Offset preview">
+                        <Table label="Offset preview" rows={rows} rowKey={(row) => `${row.topic} ${row.partition}`} columns={columns}
+                            empty="No offsets to reset." />
+                    </div>
+                )}
+        </ActionDialog>
+    );
+}
+
+/** Runs the reset as a dry run. The result of an earlier input is never returned. */
+function usePreview(path: string, body: object | null): { rows: ResetRow[] | null; problem: Problem | null } {
+    const [result, setResult] = useState<{ body: object; rows: ResetRow[] | null; problem: Problem | null } | null>(null);
     useEffect(() => {
+        if (body === null) {
+            return;
+        }
+
         const abort = new AbortController();
-        setRows(null);
-        setProblem(null);
-        const timer = setTimeout(() => void request<ResetRow[]>("POST", path, { ...body, dryRun: true }, abort.signal)
-            .then(setRows, (error: unknown) => abort.signal.aborted || setProblem(asProblem(error))), 200);
+        const timer = setTimeout(() => void request<ResetRow[]>("POST", path, { ...body, dryRun: true }, abort.signal).then(
+            (rows) => setResult({ body, rows, problem: null }),
+            (error: unknown) => abort.signal.aborted || setResult({ body, rows: null, problem: asProblem(error) })), 200);
         return () => {
             clearTimeout(timer);
             abort.abort();
         };
-    }, [topic, kind, number, at]);
-
-    const moved = (rows ?? []).filter((row) => row.error === null && row.moves !== 0);
-    return (
-        <ActionDialog title={`Reset offsets for ${group.group}`} act="Reset" wide ready={moved.length > 0} onClose={onClose} done={`Reset the offsets of ${group.group} in ${plural(moved.length, "partition")}`}
-            work={() => changePartitions("POST", path, { ...body, dryRun: false })}>
-            {group.members > 0 && <p class="is-warning">The group has {plural(group.members, "active member")}. Stop all consumers first, or they would overwrite the new offsets.</p>}
-            <div class="row">
-                <Field label="Topic"><select value={topic} onChange={(event) => setTopic(event.currentTarget.value)}><option value="">all committed partitions</option>{topics.map((one) => <option key={one}>{one}</option>)}</select></Field>
-                <Field label="Reset to"><select value={kind} onChange={(event) => setKind(event.currentTarget.value as Kind)}>{kinds.map(([value, name]) => <option key={value} value={value}>{name}</option>)}</select></Field>
-                {kind === "time" && <Field label="Time"><input type="datetime-local" step={1} value={at} onInput={(event) => setAt(event.currentTarget.value)} /></Field>}
-                {(kind === "offset" || kind === "by") && <Field label={kind === "by" ? "Shift by" : "Offset"}><input type="number" value={number} onInput={(event) => setNumber(event.currentTarget.valueAsNumber || 0)} /></Field>}
-            </div>
-            {problem ? <Failure problem={problem} /> : rows === null ? <Skeleton rows={4} /> : (
-                <div class="preview" tabIndex={0} role="region" aria-label="Offset preview">
-                    <Table label="Offset preview" rows={rows} rowKey={(row) => `${row.topic} ${row.partition}`} empty="No offsets to reset." columns={[
-                        { id: "topic", head: "Topic", cell: (row) => row.topic, title: (row) => row.topic },
-                        { id: "partition", head: "Part.", width: 4, number: true, cell: (row) => row.partition },
-                        { id: "from", head: "From", width: 7, from: "medium", number: true, cell: (row) => count(row.from) },
-                        { id: "to", head: "To", width: 7, number: true, cell: (row) => count(row.to) },
-                        { id: "moves", head: "Change", width: 7, number: true, title: (row) => row.error ?? "", cell: (row) => (row.error ? <span class="is-critical">{row.error}</span> : row.moves > 0 ? `+${count(row.moves)}` : count(row.moves)) },
-                    ]} />
-                </div>
-            )}
-        </ActionDialog>
-    );
+    }, [path, body]);
+    return result?.body === body ? result : { rows: null, problem: null };
 }
+
+const columns: Column<ResetRow>[] = [
+    { id: "topic", head: "Topic", cell: (row) => row.topic, title: (row) => row.topic },
+    { id: "partition", head: "Part.", width: 4, number: true, cell: (row) => row.partition },
+    { id: "from", head: "From", width: 7, from: "medium", number: true, cell: (row) => count(row.from) },
+    { id: "to", head: "To", width: 7, number: true, cell: (row) => count(row.to) },
+    { id: "moves", head: "Change", width: 7, number: true, title: (row) => row.error ?? "",
+        cell: (row) => (row.error ? <span class="is-critical">{row.error}</span> : `${row.moves > 0 ? "+" : ""}${count(row.moves)}`) },
+];
