@@ -95,6 +95,10 @@ internal static class StartCommand
         }
     }
 
+    /// <inheritdoc cref="NodeEnvironment.DescribeSettings"/>
+    internal static Func<IReadOnlyList<EffectiveSetting>, IReadOnlyList<EffectiveSetting>> DescribeSettingsOf(LoadedOptions loaded) =>
+        akka => SettingsDescription.Of(loaded, akka);
+
     private static async Task RunAsync(
         LoadedOptions loaded, SettingSources sources, ConsoleLog log, Action<BrokerNode> opened, CancellationToken cancellation)
     {
@@ -103,7 +107,11 @@ internal static class StartCommand
         using var signals = new Signals(stop.Cancel);
         await using var services = new NodeServices(options, ServiceCatalog.Of(options), TimeProvider.System, log)
         {
-            Hazards = loaded.Hazards,
+            Hazards =
+            [
+                .. loaded.Hazards,
+                .. NodeChecks.OfSettings(options).Select(static finding => (finding.What, finding.Advice)),
+            ],
         };
         using var guard = new GarbageGuard(services.Memory);
         var environment = new NodeEnvironment
@@ -111,7 +119,7 @@ internal static class StartCommand
             Loggers = log,
             LogLevels = log.Levels,
             Settings = () => WithLevels(SettingsComparison.Compare(loaded, sources), options.LogLevel, log.Levels),
-            DescribeSettings = akka => SettingsDescription.Of(loaded, akka),
+            DescribeSettings = DescribeSettingsOf(loaded),
         };
         await using var node = await BrokerNode.StartAsync(options, services.Attach(environment)).ConfigureAwait(false);
         services.Follow(node);

@@ -63,6 +63,8 @@ internal static partial class SettingsDescription
         return new($"{SettingKey.Root}.{name}", isSecret || value is null ? null : WithoutCredentials(value), source, place)
         {
             Default = byDefault?.Text,
+            Meaning = isSecret || (given ?? byDefault)?.Meaning is not { } meaning ? null : WithoutCredentials(meaning),
+            DefaultMeaning = byDefault?.Meaning,
             IsSecret = isSecret,
             KafkaName = key is { Kafka: [var kafka, ..] } && !ListenerKeys.IsOfListener(name) ? kafka.Name : null,
         };

@@ -31,6 +31,9 @@ public sealed record NodeEnvironment
     /// <summary>Gets the source of <see cref="Status.NodeReport.ServiceProblems"/>; null if the process hosts no services.</summary>
     internal Func<IReadOnlyList<string>>? ServiceProblems { get; init; }
 
+    /// <summary>Gets the source of the certificates of the services' ports; null if the process hosts no services.</summary>
+    internal Func<IEnumerable<Model.Figures.CertificateStatus>>? ListCertificates { get; init; }
+
     /// <summary>Gets the budget that the node shares with its services; null for a separate one.</summary>
     internal MemoryBudget? Memory { get; init; }
 

@@ -172,11 +172,13 @@ internal sealed class NodeIncarnation : IDisposable
         var links = NodeLinks.Start(resolved, logs.ClusterId, environment.Clocks.Waits, tls, environment.Wires, logger);
         await using var network = links?.Network;
         var advertised = links?.Advertise(resolved) ?? resolved;
-        var system = StartActors(advertised, tls);
+        var reporter = new SelfReporter(options, environment, logs, tls);
+        var system = StartActors(advertised, tls, reporter);
         actors = system;
-        var settings = new SettingsReporter(options, environment,
+        var settings = reporter.Settings = new SettingsReporter(options, environment,
             () => AkkaSettingsReader.Read(system.Settings.Config, advertised, environment.WorkTopics.Keys, hasProfile));
         status.Explain(settings.Report);
+        status.Explain(reporter.Report);
         OwnStart.Begin(system);
         AkkaLog.Start(system, environment.Loggers.CreateLogger("ActorBroker.Actors"), environment.LogLevels);
         var node = system.ActorOf(ActorProps.Of(() => new NodeActor()), "node");
@@ -203,11 +205,12 @@ internal sealed class NodeIncarnation : IDisposable
         };
         ProcessMetrics.Declare(meters, OpenFileLimit.OfProcess);
         MemoryMetrics.Declare(meters, environment.Memory);
+        ReportMetrics.Declare(meters, reporter);
         _ = new ActorMetrics(meters, system, node);
         ExceptionDispatchInfo? missingKey = null;
         try
         {
-            await Serve(start, settings, ready, ended.Token).ConfigureAwait(false);
+            await Serve(start, reporter, ready, ended.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -283,12 +286,14 @@ internal sealed class NodeIncarnation : IDisposable
         _ => error is InvalidOperationException or AkkaException,
     };
 
-    private PeerSetup PeerSetupOf(BrokerOptions resolved, NodeTls? tls) => new(resolved.Node.Id, logs.ClusterId, resolved.Cluster.Cookie)
-    {
-        AlternateCookie = resolved.Cluster.AlternateCookie,
-        Tls = tls?.Peers,
-        OnOtherCluster = discovery.IsWanted ? discovery.OnOtherCluster : null,
-    };
+    private PeerSetup PeerSetupOf(BrokerOptions resolved, NodeTls? tls, SelfReporter reporter) =>
+        new(resolved.Node.Id, logs.ClusterId, resolved.Cluster.Cookie)
+        {
+            AlternateCookie = resolved.Cluster.AlternateCookie,
+            Tls = tls?.Peers,
+            OnOtherCluster = discovery.IsWanted ? discovery.OnOtherCluster : null,
+            OnRejected = reporter.OnPeerRejected,
+        };
 
     private void EndMetrics()
     {
@@ -297,7 +302,7 @@ internal sealed class NodeIncarnation : IDisposable
         meters.Dispose();
     }
 
-    private async Task Serve(NodeStart start, SettingsReporter settings, Action ready, CancellationToken stop)
+    private async Task Serve(NodeStart start, SelfReporter reporter, Action ready, CancellationToken stop)
     {
         start.Progress.Enter("the local copy of the metadata");
         journal = journalRepair?.Open(logs, start.Time);
@@ -310,8 +315,8 @@ internal sealed class NodeIncarnation : IDisposable
             return;
         }
 
-        settings.Cluster = metadata.Cluster;
-        var settingsService = new SettingsService(start.System, options, metadata.Cluster, settings);
+        reporter.Settings!.Cluster = metadata.Cluster;
+        var settingsService = new SettingsService(start.System, options, metadata.Cluster, reporter);
         if (options.Cluster.IsClustered)
         {
             await start.StartPart(settingsService.Peers.Service, SettingsService.ActorName).ConfigureAwait(false);
@@ -391,7 +396,7 @@ internal sealed class NodeIncarnation : IDisposable
         node.Shares.Groups.Queues!.Finder = environment.FindQueue;
         if (options.Cluster.IsClustered)
         {
-            FollowVoters(node, start, metadata.Cluster);
+            LeaderConfirmations.FollowVoters(node, start, metadata.Cluster);
         }
 
         await using var tiering = new NodeTiering(node, environment);
@@ -445,7 +450,7 @@ internal sealed class NodeIncarnation : IDisposable
         };
         host.Bind();
         node.Broker.Stores = host;
-        node.Broker.DescribeNodeSettings = settings.DescribeAsync;
+        settings.Attach(node.Broker, host);
         node.Broker.ServiceProblems = environment.ServiceProblems;
         var encryption = new NodeEncryption(node.Broker, environment, logger) { IsFounder = metadata.Cluster.Image.Brokers.IsEmpty };
         var epoch = await node.JoinAsync(
@@ -508,31 +513,6 @@ internal sealed class NodeIncarnation : IDisposable
         await host.StopAsync(isGraceful ? TimeSpan.FromMilliseconds(drainMs) : TimeSpan.Zero).ConfigureAwait(false);
     }
 
-    private static void FollowVoters(NodeParts node, NodeStart start, ClusterState cluster)
-    {
-        ClusterVoters.Of(start.System).Changed += Renew;
-        Renew();
-
-        void Renew()
-        {
-            lock (start)
-            {
-                ConfirmLeadersOf(node, start, cluster);
-            }
-        }
-    }
-
-    private static void ConfirmLeadersOf(NodeParts node, NodeStart start, ClusterState cluster)
-    {
-        var peers = new ImagePeers(cluster);
-        var voters = start.Voters.Select(Func<Task<long?>> (voter) => () => !ClusterVoters.HasAddress(voter)
-            ? Task.FromResult<long?>(null)
-            : ImageVersionQuery.AskAsync(
-                start.System, NodeAddresses.Create("akka.tcp", ClusterHocon.SystemName, voter.Address.Host, voter.Address.Port)));
-        node.Broker.Leaders = node.Groups.Leaders = node.Shares.States.Coordinators.Leaders = new LeaderConfirmation(
-            node.Broker.NodeId, cluster, peer => ImageVersionQuery.AskAsync(start.System, peers.AddressOf(peer)), voters, start.Time);
-    }
-
     private IsolationSweeper? IsolationSweeperOf(ClusterState cluster) =>
         options.Cluster is { IsClustered: true, Membership.IsolatedConnectionTimeoutMs: > 0 and var timeoutMs }
             ? new IsolationSweeper(cluster, TimeSpan.FromMilliseconds(timeoutMs), environment.Clocks.Waits)
@@ -582,14 +562,16 @@ internal sealed class NodeIncarnation : IDisposable
     }
 
     /// <exception cref="ListenerException">The node cannot listen for the others.</exception>
-    private ActorSystem StartActors(BrokerOptions resolved, NodeTls? tls)
+    private ActorSystem StartActors(BrokerOptions resolved, NodeTls? tls, SelfReporter reporter)
     {
         try
         {
             var config = ClusterHocon.ConfigOf(resolved, environment.WorkTopics.Keys, hasProfile);
             // With a setup Akka.NET also looks for an app.config, and loads the XML library for it.
             return resolved.Cluster.IsClustered
-                ? ActorSystem.Create(ClusterHocon.SystemName, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), PeerSetupOf(resolved, tls)))
+                ? ActorSystem.Create(
+                    ClusterHocon.SystemName,
+                    ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), PeerSetupOf(resolved, tls, reporter)))
                 : ActorSystem.Create(ClusterHocon.SystemName, config);
         }
         catch (Exception e) when (SocketCause(e) is { } cause)

@@ -1,3 +1,4 @@
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
 using ActorBroker.Network.Tls;
 using ActorBroker.Server.Network;
@@ -38,6 +39,9 @@ internal sealed class NodeTls : IDisposable
             throw new ListenerException($"failed to set up TLS between nodes (actorbroker.cluster.tls): {problem.Message}", problem);
         }
     }
+
+    public CertificateStatus Describe() =>
+        CertificateStatus.Of(CertificateStatus.Cluster, Peers.Current.Certificate, Peers.Current.FirstToExpire, Peers.ReloadError);
 
     public void Dispose()
     {

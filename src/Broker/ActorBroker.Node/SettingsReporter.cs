@@ -30,9 +30,10 @@ internal sealed class SettingsReporter(BrokerOptions options, NodeEnvironment en
     private static EffectiveSetting WithDynamic(EffectiveSetting setting, DescribedConfig config) => setting with
     {
         Value = config.IsSensitive ? null : config.Value,
+        Meaning = null,
         IsSecret = config.IsSensitive,
         Source = SettingSource.Dynamic,
-        Place = config.Source == ConfigSource.DynamicBroker ? "for this node" : "for all brokers",
+        Place = config.Source == ConfigSource.DynamicBroker ? "for this node" : SharedSettings.ForAllBrokers,
         Note = setting.IsSetByUser() ? $"takes precedence over {setting.Place}." : null,
     };
 
@@ -45,7 +46,7 @@ internal sealed class SettingsReporter(BrokerOptions options, NodeEnvironment en
         {
             yield return setting.KafkaName is { } name && described.Remove(name, out var config) ? Overlay(setting, config)
                 : setting.Name == FlushMode && !setting.IsSetByUser() && ClusterDefaults.FlushMode(options, image) is { } mode
-                    ? setting with { Value = mode, Default = mode, Place = OfThisCluster }
+                    ? setting with { Value = mode, Meaning = mode, Default = mode, Place = OfThisCluster }
                     : setting;
         }
 
@@ -60,7 +61,7 @@ internal sealed class SettingsReporter(BrokerOptions options, NodeEnvironment en
         IsDynamic(config) ? WithDynamic(setting, config)
         : !setting.IsSetByUser() && !config.IsSensitive && config.Value is { } value
             && BrokerConfigs.ValueOf(options, config.Name) is { } started && value != started
-            ? setting with { Value = value, Default = value, Place = OfThisCluster }
+            ? setting with { Value = value, Meaning = value, Default = value, Place = OfThisCluster }
             : setting;
 
     private IEnumerable<EffectiveSetting> ChangedLoggers() =>

@@ -29,7 +29,10 @@ public sealed partial class Broker
 
     internal Func<SecretsReport>? DescribeSecrets { get; set; }
 
-    /// <summary>Gets or sets the source of the entries that start with <see cref="Model.Options.NodeSettingsReport.EntryName"/>.</summary>
+    /// <summary>Gets or sets the source of <see cref="Model.Figures.SelfReport.EntryName"/>.</summary>
+    internal Func<Model.Figures.SelfReport>? Report { get; set; }
+
+    /// <summary>Gets or sets the source of the entries with the settings and the reports of all nodes.</summary>
     internal Func<string, Task<string>>? DescribeNodeSettings { get; set; }
 
     /// <summary>Logs a warning if a setting that a client has just stored has no effect.</summary>

@@ -124,6 +124,8 @@ internal sealed class NodeServices : IAsyncDisposable
                 _ = UseHostAsync(loaded => loaded.RecordContestedConnectorAsync(link, connector), null),
         },
         ListSecrets = service => host is { IsCompletedSuccessfully: true } running ? running.Result.ListSecrets(service) : null,
+        ListCertificates = () => ports.Where(static port => port.Encryption is not null)
+            .Select(static port => port.Encryption!.Describe(port.Setting ?? "console.listener")),
         ServiceProblems = () =>
         [
             .. host is { IsCompletedSuccessfully: true } loaded

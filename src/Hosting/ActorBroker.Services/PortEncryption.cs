@@ -1,5 +1,6 @@
 using System.Net.Security;
 using ActorBroker.Model.Access;
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
 using ActorBroker.Network.Tls;
 using Microsoft.Extensions.Logging;
@@ -32,6 +33,12 @@ internal sealed class PortEncryption(
             TryFollowChanges();
             return credentials.Current.Certificate.NotAfter;
         }
+    }
+
+    public CertificateStatus Describe(string use)
+    {
+        TryFollowChanges();
+        return credentials.Describe(use);
     }
 
     /// <returns>The decrypted stream, and the principal of the client certificate if there is one.</returns>

@@ -28,12 +28,16 @@ public static class AddressHealth
         }
         catch (Exception problem) when (problem is SocketException or IOException or AuthenticationException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            var reason = problem is OperationCanceledException ? "connection timed out" : problem.Message;
-            return Finding.Problem(
-                $"broker {broker.NodeId} advertises {broker.Host}:{broker.Port}, which is unreachable from this machine ({reason})",
-                "Set advertised.listeners on that broker to an address that clients can reach, or check the network and firewalls");
+            return Unreachable(broker, problem is OperationCanceledException ? "connection timed out" : problem.Message);
         }
     }
+
+    internal static Finding Unreachable(BrokerAddress broker, string reason) => Finding.Problem(
+        $"broker {broker.NodeId} advertises {broker.Host}:{broker.Port}, which is unreachable from this machine ({reason})",
+        "Set advertised.listeners on that broker to an address that clients can reach, or check the network and firewalls") with
+    {
+        Outage = new(OutageKind.Address, broker.NodeId),
+    };
 
     private static async Task<Finding?> CertificateAsync(TcpClient client, BrokerAddress broker, TimeProvider time, CancellationToken cancellation)
     {

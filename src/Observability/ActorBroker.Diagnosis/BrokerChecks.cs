@@ -37,11 +37,21 @@ internal static class BrokerChecks
         }
     }
 
-    public static IEnumerable<Finding> Judge(IReadOnlyList<BrokerCondition> brokers, IReadOnlyList<TopicDescription> topics) =>
+    /// <param name="absent">The nodes that do not respond, and so cannot confirm a clock.</param>
+    public static IEnumerable<Finding> Judge(
+        IReadOnlyList<BrokerCondition> brokers, IReadOnlyList<TopicDescription> topics, IReadOnlyList<int>? absent = null) =>
         from broker in brokers
-        from finding in new[] { OfLink(broker), OfDisk(broker, brokers, topics), OfClock(broker) }
+        let node = broker.Node.Value
+        from finding in new[]
+        {
+            AsOutage(OfLink(broker), new(OutageKind.Link, node)),
+            AsOutage(OfDisk(broker, brokers, topics), new(OutageKind.Disk, node)),
+            OfClock(broker) is { } clock ? clock with { Because = broker.Clock == ClockCondition.Unconfirmed ? absent ?? [] : [] } : null,
+        }
         where finding is not null
-        select finding with { Broker = broker.Node.Value };
+        select finding with { Broker = node };
+
+    private static Finding? AsOutage(Finding? finding, Outage outage) => finding is null ? null : finding with { Outage = outage };
 
     private static Finding? OfLink(BrokerCondition broker) => broker.StalledWith is not { } peer ? null : Finding.Problem(
         $"the link between broker {broker.Node} and broker {peer} keeps failing, so broker {broker.Node} is demoted",

@@ -9,54 +9,51 @@ namespace ActorBroker.Diagnosis;
 internal sealed class ClusterCheckup(
     KafkaAdmin admin, ClusterDescription cluster, IReadOnlyList<TopicDescription> topics, IReadOnlyList<BrokerCondition> brokers)
 {
-    /// <summary>As for <c>transactions --find-hanging</c>: a transaction with a later write may still be ended.</summary>
-    private static readonly TimeSpan LongestTransaction = TimeSpan.FromMinutes(15);
-
     /// <summary>Gets the settings of a consumer for Connect's status topic and the losses; null to skip both.</summary>
     public Func<ConsumerOptions>? Consumer { get; init; }
 
     /// <summary>Gets the services' names to assume if the brokers do not report them.</summary>
     public Inventory? AssumedInventory { get; init; }
 
-    /// <summary>Gets whether to skip the checks that query every broker, because one is unreachable.</summary>
-    public bool SkipsBrokers { get; init; }
-
     /// <summary>Returns the findings that need no further request.</summary>
-    public IEnumerable<Finding> Immediate(IReadOnlyList<DirectoryForecast> disks) =>
-        BrokerChecks.Judge(brokers, topics).Concat(HealthOf([.. disks.Select(static disk => disk.Directory)]).Replicas());
+    /// <param name="report">The result of the latest <see cref="RunAsync"/>.</param>
+    public IEnumerable<Finding> Immediate(CheckupReport report) => BrokerChecks.Judge(brokers, topics, report.Silent)
+        .Concat(HealthOf([.. report.Disks.Select(static disk => disk.Directory)], report.Silent).Replicas());
 
     /// <summary>Runs the other checks concurrently. Cancellation counts as a timeout of those that have not finished.</summary>
-    public async Task<CheckupReport> RunAsync(TimeProvider time, CancellationToken cancellation)
+    public async Task<CheckupReport> RunAsync(ClusterReports reports, TimeProvider time, CancellationToken cancellation)
     {
-        var health = HealthOf([]);
-        var report = new CheckupReport();
+        var health = HealthOf([], reports.Silent);
+        var report = new CheckupReport { Silent = reports.Silent };
+        var responsive = cluster with { Brokers = [.. cluster.Brokers.Where(broker => !reports.Unreachable.ContainsKey(broker.NodeId))] };
         List<Check> checks =
         [
             new("the controllers", async () => await health.ControllersAsync(time, cancellation)),
             new("the offline partitions", () => LossChecks.RunAsync(admin, topics, cancellation)),
-            new("the metadata version", () => health.UpgradeAsync(cancellation)),
+            new("the metadata version", () => AsAdvisoryAsync(health.UpgradeAsync(cancellation))),
             new("the topics' settings", async () => health.Settings(report.MinInSync = await health.MinInSyncAsync(cancellation))),
-            new("the topics' owners", () => OwnerChecks.RunAsync(admin, topics, cancellation), FindingLevel.Warning),
+            new("the topics' owners", () => AsAdvisoryAsync(OwnerChecks.RunAsync(admin, topics, cancellation)), FindingLevel.Warning),
             new("the cluster links", () => ClusterLinkHealth.RunAsync(admin, cancellation), FindingLevel.Warning),
+            new("the listeners", () => AsAdvisoryAsync(OAuthChecks.OfBrokersAsync(admin, responsive.Brokers, cancellation))),
+            new("the replication defaults", () => AsAdvisoryAsync(ReplicationChecks.RunAsync(admin, responsive, cancellation)),
+                FindingLevel.Warning),
         ];
-        if (!SkipsBrokers)
+        if (reports.IsDenied)
+        {
+            const string Reason = "the nodes' reports need DescribeConfigs on the cluster";
+            checks.Add(new("the nodes", () => throw new KafkaException(ErrorCode.ClusterAuthorizationFailed, Reason), FindingLevel.Warning));
+        }
+
+        // These checks query every broker, and would wait for one that is unresponsive or whose disk is hung.
+        List<int> blocking =
+            [.. reports.Unreachable.Keys, .. brokers.Where(static one => one.Disk == DiskCondition.Hung).Select(static one => one.Node.Value)];
+        if (blocking is [])
         {
             var directories = admin.DescribeLogDirsAsync(cancellation: cancellation);
             checks.AddRange(
-                new("the listeners", () => health.AuthenticationAsync(cancellation)),
-                new("the replication defaults", () => ReplicationChecks.RunAsync(admin, cluster, cancellation), FindingLevel.Warning),
-                new("the flush mode", () => DurabilityChecks.RunAsync(admin, cluster, cancellation), FindingLevel.Warning),
-                new("the services", async () => await ServiceChecks.OfBrokersAsync(admin, cluster.Brokers, cancellation)),
-                new("the limits of users", () => LimitChecks.RunAsync(admin, cluster.Brokers, cancellation), FindingLevel.Warning),
-                new("tiered storage", async () => await TieringHealth.RunAsync(admin, cluster.Brokers, cancellation)),
-                new("the disks", async () =>
-                {
-                    // An offline directory is reported even if the forecast fails.
-                    report.Disks = [.. (await directories).Select(static directory => new DirectoryForecast(directory, null, 0))];
-                    report.Disks = await new DiskHealth(admin, topics, await directories) { Time = time }.ForecastAsync(cancellation);
-                    return [];
-                }),
-                new("the transactions", async () => await directories is [] ? [] : await FindHangingAsync(time, cancellation)));
+                new("the disks", () => CheckDisksAsync(directories, reports, report, time, cancellation)),
+                new("the transactions", async () =>
+                    await directories is [] ? [] : await TransactionChecks.RunAsync(admin, topics, reports.Nodes, time, cancellation)));
         }
 
         if (Consumer is { } consumer)
@@ -68,17 +65,27 @@ internal sealed class ClusterCheckup(
             }
         }
 
-        var results = await Task.WhenAll(checks.Select(RunAsync));
-        report.Findings = [.. results.SelectMany(static result => result.Found), .. DiskHealth.Judge(report.Disks, time)];
+        var results = await Task.WhenAll(checks.Select(check => RunCheckAsync(check, cancellation)));
+        report.Findings =
+        [
+            .. ReportChecks.OfMissing(reports, cluster.Brokers), .. ReportChecks.Of(reports.Nodes),
+            .. results.SelectMany(static result => result.Found),
+        ];
         report.Skipped = [.. results.Select(static result => result.Skipped).OfType<SkippedCheck>()];
+        report.Absent = [.. reports.Silent.Union(blocking)];
+        if (blocking is not [])
+        {
+            report.Skipped = [.. report.Skipped, new("the disks and transactions", "a broker is unresponsive", FindingLevel.Warning)];
+        }
+
         return report;
     }
 
-    private static async Task<(IEnumerable<Finding> Found, SkippedCheck? Skipped)> RunAsync(Check check)
+    private static async Task<(IEnumerable<Finding> Found, SkippedCheck? Skipped)> RunCheckAsync(Check check, CancellationToken cancellation)
     {
         try
         {
-            return (await check.Run(), null);
+            return (await check.Run().WaitAsync(cancellation), null);
         }
         catch (Exception error) when (error is KafkaException or OperationCanceledException)
         {
@@ -88,29 +95,33 @@ internal sealed class ClusterCheckup(
                     or ErrorCode.TransactionalIdAuthorizationFailed,
             };
             var reason = error is KafkaException ? error.Message.TrimEnd('.') : "the request timed out";
-            var advice = isDenied ? "Use a principal with the missing permission" : "Fix any other findings, and check the brokers' logs";
-            return ([], new(check.Subject, isDenied, new Finding(check.Level, $"failed to check {check.Subject}: {reason}", advice)));
+            return ([], new(check.Subject, reason, check.Level) { IsDenied = isDenied });
         }
     }
 
-    private ClusterHealth HealthOf(IReadOnlyList<LogDirDescription> directories) => new(admin, cluster, topics, directories)
-    {
-        Brokers = brokers,
-    };
+    private static async Task<IEnumerable<Finding>> AsAdvisoryAsync(Task<IEnumerable<Finding>> check) =>
+        (await check).Select(static finding => finding with { Rank = FindingRank.Advisory });
 
-    private async Task<IEnumerable<Finding>> FindHangingAsync(TimeProvider time, CancellationToken cancellation)
+    private async Task<IEnumerable<Finding>> CheckDisksAsync(
+        Task<IReadOnlyList<LogDirDescription>> describing, ClusterReports reports, CheckupReport report, TimeProvider time,
+        CancellationToken cancellation)
     {
-        var led = from topic in topics
-                  from partition in topic.Partitions
-                  where partition.Leader >= 0
-                  select new TopicPartition(topic.Name, partition.Partition);
-        var hanging = await new HangingTransactionSearch(admin, LongestTransaction, time).RunAsync([.. led], cancellation);
-        return hanging.Select(static one => Finding.Problem(
-            $"a transaction is hanging in {one.Partition}: read_committed consumers are blocked at offset "
-            + $"{one.Producer.TransactionStartOffset}",
-            $"Run actorbroker transactions --abort --topic {one.Partition.Topic} --partition {one.Partition.Partition} "
-            + $"--start-offset {one.Producer.TransactionStartOffset} to abort it"));
+        // The console lists the directories even if the forecast fails.
+        var directories = await describing;
+        report.Disks = [.. directories.Select(static directory => new DirectoryForecast(directory, null, 0))];
+        var health = new DiskHealth(admin, topics, directories)
+        {
+            Time = time,
+            ReserveOf = directory => reports.Nodes.Where(node => node.Node == directory.BrokerId).SelectMany(static node => node.Directories)
+                .FirstOrDefault(status => status.Path == directory.Path)?.MinFreeBytes ?? 0,
+        };
+        report.Disks = await health.ForecastAsync(cancellation);
+        return DiskHealth.Judge(
+            [.. report.Disks.Where(disk => !StorageChecks.Covers(reports.Nodes, disk.Directory.BrokerId, disk.Directory.Path))], time);
     }
+
+    private ClusterHealth HealthOf(IReadOnlyList<LogDirDescription> directories, IReadOnlyList<int> silent) =>
+        new(admin, cluster, topics, directories) { Brokers = brokers, Silent = silent };
 
     private async Task<IEnumerable<Finding>> CheckConnectorsAsync(Func<ConsumerOptions> consumer, CancellationToken cancellation)
     {
@@ -124,19 +135,3 @@ internal sealed class ClusterCheckup(
     /// <param name="Level">The level at which a failure of the check itself is reported.</param>
     private sealed record Check(string Subject, Func<Task<IEnumerable<Finding>>> Run, FindingLevel Level = FindingLevel.Problem);
 }
-
-/// <summary>The result of a <see cref="ClusterCheckup"/>.</summary>
-internal sealed class CheckupReport
-{
-    public IReadOnlyList<Finding> Findings { get; set; } = [];
-
-    public IReadOnlyList<SkippedCheck> Skipped { get; set; } = [];
-
-    public IReadOnlyList<DirectoryForecast> Disks { get; set; } = [];
-
-    /// <summary>Gets or sets <c>min.insync.replicas</c> by topic.</summary>
-    public IReadOnlyDictionary<string, int> MinInSync { get; set; } = new Dictionary<string, int>();
-}
-
-/// <param name="IsDenied">Whether the principal is not authorized to run the check.</param>
-internal sealed record SkippedCheck(string Subject, bool IsDenied, Finding Finding);

@@ -22,6 +22,9 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
     /// <summary>Gets the health of the brokers' disks and clocks. Empty if the cluster reports none.</summary>
     internal IReadOnlyList<BrokerCondition> Brokers { get; init; } = [];
 
+    /// <summary>Gets the nodes that did not respond to a request for their reports.</summary>
+    internal IReadOnlyList<int> Silent { get; init; } = [];
+
     public async Task<IReadOnlyList<Finding>> ControllersAsync(TimeProvider time, CancellationToken cancellation)
     {
         var quorum = await admin.DescribeQuorumAsync(cancellation);
@@ -31,14 +34,20 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         {
             found.Add(FindLostMajority(quorum) ?? Finding.Problem(
                 "there is no controller: metadata cannot be changed, and broker failures are not detected",
-                "Start the missing controllers; actorbroker cluster lists them"));
+                "Start the missing controllers; actorbroker cluster lists them") with
+            {
+                Because = [.. quorum.Voters.Select(static voter => voter.NodeId).Intersect(Silent)],
+            });
         }
 
         if (quorum.Voters.Count == 2)
         {
             found.Add(Finding.Warning(
                 "the cluster has two controllers, so it has no majority if either fails",
-                "Add a third controller (docs/operations/balancing.md)"));
+                "Add a third controller (docs/operations/balancing.md)") with
+            {
+                Rank = FindingRank.Advisory,
+            });
         }
 
         var last = quorum.Voters.Max(static voter => (long?)voter.LastFetchTimestamp) ?? -1;
@@ -52,7 +61,7 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
             .Select(static voter => Finding.Problem(
                 $"controller {voter.NodeId} is not responding to the other controllers",
                 "Start it, or check the network between the controllers")
-                with { Subject = new(FindingSubject.Controller, $"{voter.NodeId}") }));
+                with { Outage = new(OutageKind.Controller, voter.NodeId) }));
         var difference = DateTimeOffset.FromUnixTimeMilliseconds(last) - now;
         if (difference.Duration() > ClockTolerance)
         {
@@ -88,7 +97,8 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         var value = described.SelectMany(static broker => broker.Entries).FirstOrDefault(static entry => entry.Name == CutLinksEntry.Name)?.Value;
         return CutLinksEntry.Parse(value).Select(static link => Finding.Problem(
             $"node {link.Member} and node {link.Waiting} cannot reach each other, so node {link.Waiting} stays out of the cluster",
-            $"Check the network and firewalls between them, in both directions. Node {link.Waiting} rejoins automatically"));
+            $"Check the network and firewalls between them, in both directions. Node {link.Waiting} rejoins automatically")
+            with { Outage = new(OutageKind.Link, link.Waiting.Value) });
     }
 
     /// <summary>The feature whose level says which version's records the metadata have.</summary>
@@ -110,13 +120,18 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         if (leaderless.Length > 0)
         {
             var missing = leaderless.SelectMany(static one => one.State.Replicas).Except(alive).Distinct().Order().ToArray();
+            const string Elect = "If the brokers are permanently lost, actorbroker elect --election-type unclean elects out-of-sync "
+                + "replicas, which can lose records";
             yield return Finding.Problem(
                 $"{leaderless.Length} partition(s) have no leader and are unavailable, including {leaderless[0].Name}",
                 missing.Length > 0
-                    ? $"Start broker {string.Join(", ", missing)}. If the brokers are permanently lost, actorbroker elect "
-                        + "--election-type unclean elects out-of-sync replicas, which can lose records"
+                    ? $"Start broker {string.Join(", ", missing)}. {Elect}"
                     : "Check the logs of their brokers. If no complete copy is left, actorbroker elect --election-type unclean "
-                        + "--all-topic-partitions accepts the loss");
+                        + "--all-topic-partitions accepts the loss") with
+            {
+                Because = missing is [] ? [.. leaderless.SelectMany(static one => one.State.Replicas).Distinct()] : missing,
+                LastResort = missing is [] ? null : Elect,
+            };
         }
 
         foreach (var broker in partitions.SelectMany(static one => one.State.Replicas.Except(one.State.Isr).Select(broker => (broker, one.Name))).GroupBy(static one => one.broker, static one => one.Name).OrderBy(static one => one.Key))
@@ -129,9 +144,9 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
 
             yield return alive.Contains(broker.Key) ? Lagging(broker.Key, [.. broker]) : Finding.Problem(
                 $"broker {broker.Key} is down: {broker.Count()} partition(s) are under-replicated, including {broker.First()}",
-                $"Start broker {broker.Key}, with an empty data directory if its disk is lost. Or move its replicas to other brokers with "
-                + $"actorbroker cluster --decommission --id {broker.Key}")
-                with { Subject = new(FindingSubject.Broker, $"{broker.Key}") };
+                $"Start broker {broker.Key}, with an empty data directory if its disk is lost. If it runs, check its log and its "
+                + $"network. Or move its replicas with actorbroker cluster decommission {broker.Key}")
+                with { Outage = new(OutageKind.Down, broker.Key) };
         }
     }
 
@@ -145,7 +160,10 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
             + $"{(lag > 0 ? $"; it lags by up to {lag} records" : "")}",
             offline is not null
                 ? $"Its log directory {offline.Path} is offline: repair the disk and restart the broker"
-                : "It may still be catching up. If the lag persists, check its log, its disk and its connections to the leaders");
+                : "It may still be catching up. If the lag persists, check its log, its disk and its connections to the leaders") with
+        {
+            Because = [broker],
+        };
     }
 
     /// <summary>Topics that one lost broker stops, or that nobody can write to at all.</summary>
@@ -198,13 +216,18 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
             : least > count
             ? Finding.Warning(
                 $"writes to {topic.Name} with acks=all get only {count} replica(s), although {Least} is {least}",
-                "Add replicas with actorbroker topics --alter --replication-factor, or lower the setting")
+                "Add replicas with actorbroker topics alter --replication-factor, or lower the setting")
             : least == count && count > 1
             ? Finding.Warning(
                 $"a single broker failure would block writes to {topic.Name} with acks=all: its replication factor is {count}, and {Least} is "
                 + $"{least}",
                 $"Set {Least} to {count - 1}")
             : null;
-        return found is null ? null : found with { Topic = topic.Name };
+        return found is null ? null : found with
+        {
+            Topic = topic.Name,
+            Rank = blocked > 0 ? FindingRank.Normal : FindingRank.Advisory,
+            Because = blocked > 0 ? [.. topic.Partitions.SelectMany(static one => one.Replicas.Except(one.Isr)).Distinct()] : [],
+        };
     }
 }

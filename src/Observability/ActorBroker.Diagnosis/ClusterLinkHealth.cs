@@ -30,7 +30,7 @@ internal static class ClusterLinkHealth
 
     private static IEnumerable<Finding> Check(ClusterLinkDescription link)
     {
-        var details = $"Run actorbroker links --describe --link {link.Name} for details";
+        var details = $"Run actorbroker links describe {link.Name} for details";
         var topics = link.Topics.Where(static topic => topic.State != MirrorStateNames.Writable).ToList();
         var partitions = topics.SelectMany(
             static topic => topic.Partitions,
@@ -66,7 +66,7 @@ internal static class ClusterLinkHealth
             var what = $"{same.Count()} topic(s) of link {link.Name} are {same.Key}, including {same.First().Name}";
             if (same.Key == MirrorStateNames.Paused)
             {
-                yield return Finding.Warning(what, $"Run actorbroker links --resume --link {link.Name} before the source deletes records");
+                yield return Finding.Warning(what, $"Run actorbroker links resume {link.Name} before the source deletes records");
             }
             else if (same.Key != MirrorStateNames.Mirroring)
             {

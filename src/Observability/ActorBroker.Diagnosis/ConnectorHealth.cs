@@ -62,7 +62,7 @@ internal static class ConnectorHealth
         Of([new(connector, task, state, trace)]).FirstOrDefault();
 
     public static string CommandFor(string action, string name) =>
-        $"actorbroker connectors {action} --connector {(CommandArgument.IsExpressible(name) ? CommandArgument.Quote(name) : "NAME")}";
+        $"actorbroker connectors {action} {(CommandArgument.IsExpressible(name) ? CommandArgument.Quote(name) : "NAME")}";
 
     /// <summary>Returns a task's id with a key that sorts it as a number.</summary>
     private static (int Length, string Id) TaskOf(ConnectorReport unit) => (unit.Task!.Length, unit.Task);
@@ -77,10 +77,10 @@ internal static class ConnectorHealth
         {
             "FAILED" => Finding.Problem(
                 $"{subject} {has} failed: {CauseIn(unit.Trace).TrimEnd('.')}",
-                $"Fix the cause, then run {CommandFor("--restart --only-failed", connector)}"),
+                $"Fix the cause, then run {CommandFor("restart", connector)} --only-failed"),
             "RUNNING" when unit.Trace is not null => Finding.Problem(
                 $"{subject} {isOrAre} running, but {has} a problem with {FirstLine(unit.Trace).TrimEnd('.')}",
-                $"Run {CommandFor("--describe", connector)} to see all of its problems"),
+                $"Run {CommandFor("describe", connector)} to see all of its problems"),
             "UNASSIGNED" => Finding.Warning(
                 $"{subject} {isOrAre} not running on any worker",
                 "If this persists, check that a worker node is running, and read its log"),

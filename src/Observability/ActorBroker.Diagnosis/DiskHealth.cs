@@ -15,6 +15,9 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>Gets the source of the free bytes below which a directory rejects writes.</summary>
+    internal Func<LogDirDescription, long> ReserveOf { get; init; } = static _ => 0;
+
     public async Task<IReadOnlyList<Finding>> RunAsync(TimeProvider time, CancellationToken cancellation) => Judge(await ForecastAsync(cancellation), time);
 
     /// <summary>What is wrong with directories that were looked at.</summary>
@@ -34,9 +37,9 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
                 found.Add(new Finding(
                     left < VerySoon ? FindingLevel.Problem : FindingLevel.Warning,
                     $"the disk of {directory.Path} on broker {directory.BrokerId} is projected to be full by "
-                    + $"{Date(time.GetUtcNow() + left.Value)}: {Megabytes(directory.UsableBytes)} MB are free, and "
-                    + $"{Megabytes(bytesPerSecond * Window.TotalSeconds)} MB were written in the last hour",
-                    "Reduce topic retention (retention.ms, retention.bytes), or move partitions with actorbroker cluster --rebalance"));
+                    + $"{Wording.Time(time.GetUtcNow() + left.Value)}: {Wording.Megabytes(directory.UsableBytes)} MB are free, and "
+                    + $"{Wording.Megabytes(bytesPerSecond * Window.TotalSeconds)} MB were written in the last hour",
+                    "Reduce topic retention (retention.ms, retention.bytes), or move partitions with actorbroker cluster rebalance"));
             }
         }
 
@@ -56,7 +59,8 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
             }
 
             LogGrowth[] logs = [.. directory.Replicas.Select(replica => Growth(replica, parts.GetValueOrDefault(replica.Partition), limits.GetValueOrDefault(replica.Partition.Topic)))];
-            return new DirectoryForecast(directory, DiskForecast.TimeUntilFull(logs, directory.UsableBytes), logs.Sum(static log => log.BytesPerSecond));
+            var room = directory.UsableBytes - ReserveOf(directory);
+            return new DirectoryForecast(directory, DiskForecast.TimeUntilFull(logs, room), logs.Sum(static log => log.BytesPerSecond));
         })];
     }
 
@@ -115,10 +119,6 @@ public sealed class DiskHealth(KafkaAdmin admin, IReadOnlyList<TopicDescription>
         var most = Math.Min(byTime, bySize);
         return new LogGrowth(replica.SizeBytes, bytesPerSecond, double.IsFinite(most) ? most : null);
     }
-
-    private static string Date(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm'Z'", CultureInfo.InvariantCulture);
-
-    private static string Megabytes(double bytes) => (bytes / 1_000_000).ToString("F0", CultureInfo.InvariantCulture);
 
     /// <summary>What a topic keeps; -1 for no limit.</summary>
     private sealed record TopicLimits(bool IsCompacted, long RetentionMs, long RetentionBytes, long SegmentBytes)

@@ -19,7 +19,7 @@ internal static class EncryptionChecks
         foreach (var nodes in waiting)
         {
             yield return Finding.Warning(
-                $"the first encryption key of {NameNodes(nodes)} is {nodes.Key ?? "none"}, but the cluster uses {active ?? "none"}",
+                $"the first encryption key of {Wording.Nodes(nodes)} is {nodes.Key ?? "none"}, but the cluster uses {active ?? "none"}",
                 "Restart every registered broker with the same first key, and raise services.version to 1 if an upgrade is unfinished");
         }
 
@@ -29,7 +29,7 @@ internal static class EncryptionChecks
             if (lacking.Any())
             {
                 yield return Finding.Problem(
-                    $"{secrets} need the encryption key {secrets.KeyId}, which is missing on {NameNodes(lacking)}",
+                    $"{secrets} need the encryption key {secrets.KeyId}, which is missing on {Wording.Nodes(lacking)}",
                     "Add the key to encryption.keys-file or encryption.keys and restart, or enter these secrets again");
             }
             else if (secrets.KeyId is null)
@@ -50,6 +50,4 @@ internal static class EncryptionChecks
             yield return Finding.Warning($"topic {topic} may need an earlier encryption key, because its service is not running", KeepKeys);
         }
     }
-
-    private static string NameNodes(IEnumerable<int> nodes) => $"{(nodes.Count() == 1 ? "node" : "nodes")} {string.Join(", ", nodes)}";
 }

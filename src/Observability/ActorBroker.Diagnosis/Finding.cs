@@ -25,11 +25,20 @@ public sealed record Finding(FindingLevel Level, string What, string Advice)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Broker { get; init; }
 
-    /// <summary>Gets the connector, query, link, group or stopped node that the finding is about; null for other findings.</summary>
+    /// <summary>Gets the connector, query, link, group or transaction that the finding is about; null for other findings.</summary>
     internal FindingSubject? Subject { get; init; }
 
-    /// <summary>Gets the nodes whose services report the finding.</summary>
-    internal IReadOnlyList<int> Reporters { get; init; } = [];
+    /// <summary>Gets the finding's place among those of its level.</summary>
+    internal FindingRank Rank { get; init; }
+
+    /// <summary>Gets why nodes are out of service, if the finding reports that.</summary>
+    internal Outage? Outage { get; init; }
+
+    /// <summary>Gets the nodes whose outage would explain the finding.</summary>
+    internal IReadOnlyList<int> Because { get; init; } = [];
+
+    /// <summary>Gets the part of the advice that still applies when the finding is merged into that of its cause.</summary>
+    internal string? LastResort { get; init; }
 
     public static Finding Problem(string what, string advice) => new(FindingLevel.Problem, what, advice);
 

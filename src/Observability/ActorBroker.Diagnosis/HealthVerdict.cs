@@ -7,27 +7,102 @@ namespace ActorBroker.Diagnosis;
 internal sealed record FindingSubject(string Kind, string Name)
 {
     public const string Group = "group";
-    public const string Broker = "broker";
-    public const string Controller = "controller";
+    public const string Transaction = "transaction";
 }
+
+/// <summary>Orders the findings of one level, so that the first one is the most likely cause of an incident.</summary>
+internal enum FindingRank
+{
+    /// <summary>A fault that a node has observed itself, and that can cause other findings.</summary>
+    Cause = -1,
+
+    Normal,
+
+    /// <summary>A choice of settings that has probably been in place for a long time.</summary>
+    Advisory,
+
+    /// <summary>A check that could not run.</summary>
+    Unchecked,
+}
+
+/// <summary>The reasons for which a node is out of service, from the most specific to the least.</summary>
+internal enum OutageKind
+{
+    Certificate,
+    Rejected,
+    Disk,
+    Link,
+    CutOff,
+    Down,
+    Unresponsive,
+    Controller,
+    Address,
+    ReportedAddress,
+    Unreported,
+}
+
+/// <summary>Marks a finding as the reason for which nodes are out of service.</summary>
+internal sealed record Outage(OutageKind Kind, params IReadOnlyList<int> Nodes);
 
 /// <summary>Combines the findings of all checks for <c>doctor</c> and the console, so that each cause is reported once.</summary>
 internal static class HealthVerdict
 {
-    /// <summary>Returns the problems, followed by the warnings.</summary>
+    private const int MaxConsequences = 3;
+
+    /// <summary>Returns the problems, followed by the warnings. The consequences of an outage become part of its finding.</summary>
     public static Finding[] Of(IEnumerable<Finding> findings)
     {
         var all = findings.DistinctBy(static finding => finding.What).ToList();
         var subjects = all.Select(static finding => finding.Subject).OfType<FindingSubject>().ToHashSet();
-        return [.. all.Select(Merge).OfType<Finding>().OrderBy(static finding => finding.Level)];
+        all.RemoveAll(finding => finding.Subject is (FindingSubject.Group, var group) && subjects.Any(owner => Owns(owner, group)));
+        var causes = all.SelectMany(static finding => finding.Outage?.Nodes ?? [], static (finding, node) => (finding, node))
+            .GroupBy(static one => one.node, static one => one.finding)
+            .ToDictionary(static same => same.Key, static same => same.MinBy(static finding => finding.Outage!.Kind)!);
+        var consequences = all.ToLookup(FindCause);
+        return
+        [
+            .. from finding in consequences[null]
+               let merged = Merge(finding, consequences[finding].Concat(consequences[finding].SelectMany(one => consequences[one])))
+               orderby merged.Level, merged.Outage is null ? merged.Rank : FindingRank.Cause, merged.Outage?.Kind ?? OutageKind.Down
+               select merged,
+        ];
 
-        Finding? Merge(Finding finding) => finding.Subject switch
+        Finding? FindCause(Finding finding)
         {
-            (FindingSubject.Controller, var id) when subjects.Contains(new(FindingSubject.Broker, id)) => null,
-            (FindingSubject.Broker, var id) when subjects.Contains(new(FindingSubject.Controller, id)) =>
-                finding with { What = $"{finding.What}. Its controller is not responding either" },
-            (FindingSubject.Group, var group) when subjects.Any(owner => Owns(owner, group)) => null,
-            _ => finding,
+            var nodes = finding.Outage?.Nodes ?? finding.Because;
+            var found = nodes.Select(node => causes.GetValueOrDefault(node)).ToList();
+            return found is [_, ..] && found.TrueForAll(cause => cause is not null && Explains(cause, finding)) ? found[0] : null;
+        }
+    }
+
+    /// <summary>Only clients use an advertised address, so a wrong one explains neither a replica nor a controller.</summary>
+    private static bool Explains(Finding cause, Finding finding) => cause.Outage!.Kind is OutageKind.Address or OutageKind.ReportedAddress
+        ? finding.Rank == FindingRank.Unchecked || cause.Outage.Kind < finding.Outage?.Kind
+        : finding.Outage is null || cause.Outage.Kind < finding.Outage.Kind;
+
+    /// <summary>Adds the effects on clients to a cause. Another guess at the same cause adds nothing.</summary>
+    private static Finding Merge(Finding cause, IEnumerable<Finding> consequences)
+    {
+        var all = consequences.ToList();
+        var effects = all.Where(static one => one.Outage is null && one.Rank != FindingRank.Unchecked).OrderBy(static one => one.Level)
+            .DistinctBy(static one => one.Advice).Take(MaxConsequences).ToList();
+        List<string> sentences = [cause.What];
+        if (cause.Outage?.Kind == OutageKind.Down && all.Exists(static one => one.Outage?.Kind == OutageKind.Controller))
+        {
+            sentences.Add("Its controller is not responding either");
+        }
+
+        sentences.AddRange(effects.Select(static effect => char.ToUpperInvariant(effect.What[0]) + effect.What[1..]));
+        if (all.Exists(static one => one.Rank == FindingRank.Unchecked))
+        {
+            sentences.Add("Some checks could not run because of this");
+        }
+
+        return cause with
+        {
+            Level = all.Append(cause).Min(static one => one.Level),
+            What = string.Join(". ", sentences),
+            Advice = string.Join(". ", effects.Select(static effect => effect.LastResort).OfType<string>().Prepend(cause.Advice)),
         };
     }
 

@@ -24,21 +24,22 @@ internal static class LimitChecks
             all.AddRange(LimitEntries.ParseUsage(entry?.Value).Select(usage => (node, usage)));
         }
 
-        return
-        [
-            .. from one in all
-               group one by (one.Usage.User, one.Usage.ClientId, one.Usage.Quota) into same
-               orderby same.Key
-               select same.MaxBy(static one => one.Usage.Used),
-        ];
+        return SelectHighest(all);
     }
 
-    public static async Task<IEnumerable<Finding>> RunAsync(
-        KafkaAdmin admin, IEnumerable<BrokerAddress> brokers, CancellationToken cancellation) =>
-        from one in await ReadAsync(admin, brokers, cancellation)
+    public static IEnumerable<Finding> Of(IEnumerable<SelfReport> reports) =>
+        from one in SelectHighest(reports.SelectMany(static report => report.QuotaUsage, static (report, usage) => (report.Node, usage)))
         let usage = one.Usage
         where usage.Quota.StartsWith("max_", StringComparison.Ordinal) && usage.Used >= WarningShare * usage.Limit
         select Finding.Warning(
             $"user {usage.User} uses {(long)usage.Used} of its {usage.Quota} of {(long)usage.Limit}",
-            "Have the user free some, or raise the limit with actorbroker quotas --set");
+            "Have the user free some, or raise the limit with actorbroker quotas set");
+
+    private static List<(int Node, QuotaFigures Usage)> SelectHighest(IEnumerable<(int Node, QuotaFigures Usage)> all) =>
+    [
+        .. from one in all
+           group one by (one.Usage.User, one.Usage.ClientId, one.Usage.Quota) into same
+           orderby same.Key
+           select same.MaxBy(static one => one.Usage.Used),
+    ];
 }

@@ -45,5 +45,5 @@ internal static class LossChecks
             "Restart the broker with its previous volume, or restore the topic from a backup. To continue without the "
             + $"records, run actorbroker elect --election-type unclean --lost --topic {lost.Key.Topic} instead")
             with
-        { Topic = lost.Key.Topic };
+        { Topic = lost.Key.Topic, Rank = FindingRank.Cause };
 }

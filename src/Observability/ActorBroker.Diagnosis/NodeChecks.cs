@@ -20,7 +20,7 @@ public static class NodeChecks
     /// <param name="maxOpenFiles">What the process may open; null when the system does not say.</param>
     /// <param name="freeBytes">Of the volume that a directory is on; null when the system does not say.</param>
     public static IEnumerable<Finding> Of(BrokerOptions options, long? maxOpenFiles, Func<string, long?> freeBytes) =>
-        [.. Settings(options), .. OAuthChecks.Of(options),
+        [.. OfSettings(options), .. OAuthChecks.Of(options),
             .. Files(options, maxOpenFiles), .. options.Storage.DataDirs.SelectMany(directory => Disk(directory, options, freeBytes(directory)))];
 
     /// <summary>What the system lets a process open; null where it does not say.</summary>
@@ -51,7 +51,7 @@ public static class NodeChecks
         }
     }
 
-    private static IEnumerable<Finding> Settings(BrokerOptions options)
+    internal static IEnumerable<Finding> OfSettings(BrokerOptions options)
     {
         // A cluster decides the factors that are not set, and doctor checks its result.
         bool IsFinal(ReplicationChoices setting) => !options.Cluster.IsClustered || options.ReplicationChoices.HasFlag(setting);

@@ -3,12 +3,11 @@ namespace ActorBroker.Diagnosis;
 /// <summary>Warns about ports through which strangers can take over a node.</summary>
 internal static class OpenDoorChecks
 {
-    /// <param name="reports">Each broker's value of <see cref="Model.Configs.OpenDoorsEntry"/>.</param>
-    public static IEnumerable<Finding> Of(IEnumerable<(int Node, string? Doors)> reports) =>
+    public static IEnumerable<Finding> Of(IEnumerable<Model.Figures.SelfReport> reports) =>
         from report in reports
-        from door in report.Doors?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? []
+        from door in report.OpenDoors
         group report.Node by door into same
-        let nodes = $"{(same.Count() == 1 ? "node" : "nodes")} {string.Join(", ", same)}"
+        let nodes = Wording.Nodes(same)
         select same.Key == Model.Configs.OpenDoorsEntry.ClusterPort
             ? Finding.Warning(
                 $"anyone who reaches the cluster ports of {nodes} can join the cluster, because cluster.cookie is empty",

@@ -12,7 +12,7 @@ internal static class OwnerChecks
         where topic.Value is { IsProtected: false, Owner.NeedsProtection: true }
         select Finding.Warning(
             $"topic {topic.Key} stores {topic.Value.Owner.Description}, but its protection is off",
-            $"Run actorbroker configs --alter --topic {topic.Key} --delete-config {TopicOwner.ProtectionSetting} to restore it")
+            $"Run actorbroker configs alter -t {topic.Key} --delete-config {TopicOwner.ProtectionSetting} to restore it")
             with
         { Topic = topic.Key };
 }

@@ -23,7 +23,7 @@ internal static class ReplicationChecks
             Finding.Warning(
                 $"new topics get one replica although the cluster has {cluster.Brokers.Count} brokers, so one lost disk loses records",
                 $"Set {string.Join(", ", single)} to 3 and min.insync.replicas to 2 on all nodes. For existing topics, run "
-                + "actorbroker topics --alter --replication-factor 3 --topic NAME"),
+                + "actorbroker topics alter NAME --replication-factor 3"),
         ];
     }
 }

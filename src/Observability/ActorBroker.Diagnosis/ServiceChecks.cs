@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using ActorBroker.Client;
 using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Inventories;
-using ActorBroker.Model.Security;
 
 namespace ActorBroker.Diagnosis;
 
@@ -10,41 +9,12 @@ namespace ActorBroker.Diagnosis;
 internal static partial class ServiceChecks
 {
     private const string EntryName = Model.Configs.ServiceProblemsEntry.Name;
-    private const string DoorsName = Model.Configs.OpenDoorsEntry.Name;
 
     /// <summary>Returns one finding for each problem, however many nodes report it.</summary>
     public static IEnumerable<Finding> Of(IEnumerable<(int Node, string Problem)> reports) =>
         from report in reports
         group report by RestartCount().Replace(report.Problem, "") into same
         select Of(same.First().Problem, [.. same.Select(static report => report.Node).Distinct().Order()]);
-
-    /// <summary>Returns whether the findings cover a node's services. A second query could report the same failure differently.</summary>
-    public static bool IsReported(int nodeId, List<Finding> found) => found.Exists(finding => finding.Reporters.Contains(nodeId));
-
-    /// <summary>Brokers that do not know the entry, such as Kafka's, report nothing.</summary>
-    public static async Task<List<Finding>> OfBrokersAsync(
-        KafkaAdmin admin, IEnumerable<BrokerAddress> brokers, CancellationToken cancellation)
-    {
-        List<(int Node, string Problem)> reports = [];
-        List<(int Node, string? Doors)> doors = [];
-        List<(int Node, SecretsReport Report)> secrets = [];
-        foreach (var node in brokers.Select(static broker => broker.NodeId).Order())
-        {
-            var described = await admin.DescribeConfigsAsync(
-                [new(ConfigResourceType.Broker, $"{node}")], [EntryName, DoorsName, SecretsReport.EntryName], cancellation: cancellation);
-            var entries = described.SelectMany(static one => one.Entries).ToList();
-            doors.Add((node, entries.Find(static one => one.Name == DoorsName)?.Value));
-            if (SecretsReport.Parse(entries.Find(static one => one.Name == SecretsReport.EntryName)?.Value) is { } report)
-            {
-                secrets.Add((node, report));
-            }
-
-            var entry = entries.Find(static one => one.Name == EntryName);
-            reports.AddRange(Model.Configs.ServiceProblemsEntry.Parse(entry?.Value).Select(problem => (node, problem)));
-        }
-
-        return [.. Of(reports), .. OpenDoorChecks.Of(doors), .. EncryptionChecks.Of(secrets)];
-    }
 
     /// <summary>Returns a sentence for each object that has stopped because its creator lacks a permission.</summary>
     public static async Task<List<string>> ListStoppedAsync(KafkaAdmin admin, int node, CancellationToken cancellation)
@@ -69,43 +39,42 @@ internal static partial class ServiceChecks
         {
             const string advice =
                 "Check the largest holder's clients for leaks and stalled consumers, raise its quota, or give the node more memory";
-            return Finding.Warning(problem[MemoryReport.ProblemPrefix.Length..], advice) with { Reporters = nodes };
+            return Finding.Warning(problem[MemoryReport.ProblemPrefix.Length..], advice);
         }
 
         if (AdvisedWarning().Match(problem) is { Success: true, Groups: [_, { Value: var what }, { Value: var remedy }] })
         {
-            return Finding.Warning(what, remedy) with { Reporters = nodes };
+            return Finding.Warning(what, remedy);
         }
 
         if (QueueProblem().Match(problem) is { Success: true, Groups: [_, { Value: var text }] })
         {
-            return Finding.Problem(text, $"Check the queue with actorbroker queues --describe, and see {logs}") with { Reporters = nodes };
+            return Finding.Problem(text, $"Check the queue with actorbroker queues describe, and see {logs}");
         }
 
         if (CreatorProblem().Match(problem) is { Success: true, Groups: [_, { Value: var subject }, { Success: var isStopped }] })
         {
-            var found = isStopped
+            return isStopped
                 ? Finding.Problem(
                     subject, "Restore that user's access, or declare the object again as another user. Deleting it drops what waits")
                 : Finding.Warning(subject, "It is from an earlier release, so no ACL stops it. Declare or update it again as its user");
-            return found with { Reporters = nodes };
         }
 
         if (PolicyProblem().Match(problem) is { Success: true, Groups: [_, { Value: var policy }] })
         {
             const string advice = "Set the policy again: unchanged to exempt those queues, or without that key to include them";
-            return Finding.Warning(policy, advice) with { Reporters = nodes };
+            return Finding.Warning(policy, advice);
         }
 
         if (MqttProblem().Match(problem) is { Success: true, Groups: [_, { Value: var detail }] } && MqttChecks.Of(detail) is { } finding)
         {
-            return finding with { Reporters = nodes };
+            return finding;
         }
 
         return FailingQuery().Match(problem) is { Success: true, Groups: [_, { Value: var id }] }
             ? Finding.Problem($"persistent query {id} is failing", $"Run the SQL statement EXPLAIN {id} to see its errors, or check {logs}")
-                with { Reporters = nodes, Subject = new(InventoryObject.Query, id) }
-            : Finding.Problem(problem, $"Check {logs} for the cause. The broker is not affected") with { Reporters = nodes };
+                with { Subject = new(InventoryObject.Query, id) }
+            : Finding.Problem(problem, $"Check {logs} for the cause. The broker is not affected");
     }
 
     /// <summary>Matches the part of a supervisor's report that differs between nodes with the same failure.</summary>

@@ -86,10 +86,15 @@ internal class BrokerCluster(Run run, int count, int voters, params string[] set
     public virtual IEnumerable<string> FindDefects(IReadOnlyList<int> ids) => View.FindDefects(ids);
 
     /// <summary>Sets a node's wall clock to that of the machine plus an offset, in the control file of tests/Harness/faults.c.</summary>
-    public void SetClock(int id, TimeSpan offset)
+    public void SetClock(int id, TimeSpan offset) => WriteFaults(id, [0, (long)offset.TotalMilliseconds, 0, 0]);
+
+    /// <summary>Delays each of a node's syncs, or with a negative delay blocks them.</summary>
+    public void SetSyncDelay(int id, long delayMs) => WriteFaults(id, [delayMs]);
+
+    private void WriteFaults(int id, long[] fields)
     {
         using var file = new BinaryWriter(new FileStream(ClockOf($"{id}"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite));
-        Array.ForEach([0, (long)offset.TotalMilliseconds, 0, 0], file.Write);
+        Array.ForEach(fields, file.Write);
     }
 
     private string ClockOf(string id) => Path.Combine(run.Work, $"clock-{id}");

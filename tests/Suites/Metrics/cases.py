@@ -15,6 +15,10 @@ LINK = NODE + ',link="east"'
 MOVED_LINK = LINK.replace("node-1", "node-2")
 OTHER = NODE.replace("node-1", "node-2")
 PRODUCE = NODE + ',request="Produce",quantile="0.99"'
+EXPIRY = f'actorbroker_certificate_expiry_seconds{{{NODE},use="cluster.tls"}}'
+RELOAD = f'actorbroker_certificate_reload_failed{{{NODE},use="cluster.tls"}}'
+DIGEST = f'actorbroker_settings_digest{{{NODE},role="broker"}}'
+FAILING = f'actorbroker_clients_failing{{{NODE},kind="denied"}}'
 # A rule's name; the series that make it speak; those that do not; the labels of the alert but its severity. Values are of one minute each, for an hour.
 CASES = {
     "NodeDown": ({f"up{{{NODE}}}": "1x5 0x55"}, {f"up{{{NODE}}}": "1x60"}, "node"),
@@ -122,6 +126,20 @@ CASES = {
     "BackupFailing": (
         {f"actorbroker_backup_consecutive_failures{{{NODE}}}": "0x40 1+1x20"},
         {f"actorbroker_backup_consecutive_failures{{{NODE}}}": "0x50 1+1x10"}, "cluster"),
+    # The cases start in 1970, and are evaluated at 3,540 s.
+    "CertificateExpiresSoon": ({EXPIRY: "86400x60"}, {EXPIRY: "8640000x60"}, "certificate"),
+    "CertificateExpired": ({EXPIRY: "3000x60"}, {EXPIRY: "3000x55 86400x5"}, "certificate"),
+    "CertificateNotReloaded": ({RELOAD: "1x60"}, {RELOAD: "0x57 1x3"}, "certificate"),
+    "PeersRejected": (
+        {f"actorbroker_peers_rejected{{{NODE}}}": "1x60"}, {f"actorbroker_peers_rejected{{{NODE}}}": "0x58 1"}, "cluster"),
+    "AdvertisedAddressWrong": (
+        {f"actorbroker_listeners_misadvertised{{{NODE}}}": "1x60"},
+        {f"actorbroker_listeners_misadvertised{{{NODE}}}": "0x57 1x3"}, "cluster"),
+    # A rolling restart changes one node after the other, and a controller has other settings than a broker.
+    "SettingsDiffer": (
+        {DIGEST: "7x60", DIGEST.replace("node-1", "node-2"): "8x60"},
+        {DIGEST: "7x45 8x15", DIGEST.replace("node-1", "node-2"): "7x60", DIGEST.replace('"broker"', '"controller"'): "9x60"}, "role"),
+    "ClientsFailing": ({FAILING: "1x60"}, {FAILING: "0x54 1x6"}, "failure"),
     "FilesUsedUp": (
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "1024x60"},
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "65536x60"}, "node"),
@@ -130,7 +148,8 @@ CASES = {
 
 def labels_of(kind):
     """The labels that the rule's expression leaves."""
-    known = {"none": "", "instance": 'instance="node-1:9404"', "node": NODE, "connector": 'job="kafka",connector="orders"',
+    known = {"certificate": 'job="kafka",use="cluster.tls"', "role": 'job="kafka",role="broker"', "failure": 'job="kafka",kind="denied"',
+             "none": "", "instance": 'instance="node-1:9404"', "node": NODE, "connector": 'job="kafka",connector="orders"',
              "link": 'job="kafka",link="east"', "cluster": 'job="kafka"', "query": 'job="kafka",query="CTAS_A_1"',
              "service": 'job="kafka",service="registry"', "queue": 'job="kafka",vhost="/",queue="orders"',
              "reason": 'job="kafka",reason="queue_full"', "loss": 'job="kafka",kind="overtaken"'}

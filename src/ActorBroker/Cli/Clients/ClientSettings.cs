@@ -40,6 +40,9 @@ internal sealed class ClientSettings(ClientPropertiesFile file, string servers)
 
     public ClientOptions Admin() => Otherwise("default.api.timeout.ms", 30_000).Bind(static values => ClientOptions.FromProperties(values));
 
+    /// <summary>Returns the same settings of the file and the properties for other bootstrap servers.</summary>
+    public ClientSettings At(string address) => new(file, address);
+
     /// <summary>Who is told how long producing may block means the first connection, too.</summary>
     public ProducerOptions Producer() => (Text("max.block.ms") is { } blockMs ? Otherwise("bootstrap.timeout.ms", blockMs) : this).Bind(static values => ProducerOptions.FromProperties(values));
 

@@ -88,6 +88,11 @@ internal sealed class BundleCommand(CommandContext context)
                 await bundle.AddAsync("node-settings.json", () => Task.FromResult(CommandContext.ToJson(own)), cancellation);
             }
 
+            if (directories.Select(StatusSocket.AskForSelfReport).FirstOrDefault(static found => found is not null) is { } state)
+            {
+                await bundle.AddAsync("node-report.json", () => Task.FromResult(CommandContext.ToJson(state)), cancellation);
+            }
+
             await bundle.AddAsync("threads.txt", () => Task.FromResult(Machine.Threads(report.Process)), cancellation);
             await bundle.AddAsync("actors.txt", () => Task.FromResult(directories.Select(StatusSocket.AskForActors).FirstOrDefault(static tree => tree is not null) ?? ""), cancellation);
         }
@@ -110,13 +115,15 @@ internal sealed class BundleCommand(CommandContext context)
     private async Task AddClusterAsync(BundleFile bundle, ParseResult arguments, CancellationToken cancellation)
     {
         context.Progress("collecting cluster information");
-        await using var admin = access.Admin(arguments);
+        await using var admin = new KafkaAdmin(access.Settings(arguments).Admin());
         await Add("cluster", async () => await admin.DescribeClusterAsync(cancellation));
         if (bundle.Missing.Exists(static one => one.StartsWith("cluster", StringComparison.Ordinal)))
         {
             return;
         }
 
+        await Add("reports", async () =>
+            (await ClusterReports.ReadAsync(admin, (await admin.DescribeClusterAsync(cancellation)).Brokers, cancellation)).Nodes);
         await Add("quorum", async () => await admin.DescribeQuorumAsync(cancellation));
         await Add("features", async () => await admin.Features.DescribeAsync(cancellation));
         await Add("topics", async () => await admin.ListTopicsAsync(includeInternal: true, cancellation));

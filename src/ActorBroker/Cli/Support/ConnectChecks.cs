@@ -40,7 +40,7 @@ internal static class ConnectChecks
             yield return Finding.Warning(
                 $"connector {FirstLine(connector.Name)} has skipped {skipped} record(s), and has written "
                 + $"{connector.Tasks.Sum(static task => task.DeadLetters)} dead letter(s)",
-                $"Run {CommandFor("--errors", connector.Name)} to see the causes");
+                $"Run {CommandFor("errors", connector.Name)} to see the causes");
         }
     }
 }

@@ -3,19 +3,25 @@ using ActorBroker.Cli.Connectors;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Diagnosis;
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Inventories;
 using ActorBroker.Node.Status;
 using ActorBroker.Storage;
 using ActorBroker.Storage.Checkpoints;
 using ActorBroker.Storage.Files;
 using BrokerOptions = ActorBroker.Model.Options.BrokerOptions;
-using DiskCondition = ActorBroker.Model.DiskCondition;
 
 namespace ActorBroker.Cli.Support;
 
 /// <summary><c>doctor</c>: what is wrong with a cluster and with a node on this machine, and what to do.</summary>
 internal sealed class DoctorCommand(CommandContext context)
 {
+    /// <summary>The time for all requests while a node is out of service. With the start of the process, that is under 10 s.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
+
+    /// <summary>The time for the checks of a cluster in which every node responds, which grows with its size.</summary>
+    private static readonly TimeSpan ResponsiveTimeout = TimeSpan.FromSeconds(60);
+
     private readonly ClusterAccess access = new();
     private readonly NodeDirectories node = new();
     private readonly Option<bool> json = CommonOptions.Json();
@@ -41,34 +47,49 @@ internal sealed class DoctorCommand(CommandContext context)
     {
         var found = new List<Finding>();
         var options = node.IsGiven(arguments) ? node.Load(arguments) : null;
-        var report = options?.Storage.DataDirs.Select(StatusSocket.Ask).FirstOrDefault(static answer => answer is not null);
-        if (options is not null)
-        {
-            found.AddRange(Node(options, report));
-            found.AddRange(report?.Phase == NodePhase.Serving ? [] : Losses(options));
-        }
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(Timeout);
 
+        // A frozen local node must not delay the checks of the cluster.
+        var local = Task.Run(() => options is null ? null : CheckLocalNode(options), CancellationToken.None);
         var settings = access.Settings(arguments).Admin();
         try
         {
-            await LookAsync(settings, arguments, options, found, cancellation);
+            await CheckClusterAsync(arguments, options, local, found, deadline);
         }
-        catch (KafkaException problem)
+        catch (Exception error) when (error is KafkaException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
+            var reason = error is KafkaException ? error.Message.TrimEnd('.') : "no response in time";
+            found.AddRange(ReportChecks.Of((await local)?.Report is { } own ? [own] : []));
             found.Add(Finding.Problem(
-                $"failed to query the cluster at {settings.BootstrapServers}: {problem.Message.TrimEnd('.')}",
+                $"failed to query the cluster at {settings.BootstrapServers}: {reason}",
                 "Start its nodes, or specify other brokers with --bootstrap-server. Nodes that run but do not serve log what they wait "
                 + "for. If most controllers have lost their disks, that takes storage recover-metadata (docs/operations/damage.md)"));
         }
 
-        if (report is not null && !ServiceChecks.IsReported(report.NodeId, found))
-        {
-            found.AddRange(ServiceChecks.Of((report.ServiceProblems ?? []).Select(problem => (report.NodeId, problem))));
-        }
-
+        cancellation.ThrowIfCancellationRequested();
+        found.InsertRange(0, (await local)?.Findings ?? []);
         context.EndProgress();
-        Show(HealthVerdict.Of(found), arguments.GetValue(json));
-        return found.Exists(static one => one.Level == FindingLevel.Problem) ? ExitCode.Failed : ExitCode.Ok;
+        var verdict = HealthVerdict.Of(found);
+        Show(verdict, arguments.GetValue(json));
+        return Array.Exists(verdict, static one => one.Level == FindingLevel.Problem) ? ExitCode.Failed : ExitCode.Ok;
+    }
+
+    private static LocalNode CheckLocalNode(BrokerOptions options)
+    {
+        var status = options.Storage.DataDirs.Select(StatusSocket.Ask).FirstOrDefault(static answer => answer is not null);
+        var report = status is null
+            ? null
+            : options.Storage.DataDirs.Select(StatusSocket.AskForSelfReport).FirstOrDefault(static answer => answer is not null);
+        List<Finding> findings =
+        [
+            .. Node(options, status), .. status?.Phase == NodePhase.Serving ? [] : Losses(options),
+
+            // A node that reports its directories knows whether they are full.
+            .. NodeChecks.Of(options, NodeChecks.MaxOpenFilesOf(status?.Process), report is null ? NodeChecks.FreeBytes : static _ => null),
+        ];
+        report ??= status is null ? null : new SelfReport(status.NodeId) { ServiceProblems = status.ServiceProblems ?? [] };
+        return new(report, findings);
     }
 
     /// <summary>The node of this machine, which need not run.</summary>
@@ -84,18 +105,6 @@ internal sealed class DoctorCommand(CommandContext context)
             yield return Finding.Warning(
                 $"node {report.NodeId} is not serving clients yet: it has been in phase {report.Phase} for {report.PhaseSeconds:F0} s",
                 "Run actorbroker status --wait to follow its progress");
-        }
-
-        foreach (var directory in report?.Directories.Where(static directory => directory.Strays > 0) ?? [])
-        {
-            yield return Finding.Warning(
-                $"{directory.Path} has {directory.Strays} unused stray replica(s), totalling {directory.StrayBytes} bytes",
-                "Inspect the directories that end in -stray, then delete them");
-        }
-
-        foreach (var finding in NodeChecks.Of(options, NodeChecks.MaxOpenFilesOf(report?.Process), NodeChecks.FreeBytes))
-        {
-            yield return finding;
         }
     }
 
@@ -132,19 +141,15 @@ internal sealed class DoctorCommand(CommandContext context)
         }
     }
 
-    /// <summary>Runs the common checks, and those that depend on this machine's network or take a while.</summary>
-    private async Task LookAsync(
-        ClientOptions settings, ParseResult arguments, BrokerOptions? local, List<Finding> found, CancellationToken cancellation)
+    /// <summary>Runs the common checks. The findings so far remain if a request fails.</summary>
+    private async Task CheckClusterAsync(
+        ParseResult arguments, BrokerOptions? options, Task<LocalNode?> local, List<Finding> found, CancellationTokenSource deadline)
     {
-        context.Progress("checking brokers");
-        await using var admin = new KafkaAdmin(settings, inTurn: true);
-        var cluster = await admin.DescribeClusterAsync(cancellation);
-        var isEncrypted = settings.Security?.Tls is not null;
-        var unreachable = await AddressHealth.RunAsync(cluster.Brokers, isEncrypted, TimeProvider.System, cancellation);
-        found.AddRange(unreachable);
-        var brokers = await BrokerChecks.ReadSettledAsync(admin, cancellation);
-        var topics = await admin.ListTopicsAsync(includeInternal: true, cancellation);
-        var worker = arguments.GetValue(connectUrl);
+        context.Progress("reading the nodes' reports");
+        var cancellation = deadline.Token;
+        var settings = access.Settings(arguments);
+        using var contact = await ClusterContact.OpenAsync(settings, cancellation);
+        var (admin, cluster, reports) = (contact.Admin, contact.Cluster, contact.Reports.With((await local)?.Report));
         if (await FindLostMajorityAsync(admin, cancellation) is { } lostMajority)
         {
             found.Add(lostMajority);
@@ -154,29 +159,37 @@ internal sealed class DoctorCommand(CommandContext context)
             return;
         }
 
+        var isWhole = reports is { Unreachable.Count: 0, Silent: [] } && !reports.Nodes.Any(static node => node.IsQuorumLost);
+        var brokers = await (isWhole ? BrokerChecks.ReadSettledAsync(admin, cancellation) : BrokerChecks.ReadAsync(admin, cancellation));
+        var topics = await admin.ListTopicsAsync(includeInternal: true, cancellation);
+        var worker = arguments.GetValue(connectUrl);
         var checkup = new ClusterCheckup(admin, cluster, topics, brokers)
         {
             Consumer = worker is null ? () => access.Settings(arguments).With("enable.auto.commit", false).Consumer() : null,
-            AssumedInventory = local is null ? null : Inventory.Of(local),
-            SkipsBrokers = unreachable.Any(static one => one.Level == FindingLevel.Problem),
+            AssumedInventory = options is null ? null : Inventory.Of(options),
         };
-        if (brokers.Any(static broker => broker.Disk == DiskCondition.Hung))
+        if (isWhole && checkup.Immediate(new CheckupReport()).All(static finding => finding.Level != FindingLevel.Problem))
         {
-            found.AddRange(checkup.Immediate([]));
-            found.AddRange(await new ClusterHealth(admin, cluster, topics, []).SettingsAsync(cancellation));
-            found.Add(Finding.Warning(
-                "the remaining checks were skipped, because they could wait for the hung disk",
-                "Run the command again once the disk has recovered, or its broker is stopped"));
-            return;
+            deadline.CancelAfter(ResponsiveTimeout);
         }
 
-        context.Progress("checking disks, transactions and services");
-        var report = await checkup.RunAsync(TimeProvider.System, cancellation);
-        cancellation.ThrowIfCancellationRequested();
-        found.AddRange([.. checkup.Immediate(report.Disks), .. report.Findings, .. report.Skipped.Select(static check => check.Finding)]);
-        found.AddRange(worker is null ? [] : await ConnectChecks.OfWorkerAsync(worker, settings, cancellation));
+        context.Progress("checking topics, groups and services");
+        var report = await checkup.RunAsync(reports, TimeProvider.System, cancellation);
+
+        // A connection attempt gives the precise reason, so it replaces the finding about the same broker's missing response.
+        var rest = report.Findings.Where(finding => finding.Outage is not { Kind: OutageKind.Address, Nodes: [var node] }
+            || !contact.Refused.Any(other => other.Outage!.Nodes.Contains(node)));
+        found.AddRange([.. contact.Refused, .. checkup.Immediate(report), .. rest, .. report.Describe(report.Skipped)]);
+        if (settings.Admin().Security?.Tls is not null)
+        {
+            // Kafka and release 1.0.0 do not report their certificates.
+            var earlier = cluster.Brokers.Where(broker => reports.Nodes.Any(node => node.Node == broker.NodeId && node.Version == 0));
+            found.AddRange(await AddressHealth.RunAsync([.. earlier], isEncrypted: true, TimeProvider.System, CancellationToken.None));
+        }
+
+        found.AddRange(worker is null ? [] : await ConnectChecks.OfWorkerAsync(worker, settings.Admin(), cancellation));
         var groups = new GroupHealth(admin);
-        if (!checkup.SkipsBrokers && await groups.LookAsync(cancellation) is { Count: > 0 } before)
+        if (isWhole && await groups.LookAsync(cancellation) is { Count: > 0 } before)
         {
             var limit = arguments.GetValue(watch) is { } ms ? TimeSpan.FromMilliseconds(ms) : GroupHealth.StuckAfter;
             context.Progress($"watching {before.Count} group(s) for up to {limit.TotalSeconds:F0} s");
@@ -229,4 +242,6 @@ internal sealed class DoctorCommand(CommandContext context)
             context.Line("Nothing is wrong.");
         }
     }
+
+    private sealed record LocalNode(SelfReport? Report, List<Finding> Findings);
 }

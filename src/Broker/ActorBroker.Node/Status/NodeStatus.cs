@@ -1,7 +1,9 @@
+using System.Text;
 using System.Text.Json;
 using ActorBroker.Coordination;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Node.Status;
@@ -37,6 +39,7 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
     private volatile Func<RightQuestion, RightReport>? rights;
     private volatile Func<string>? actors;
     private volatile Func<NodeSettingsReport>? effective;
+    private volatile Func<SelfReport>? selfReport;
 
     public NodeReport Report
     {
@@ -88,6 +91,9 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
 
     /// <summary>Makes the effective settings available, also while the node waits for its cluster.</summary>
     public void Explain(Func<NodeSettingsReport> report) => effective = report;
+
+    /// <summary>Makes the node's own report available, also while the node waits for its cluster.</summary>
+    public void Explain(Func<SelfReport> report) => selfReport = report;
 
     /// <summary>The node is registered as a broker.</summary>
     public void Registered(BrokerEpoch epoch)
@@ -166,6 +172,7 @@ internal sealed class NodeStatus(BrokerOptions options, IStorageListener inner, 
         : question == StatusSocket.ActorsQuestion ? JsonSerializer.SerializeToUtf8Bytes(actors?.Invoke() ?? "", NodeReportJson.Default.String)
         : question == StatusSocket.CredentialsQuery ? ExportCredentials()
         : question == StatusSocket.EffectiveSettingsQuery ? EffectiveSettings()
+        : question == StatusSocket.SelfReportQuery ? Encoding.UTF8.GetBytes(SelfReport.Format(selfReport is { } own ? [own()] : []))
         : question[0] == StatusSocket.SettingsMark ? SettingsAnswer()
         : question[0] == RightQuestion.Mark ? JsonSerializer.SerializeToUtf8Bytes(ReportOfRight(question[1..]), NodeReportJson.Default.RightReport)
         : JsonSerializer.SerializeToUtf8Bytes(ReportOf(question), NodeReportJson.Default.GroupReport);

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
 using ActorBroker.Node.Status;
 using ActorBroker.Storage.Files;
@@ -24,6 +25,8 @@ public sealed class StatusSocket : IDisposable
     internal const string CredentialsQuery = "\u0003credentials";
 
     internal const string EffectiveSettingsQuery = "\u0003settings";
+
+    internal const string SelfReportQuery = "\u0003report";
 
     private const int AnswerTimeoutMs = 2_000;
     private const int StackBytes = 256 * 1024;
@@ -82,6 +85,10 @@ public sealed class StatusSocket : IDisposable
     /// <summary>Returns the effective settings of the node in a data directory as a list of one; null if no node reports them.</summary>
     internal static IReadOnlyList<NodeSettingsReport>? AskForEffectiveSettings(string directory) =>
         Ask(directory, EffectiveSettingsQuery, NodeSettingsJson.Default.IReadOnlyListNodeSettingsReport);
+
+    /// <summary>Returns the report of the node in a data directory; null if no node there publishes one.</summary>
+    internal static SelfReport? AskForSelfReport(string directory) =>
+        Ask(directory, SelfReportQuery, SelfReportJson.Default.IReadOnlyListSelfReport) is [var report] ? report : null;
 
     public void Dispose()
     {

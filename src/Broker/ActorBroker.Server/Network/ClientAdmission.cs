@@ -8,7 +8,8 @@ namespace ActorBroker.Server.Network;
 
 /// <summary>Finds a client's address for every port, and applies the limits of addresses to the services' ports.</summary>
 internal sealed class ClientAdmission(
-    ProxyProtocol proxies, Func<LimitOptions> limits, ConnectionArrivals arrivals, NetworkMetrics metrics, ILogger logger)
+    ProxyProtocol proxies, Func<LimitOptions> limits, ConnectionArrivals arrivals, NetworkMetrics metrics, ILogger logger,
+    ClientFailures failures)
 {
     /// <summary>A service opens Kafka connections for its clients, which must still find room. Each service has its own total.</summary>
     private readonly Lazy<ConnectionRegistry> ofServices = new(() => new(() => limits() with { MaxConnections = int.MaxValue }));
@@ -50,6 +51,7 @@ internal sealed class ClientAdmission(
 
         metrics.Refused();
         NetworkTrace.Refused(logger, listener, client.Address, limit, setting);
+        failures.OnLimit(listener, client.Address, limit, setting);
         return null;
     }
 }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Security;
 using ActorBroker.Network;
 using ActorBroker.Network.Tls;
@@ -8,28 +9,8 @@ using ActorBroker.Protocol.Messages;
 using ActorBroker.Server.Access;
 using ActorBroker.Server.Auditing;
 using ActorBroker.Server.Quotas;
-using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Server.Network;
-
-/// <summary>What all connections of a host share.</summary>
-internal sealed record ConnectionServices(
-    HandlerTable Handlers,
-    BufferPool Buffers,
-    NetworkMetrics Metrics,
-    ILogger Logger,
-    TimeProvider Time,
-    int RequestMaxBytes,
-    int MaxInFlight,
-    IAuthorizer? Authorizer,
-    NodeQuotas Quotas,
-    TimeProvider QuotaTime,
-    PauseQueue Pauses,
-    Auditor? Auditor)
-{
-    /// <summary>Gets or sets the limit past which no request is served; null for none. It is set before the first connection.</summary>
-    public MetadataAgeLimit? MetadataAge { get; set; }
-}
 
 /// <summary>One client: a loop that receives requests and starts them in order.</summary>
 internal sealed class KafkaConnection
@@ -81,6 +62,8 @@ internal sealed class KafkaConnection
     /// <summary>Null when nobody wants to know.</summary>
     public Auditor? Auditor => services.Auditor;
 
+    public ClientFailures Failures => services.Failures;
+
     /// <summary>Whether somebody wants to know how long requests take.</summary>
     public bool IsTimed => services.Metrics.Requests is not null;
 
@@ -114,6 +97,7 @@ internal sealed class KafkaConnection
         {
             services.Metrics.Malformed();
             NetworkTrace.BadFrame(services.Logger, Info, exception.Message);
+            Failures.OnConnectionFailed(ClientFailureKind.Protocol, Info, exception.Message);
             reason = "malformed frame";
         }
         catch (Exception exception) when (exception is SocketException or IOException or ObjectDisposedException)
@@ -247,6 +231,7 @@ internal sealed class KafkaConnection
         {
             services.Metrics.Refused();
             NetworkTrace.Refused(services.Logger, Info.Listener.Name, Info.Remote.Address, (int)limit!, $"max_connections of {principal}");
+            Failures.OnLimit(Info.Listener.Name, Info.Remote.Address, (int)limit!, $"max_connections of {principal}");
             return rejection;
         }
 
@@ -260,6 +245,7 @@ internal sealed class KafkaConnection
         {
             services.Metrics.Refused();
             NetworkTrace.OverBudget(services.Logger, Info.Listener.Name, Info.Remote.Address, shortage);
+            Failures.OnConnectionFailed(ClientFailureKind.Limit, Info, shortage);
         }
 
         return shortage;
@@ -282,6 +268,7 @@ internal sealed class KafkaConnection
         ending = "authentication failed";
         services.Metrics.LoginFailed();
         NetworkTrace.LoginFailed(services.Logger, Info, reason);
+        Failures.OnConnectionFailed(ClientFailureKind.Authentication, Info, reason);
         await Task.Delay(TimeSpan.FromMilliseconds(Info.Sasl!.FailureDelayMs), services.Time, Info.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (response is null)
         {
@@ -343,6 +330,7 @@ internal sealed class KafkaConnection
             {
                 services.Metrics.HandshakeFailed();
                 NetworkTrace.HandshakeFailed(services.Logger, Info, refused.Message);
+                Failures.OnConnectionFailed(ClientFailureKind.Tls, Info, refused.Message);
             }
 
             return false;
@@ -448,7 +436,7 @@ internal sealed class KafkaConnection
         {
             frame.Release();
             NetworkTrace.BadHeader(services.Logger, Info, exception.Message);
-            return Reject();
+            return Reject("its request header is malformed");
         }
 
         if (Info.Sasl is { } sasl && !sasl.Admits(prelude.ApiKey))
@@ -460,7 +448,7 @@ internal sealed class KafkaConnection
         {
             frame.Release();
             NetworkTrace.UnknownApi(services.Logger, Info, (short)prelude.ApiKey, prelude.Version, prelude.ClientId);
-            return Reject();
+            return Reject($"API key {(short)prelude.ApiKey} is not supported");
         }
 
         if (prelude.Version >= handler.MinVersion && prelude.Version <= handler.MaxVersion)
@@ -480,7 +468,7 @@ internal sealed class KafkaConnection
             frame.Release();
             NetworkTrace.UnsupportedVersion(
                 services.Logger, Info, prelude.ApiKey, prelude.Version, handler.MinVersion, handler.MaxVersion, prelude.ClientId);
-            return Reject();
+            return Reject($"{prelude.ApiKey} version {prelude.Version} is not supported");
         }
 
         return !Info.IsClosed;
@@ -496,7 +484,7 @@ internal sealed class KafkaConnection
             var context = new RequestContext(this, frame, prelude, bodyPosition, handler);
             pipeline.BeginStart(context);
             pipeline.EndStart();
-            context.EndLogin(RefusalOf(prelude), $"the client sent {prelude.ApiKey} during authentication");
+            context.EndLogin(SaslStateResponse.Create(prelude), $"the client sent {prelude.ApiKey} during authentication");
             return true;
         }
 
@@ -508,32 +496,12 @@ internal sealed class KafkaConnection
         }
 
         NetworkTrace.NotLoggedIn(services.Logger, Info, prelude.ApiKey, prelude.Version);
-        return Reject();
+        return Reject("it does not use SASL, which the listener requires");
     }
 
-    /// <summary>With the error where the version has a place for it.</summary>
-    private static IApiResponse RefusalOf(in RequestPrelude prelude)
+    private bool Reject(string reason)
     {
-        var response = PrivateApis.CreateResponse(prelude.ApiKey);
-        if (response is IErrorResponse refusal)
-        {
-            refusal.ErrorCode = ErrorCode.IllegalSaslState;
-            using var trial = new ProtocolWriter();
-            try
-            {
-                response.Write(trial, prelude.Version);
-            }
-            catch (ProtocolException)
-            {
-                refusal.ErrorCode = ErrorCode.None;
-            }
-        }
-
-        return response;
-    }
-
-    private bool Reject()
-    {
+        Failures.OnConnectionFailed(ClientFailureKind.Protocol, Info, reason);
         services.Metrics.Malformed();
         Close("bad request");
         return false;

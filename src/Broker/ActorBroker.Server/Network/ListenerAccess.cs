@@ -1,5 +1,6 @@
 using System.Net;
 using ActorBroker.Metadata;
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
 using ActorBroker.Server.Access;
@@ -48,6 +49,10 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
         if (!isAllowed && audit)
         {
             services.Auditor?.Refused(ClientOf(caller), operation, resource);
+            if (operation is AclOperation.Read or AclOperation.Write)
+            {
+                services.Failures.OnDenied(authorizer, principal, address, null, operation, resource);
+            }
         }
 
         return isAllowed;
@@ -78,5 +83,6 @@ internal readonly struct ListenerAccess(ListenerOptions listener, SaslServers? m
         services.Metrics.LoginFailed();
         var client = new ConnectionInfo(0, listener, new IPEndPoint(AddressQuotas.Plain(from), 0), CancellationToken.None);
         NetworkTrace.LoginFailed(services.Logger, client, $"{failure} (over HTTP, AMQP or MQTT)");
+        services.Failures.OnConnectionFailed(ClientFailureKind.Authentication, "HTTP, AMQP or MQTT", client.Remote.Address, failure);
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Services;
@@ -107,12 +108,15 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         pauses = new PauseQueue(quotaTime);
         metrics = new NetworkMetrics(meters ?? new NodeMeters());
         auditor = rules is { Authorizer: null, Audit: null } ? null : new Auditor(connectionLogger, rules.Authorizer, rules.Audit, this.time);
+        Failures = new ClientFailures(new FailureTable(network.FailingClientWindowMs, this.time), connectionLogger);
+        Advertised = new AdvertisedCheck(network, logger, this.time, stopping.Token);
         services = new ConnectionServices(
-            handlers, this.buffers, metrics, connectionLogger, this.time, limits.RequestMaxBytes, limits.RequestsInFlightPerConnection, rules.Authorizer, quotas, quotaTime, pauses, auditor);
+            handlers, this.buffers, metrics, connectionLogger, this.time, limits.RequestMaxBytes, limits.RequestsInFlightPerConnection,
+            rules.Authorizer, quotas, quotaTime, pauses, auditor, Failures);
         Func<LimitOptions> currentLimits = live is null ? () => limits : () => live.Current.Limits;
         connections = new ConnectionRegistry(currentLimits);
         arrivals = new ConnectionArrivals(quotas, currentLimits, pauses, metrics, quotaTime);
-        Admission = new(new(network), currentLimits, arrivals, metrics, connectionLogger);
+        Admission = new(new(network), currentLimits, arrivals, metrics, connectionLogger, Failures);
         handshakeTurns = HandshakeQueue.CreateSlots(limits.TlsHandshakes);
         metrics.Observe(() => connections.Count, () => PausedCount, () => DelayedCount, this.buffers, limits.QueuedRequestMaxBytes);
     }
@@ -130,6 +134,12 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
     internal MetadataAgeLimit? MetadataAge { get => services.MetadataAge; set => services.MetadataAge = value; }
 
     internal ClientAdmission Admission { get; }
+
+    internal ClientFailures Failures { get; }
+
+    internal AdvertisedCheck Advertised { get; }
+
+    internal IEnumerable<CertificateStatus> Certificates => listeners.Select(static one => one.Tls?.Describe()).OfType<CertificateStatus>();
 
     internal NodeQuotas Quotas => quotas;
 
@@ -231,26 +241,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
     /// Tries every advertised address from here, and logs those that cannot be reached: clients would be told an address that leads nowhere.
     /// </summary>
     /// <returns>Whether all can be reached.</returns>
-    public async Task<bool> CheckAdvertisedAsync()
-    {
-        if (!network.CheckAdvertised)
-        {
-            return true;
-        }
-
-        var timeout = TimeSpan.FromMilliseconds(network.CheckAdvertisedTimeoutMs);
-        var problems = await Task.WhenAll(Listeners.Select(bound => AdvertisedCheck.FindProblemAsync(bound, timeout, stopping.Token))).ConfigureAwait(false);
-        for (var i = 0; i < problems.Length; i++)
-        {
-            if (problems[i] is { } problem)
-            {
-                var bound = listeners[i].Bound;
-                NetworkTrace.AdvertisedUnreachable(logger, bound.Name, bound.AdvertisedHost, bound.AdvertisedPort, problem);
-            }
-        }
-
-        return problems.All(problem => problem is null);
-    }
+    public Task<bool> CheckAdvertisedAsync() => Advertised.RunAsync(Listeners);
 
     /// <summary>
     /// Stops accepting, starts no further requests, and waits until those in progress are answered; after <paramref name="timeout"/> the rest is cut.
@@ -504,6 +495,7 @@ public sealed class ListenerHost : IListenerStores, IAsyncDisposable
         {
             metrics.Refused();
             NetworkTrace.Refused(connectionLogger, listener.Bound.Name, remote.Address, limit, setting);
+            Failures.OnLimit(listener.Bound.Name, remote.Address, limit, setting);
             socket.Dispose();
             return;
         }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using ActorBroker.Model.Access;
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
 using ActorBroker.Network;
 using ActorBroker.Network.Tls;
@@ -78,6 +79,8 @@ internal sealed class ListenerTls : IDisposable
 
     /// <inheritdoc cref="ReloadingCredentials.Use"/>
     public void Use(TlsOptions next) => credentials.Use(next);
+
+    public CertificateStatus Describe() => credentials.Describe($"listener {listener.Name}");
 
     /// <summary>For a new connection, whose client has to be admitted first.</summary>
     public IByteTransport Encrypt(Socket socket) => new TlsTransport(socket);

@@ -94,6 +94,9 @@ internal static partial class NetworkTrace
     [LoggerMessage(1207, LogLevel.Error, "{Client}: closed, the connection failed")]
     public static partial void ConnectionFailed(ILogger logger, Exception exception, ConnectionInfo client);
 
+    [LoggerMessage(1209, LogLevel.Warning, "rejected {Count} {Api} request(s) of {Client} for {Subject}: {Reason}")]
+    public static partial void ClientFailing(ILogger logger, ApiKey api, string client, string subject, long count, string reason);
+
     [LoggerMessage(1300, LogLevel.Debug, "{Client}: {Principal} authenticated with {Mechanism}")]
     public static partial void LoggedIn(ILogger logger, ConnectionInfo client, Principal principal, string mechanism);
 

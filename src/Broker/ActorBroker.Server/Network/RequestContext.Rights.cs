@@ -43,6 +43,13 @@ public sealed partial class RequestContext
     public ErrorCode Refuse(AclOperation operation, Resource resource)
     {
         connection.Auditor?.Refused(Client, operation, resource, (connection.Authorizer as KeyAuthorizer)?.FindDenial(operation, resource));
+
+        // The console requests whatever it could show, and leaves out what is denied.
+        if (connection.Authorizer is { } authorizer && (!Connection.IsOfService || operation is AclOperation.Read or AclOperation.Write))
+        {
+            Failures.OnDenied(authorizer, Connection.Principal, Connection.Remote.Address, ClientId, operation, resource);
+        }
+
         return resource.Refusal;
     }
 

@@ -77,6 +77,8 @@ public sealed partial class RequestContext
     /// </summary>
     public IReferenceCounted Buffer => frame.Buffer;
 
+    internal ClientFailures Failures => connection.Failures;
+
     internal IApiHandler Handler { get; }
 
     /// <summary>Null when nobody wants to know.</summary>
@@ -134,6 +136,10 @@ public sealed partial class RequestContext
         }
 
         Times?.Note(ApiKey, response);
+        if (response is IErrorResponse { ErrorCode: not ErrorCode.None and var error })
+        {
+            Failures.OnErrorResponse(this, error);
+        }
 
         var writer = WriterPool.Rent();
         try

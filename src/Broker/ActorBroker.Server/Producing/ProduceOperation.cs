@@ -81,6 +81,8 @@ internal sealed class ProduceOperation
     {
         foreach (var topic in request.TopicData)
         {
+            var name = broker.TopicNameOf(topic.TopicId) ?? topic.Name;
+            context.Failures.OnProduceFailed(context, name, error, message, isSilent: acks == RequiredAcks.None);
             response.Responses.Add(new()
             {
                 Name = topic.Name,
@@ -205,6 +207,7 @@ internal sealed class ProduceOperation
     internal void Fail(ProduceResponse.PartitionProduceResponse answer, in ProduceError error, TopicPartition partition)
     {
         failure ??= $"{error.Code} {error.Message}".TrimEnd();
+        context.Failures.OnProduceFailed(context, partition.Topic, error.Code, error.Message, isSilent: acks == RequiredAcks.None);
         answer.ErrorCode = error.Code;
         answer.BaseOffset = -1;
         answer.LogStartOffset = -1;

@@ -50,6 +50,9 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     /// <summary>Gets the cluster link operations.</summary>
     internal ClusterLinkAdmin Links => new(cluster);
 
+    /// <summary>Gets whether the requests that any broker can serve go only to the bootstrap servers.</summary>
+    internal bool UsesOnlyBootstrap { init => cluster.Selector.UsesOnlyBootstrap = value; }
+
     internal TopicRestoreAdmin Restores => new(cluster);
 
     /// <summary>Closes the connections.</summary>

@@ -13,6 +13,9 @@ internal sealed class BrokerSelector(IReadOnlyList<BrokerAddress> bootstrap, Ran
     private readonly List<Penalty> penalties = [];
     private readonly Lock gate = new();
 
+    /// <summary>Gets or sets whether only the bootstrap servers are chosen, because the other brokers may be unresponsive.</summary>
+    public bool UsesOnlyBootstrap { get; set; }
+
     /// <summary>Ranks a broker behind the others, because it failed a request or returned outdated metadata.</summary>
     /// <param name="isUnresponsive">Whether it did not respond at all, which ranks it last.</param>
     public void Avoid(BrokerAddress broker, bool isUnresponsive = false)
@@ -39,7 +42,7 @@ internal sealed class BrokerSelector(IReadOnlyList<BrokerAddress> bootstrap, Ran
     /// <param name="previous">A broker to place last among the known brokers.</param>
     public IEnumerable<BrokerAddress> Order(ClusterSnapshot snapshot, BrokerAddress? previous)
     {
-        var known = snapshot.Brokers.Values.ToArray();
+        var known = UsesOnlyBootstrap ? [] : snapshot.Brokers.Values.ToArray();
         random.Shuffle(known);
         if (previous is not null && Array.FindIndex(known, broker => HaveSameEndpoint(broker, previous)) is var index and >= 0)
         {

@@ -126,7 +126,8 @@ internal sealed class ClusterClient : IDisposable, IAsyncDisposable
             await RefreshAsync(cancellation).ConfigureAwait(false);
         }
 
-        if (snapshot.Brokers.TryGetValue(snapshot.ControllerId, out var controller) && !Selector.IsAvoided(controller))
+        if (!Selector.UsesOnlyBootstrap && snapshot.Brokers.TryGetValue(snapshot.ControllerId, out var controller)
+            && !Selector.IsAvoided(controller))
         {
             try
             {

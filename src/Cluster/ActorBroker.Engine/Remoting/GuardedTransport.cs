@@ -50,7 +50,7 @@ internal sealed class GuardedTransport : Transport
         this.wrapped = wrapped;
         this.peer = peer;
         log = Logging.GetLogger(system, typeof(GuardedTransport));
-        refusals = new PeerRefusals(new ActorLogger(log), TimeProvider.System);
+        refusals = new PeerRefusals(new ActorLogger(log), TimeProvider.System) { OnRejected = peer.OnRejected };
         System = system;
         Config = wrapped.Config;
     }

@@ -10,9 +10,13 @@ internal sealed class PeerRefusals(ILogger log, TimeProvider time)
 
     private readonly Dictionary<(string Peer, string Reason), long> said = [];
 
+    /// <inheritdoc cref="PeerSetup.OnRejected"/>
+    public Action<string, string>? OnRejected { get; init; }
+
     /// <param name="peer">Without the port where that changes with each connection.</param>
     public void Say(string peer, string reason)
     {
+        OnRejected?.Invoke(peer, reason);
         if (IsNews(peer, reason))
         {
             EngineTrace.PeerRefused(log, peer, reason);

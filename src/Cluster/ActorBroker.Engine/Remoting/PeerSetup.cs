@@ -31,6 +31,9 @@ public sealed class PeerSetup(NodeId node, string clusterId, string cookie) : Se
     /// </summary>
     internal Action<NodeId, string>? OnOtherCluster { get; init; }
 
+    /// <summary>Gets the callback for the address and the reason of each handshake that either side rejects. It must not block.</summary>
+    internal Action<string, string>? OnRejected { get; init; }
+
     /// <summary>Gets the key with which this node proves itself when it connects.</summary>
     internal byte[] Key { get; } = Encoding.UTF8.GetBytes(cookie);
 

@@ -35,6 +35,10 @@ public sealed record NodeQuestion
     /// <summary>Partitions whose ends are wanted, of those that the node leads.</summary>
     public IReadOnlyList<PartitionName>? Ends { get; init; }
 
+    /// <summary>Gets whether the node's own report is wanted instead of its settings.</summary>
+    [JsonInclude]
+    internal bool Report { get; init; }
+
     [JsonInclude]
     internal TopicClientsQuery? TopicClients { get; init; }
 }
@@ -81,6 +85,9 @@ public sealed record NodeAnswer(int Node)
     /// <summary>Gets the recent writers and readers; also null if the node does not track them.</summary>
     [JsonInclude]
     internal TopicClientsReport? TopicClients { get; init; }
+
+    [JsonInclude]
+    internal SelfReport? Report { get; init; }
 
     [JsonInclude]
     internal Options.NodeSettingsReport? Settings { get; init; }

@@ -35,6 +35,14 @@ internal sealed record EffectiveSetting(string Name, string? Value, string Sourc
     /// <summary>Gets why the value has no effect, or differs from the one that was written; null otherwise.</summary>
     public string? Note { get; init; }
 
+    /// <summary>Gets the same text for equal values, such as 7d and 168h; null if it is <see cref="Value"/>.</summary>
+    [JsonIgnore]
+    public string? Meaning { get; init; }
+
+    /// <summary>Gets the meaning of the built-in default; null if it is <see cref="Default"/>.</summary>
+    [JsonIgnore]
+    public string? DefaultMeaning { get; init; }
+
     public bool IsSetByUser() => Source is not (SettingSource.Default or SettingSource.Fixed);
 }
 

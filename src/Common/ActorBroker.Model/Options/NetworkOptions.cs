@@ -63,6 +63,13 @@ public sealed record NetworkOptions
     public int CheckAdvertisedTimeoutMs { get; init; } = 2_000;
 
     /// <summary>
+    /// How long a client's failure is remembered. Doctor and the metrics report a client that has failed three times, without a longer
+    /// pause than this. 0 turns the tracking off.
+    /// </summary>
+    [NodeSetting("failing-client-window")]
+    public int FailingClientWindowMs { get; init; } = 300_000;
+
+    /// <summary>
     /// The addresses or networks of load balancers, such as 10.0.0.0/24. Their connections must start with a PROXY protocol header of
     /// version 1 or 2, whose address then counts for ACLs, limits and logs.
     /// </summary>

@@ -35,6 +35,9 @@ public sealed class PeerTls : IDisposable
     /// <summary>For new connections.</summary>
     public ServerCredentials Current => credentials.Current;
 
+    /// <inheritdoc cref="ReloadingCredentials.ReloadError"/>
+    public string? ReloadError => credentials.ReloadError;
+
     /// <summary>Encrypts a connection, on this thread.</summary>
     /// <param name="isDialler">Whether this node made it.</param>
     /// <returns>Why the other end is no node of the cluster and must not be listened to; null when it is one.</returns>

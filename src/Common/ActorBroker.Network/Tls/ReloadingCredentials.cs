@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Text;
 
@@ -35,6 +36,9 @@ public sealed class ReloadingCredentials : IDisposable
     /// <summary>For new connections.</summary>
     public ServerCredentials Current => current;
 
+    /// <summary>Gets why the changed files could not be loaded; null if <see cref="Current"/> is from the latest files.</summary>
+    public string? ReloadError { get; private set; }
+
     /// <summary>Why other settings cannot take the place of those that are in use; null when they can.</summary>
     public string? ProblemOf(TlsOptions next)
     {
@@ -58,6 +62,8 @@ public sealed class ReloadingCredentials : IDisposable
             Look(isChanged);
         }
     }
+
+    internal CertificateStatus Describe(string use) => CertificateStatus.Of(use, current.Certificate, current.FirstToExpire, ReloadError);
 
     public void Dispose() => timer?.Dispose();
 
@@ -100,10 +106,12 @@ public sealed class ReloadingCredentials : IDisposable
         }
         catch (Exception error) when (IsOfFiles(error))
         {
+            ReloadError = error.Message;
             failed(error.Message);
             return;
         }
 
+        ReloadError = null;
         changed(current);
     }
 

@@ -41,6 +41,9 @@ public sealed class ServerCredentials
     /// <summary>The node's own, with its private key.</summary>
     public X509Certificate2 Certificate { get; }
 
+    /// <summary>Gets the certificate that expires first, of the node's own and its issuers in the key store or the trust store.</summary>
+    public X509Certificate2 FirstToExpire => field ??= ListChain().MinBy(static certificate => certificate.NotAfter)!;
+
     /// <summary>What is sent with it.</summary>
     internal X509Certificate2Collection Issuers { get; }
 
@@ -130,6 +133,19 @@ public sealed class ServerCredentials
         return ClientAuthentication == ClientAuthentication.None || listBytes is 0 or > MaxIssuerListBytes || OperatingSystem.IsWindows()
             ? null
             : SslCertificateTrust.CreateForX509Collection(Trusted, sendTrustInHandshake: true);
+    }
+
+    /// <summary>A renewed issuer has the same name as its predecessor, so the one that expires last is chosen.</summary>
+    private List<X509Certificate2> ListChain()
+    {
+        List<X509Certificate2> chain = [Certificate];
+        while (!chain.Exists(known => known.Subject == chain[^1].Issuer)
+            && Issuers.Concat(Trusted).Where(issuer => issuer.Subject == chain[^1].Issuer).MaxBy(static one => one.NotAfter) is { } next)
+        {
+            chain.Add(next);
+        }
+
+        return chain;
     }
 
     /// <summary>Nodes are servers and clients to each other. The certificate of a client, whoever issued it, makes no node of it.</summary>

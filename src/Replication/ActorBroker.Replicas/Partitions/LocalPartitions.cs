@@ -49,6 +49,9 @@ public sealed class LocalPartitions
     /// <summary>Gets or sets the source of a new replica's <see cref="Partition.Account"/>. It must not block.</summary>
     internal Func<TopicId, Model.Services.StorageAccount?>? AccountOf { get; set; }
 
+    /// <summary>Gets or sets the led partitions in which a transaction has stayed open.</summary>
+    internal IReadOnlyList<Model.Figures.BlockedPartition> Blocked { get; set; } = [];
+
     internal PartitionChangeFeed Changes { get; }
 
     internal LedTopicSizes LedSizes { get; }

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using ActorBroker.Engine;
 using ActorBroker.Model;
+using ActorBroker.Model.Figures;
 using ActorBroker.Replicas.Partitions;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -20,6 +21,7 @@ public sealed class TransactionWatchActor : HandlerActor
         "actorbroker.transactions.blocked", "{partition}", "Partitions whose committed records are held back by a transaction that stays open");
 
     private readonly PartitionChangeFeed.Subscription changes;
+    private readonly LocalPartitions partitions;
     private readonly TimeProvider time;
     private readonly ILogger logger = ActorLogger.Of(Context);
 
@@ -30,6 +32,7 @@ public sealed class TransactionWatchActor : HandlerActor
     public TransactionWatchActor(LocalPartitions partitions, TimeProvider time)
     {
         changes = partitions.Changes.Subscribe();
+        this.partitions = partitions;
         this.time = time;
         Receive<Look>(_ => OnLook());
     }
@@ -45,6 +48,7 @@ public sealed class TransactionWatchActor : HandlerActor
     {
         changes.Dispose();
         looks?.Cancel();
+        partitions.Blocked = [];
         Blocked.Add(-standstills.Values.Count(static standstill => standstill.IsTold));
     }
 
@@ -70,6 +74,16 @@ public sealed class TransactionWatchActor : HandlerActor
 
         Blocked.Add(next.Values.Count(static standstill => standstill.IsTold) - standstills.Values.Count(static standstill => standstill.IsTold));
         standstills = next;
+        partitions.Blocked =
+        [
+            .. from entry in next
+               where entry.Value.IsTold
+               let transaction = entry.Key.Log?.FindBlockingTransaction()
+               where transaction is not null
+               select new BlockedPartition(
+                   entry.Key.Id.Topic, entry.Key.Id.Partition, entry.Value.At.Value, transaction.Value.Producer.Value,
+                   entry.Value.Since.ToUnixTimeMilliseconds()),
+        ];
     }
 
     private bool TryTell(Partition partition, in Standstill standstill, DateTimeOffset now)

@@ -61,7 +61,7 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
         lastSlow = await TryAsync(() => slow.GetAsync(() => ReadSlowAsync(cluster, topics))).ConfigureAwait(false) ?? lastSlow;
 
         var partitions = topics.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Name, State: partition))).ToArray();
-        var immediate = new ClusterCheckup(admin, cluster, topics, WithoutStartingClocks(health)).Immediate(lastSlow.Report.Disks);
+        var immediate = new ClusterCheckup(admin, cluster, topics, WithoutStartingClocks(health)).Immediate(lastSlow.Report);
         var findings = HealthVerdict.Of([.. immediate, .. lastSlow.Report.Findings, .. stuckGroups.Poll()]);
         findings = findings is [] ? lastSlow.Unchecked : findings;
         var userTopics = topics.Count(topic => !services.IsInternal(topic));
@@ -89,6 +89,8 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
 
     private async Task<Slow> ReadSlowAsync(ClusterDescription cluster, IReadOnlyList<TopicDescription> topics)
     {
+        using var reading = time.Timeout(Patience);
+        var reports = await ClusterReports.ReadAsync(admin, cluster.Brokers, reading.Token).ConfigureAwait(false);
         using var patience = time.Timeout(Patience);
         var checkup = new ClusterCheckup(admin, cluster, topics, lastHealth)
         {
@@ -96,13 +98,13 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
             AssumedInventory = services.Inventory,
         };
         var describing = TryAsync(() => admin.Features.DescribeAsync(patience.Token));
-        var report = await checkup.RunAsync(time, patience.Token).ConfigureAwait(false);
+        var report = await checkup.RunAsync(reports, time, patience.Token).ConfigureAwait(false);
         var features = await describing.ConfigureAwait(false);
 
         // A single failure is normal while a leader moves. After two, the overview must not call the cluster healthy.
         var failing = report.Skipped.Where(check => !check.IsDenied && lastSlow.Report.Skipped.Any(last => last.Subject == check.Subject));
         return new Slow(
-            report, [.. failing.Select(static check => check.Finding with { Level = FindingLevel.Warning })],
+            report, [.. report.Describe(failing.Select(static check => check with { Level = FindingLevel.Warning }))],
             features?.FirstOrDefault(static feature => feature.Name == "metadata.version")
                 ?.Level.ToString(CultureInfo.InvariantCulture) ?? "")
         {

@@ -148,7 +148,7 @@ public sealed class ConsoleTests(MqttClusters clusters)
         await Eventually.Holds(
             async () =>
                 (report = await cluster.RunAsync("doctor --json", exitCode: null)).Contains("without wildcards", StringComparison.Ordinal)
-                && report.Contains("--delete-retained", StringComparison.Ordinal),
+                && report.Contains("mqtt delete-retained", StringComparison.Ordinal),
             details: () => report);
     }
 }

@@ -196,7 +196,7 @@ public sealed class OperatingCommandsTests(RunningNode node) : IClassFixture<Run
         Assert.Equal(0, write.ExitCode);
         Assert.Contains(
             "WARNING  Writes to strict with acks=all get only 1 replica(s), although min.insync.replicas is 2.\n         "
-            + "Add replicas with actorbroker topics --alter --replication-factor, or lower the setting.\n",
+            + "Add replicas with actorbroker topics alter --replication-factor, or lower the setting.\n",
             run.Out);
     }
 

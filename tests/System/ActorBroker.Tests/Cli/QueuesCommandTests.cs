@@ -122,7 +122,7 @@ public sealed class QueuesCommandTests(QueuesCommandTests.QueueNode node) : ICla
             async () => (report = (await CommandRun.Of("doctor", "--bootstrap-server", node.Kafka.BootstrapServers)).Out).Contains("leaky"),
             details: () => report);
 
-        Assert.Matches("(?s)Queue 'leaky' in vhost .*: it drops dead letters.*actorbroker queues --describe", report);
+        Assert.Matches("(?s)Queue 'leaky' in vhost .*: it drops dead letters.*actorbroker queues describe", report);
     }
 
     [Fact]

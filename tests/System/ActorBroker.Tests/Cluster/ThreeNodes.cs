@@ -124,8 +124,11 @@ public sealed class ThreeNodes : IAsyncLifetime, IAsyncDisposable
             Listeners = [$"127.0.0.1:{clients[id - 1]}"],
             Sets = [$"node.id={id}", $"controller.quorum.voters={Voters}", "actorbroker.cluster.links.listener=127.0.0.1:0", "broker.session.timeout.ms=60000", "actorbroker.node.shutdown-timeout=10m", "group.initial.rebalance.delay.ms=0", .. Settings, .. SettingsOf(id)],
         };
-        var options = OptionsLoader.Load(sources).Options;
-        return BrokerNode.StartAsync(options with { AkkaHocon = $"{Patient}\n{options.AkkaHocon}" });
+        var loaded = OptionsLoader.Load(sources);
+        var options = loaded.Options;
+        return BrokerNode.StartAsync(
+            options with { AkkaHocon = $"{Patient}\n{options.AkkaHocon}" },
+            new NodeEnvironment { DescribeSettings = ActorBroker.Start.StartCommand.DescribeSettingsOf(loaded) });
     }
 
     private async Task<bool> IsWholeAsync(KafkaAdmin admin)

@@ -36,7 +36,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
 
         // The entry queries other nodes and is large, so a request gets only one, and only for its first resource.
         if (request.Resources is [{ ResourceType: (sbyte)ConfigResourceType.Broker, ConfigurationKeys: [var key] }, ..]
-            && key.StartsWith(NodeSettingsReport.EntryName, StringComparison.Ordinal)
+            && (key.StartsWith(NodeSettingsReport.EntryName, StringComparison.Ordinal) || key == SelfReport.ClusterEntryName)
             && response.Results[0].ErrorCode == ErrorCode.None && broker.DescribeNodeSettings is { } describe)
         {
             var version = context.ApiVersion;
@@ -84,6 +84,11 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             AddIfRequested(NodeHealthEntry.Name, ConfigType.List, () => NodeHealthEntry.Format(broker.Cluster.Health));
             AddIfRequested(
                 ServiceProblemsEntry.Name, ConfigType.String, () => ServiceProblemsEntry.Format(broker.ServiceProblems?.Invoke() ?? []));
+            if (broker.Report is { } report && resource == request.Resources[0])
+            {
+                AddIfRequested(SelfReport.EntryName, ConfigType.String, () => Writable(SelfReport.Format([report()]), context.ApiVersion));
+            }
+
             AddIfRequested(UnsyncedEntry.Name, ConfigType.Boolean, () =>
                 ClusterDefaults.IsUnsynced(broker.Live.Current, broker.Cluster.Image) ? "true" : "false");
             AddIfRequested(OpenDoorsEntry.Name, ConfigType.List, () => string.Join(',', OpenDoorsEntry.Find(broker.Options)));
@@ -125,7 +130,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
 
         return result;
 
-        void AddIfRequested(string name, ConfigType type, Func<string> value, bool isListed = false)
+        void AddIfRequested(string name, ConfigType type, Func<string?> value, bool isListed = false)
         {
             if (resource.ConfigurationKeys is { Count: > 0 } keys ? keys.Contains(name) : isListed)
             {

@@ -65,6 +65,9 @@ public sealed class MetadataHandler(Broker broker) : AsyncApiHandler<MetadataReq
                 .Where(name => InternalTopics.MayBeCreatedOnDemand(name) && MayCreate(context, name)).Distinct(),
             context.MutatingClient(firstStrictVersion: 0));
 
+    private void NoteUnknown(RequestContext context, string topic) =>
+        context.Failures.OnUnknownTopic(context, topic, () => broker.Cluster.Image.FindTopic(topic) is not null);
+
     private static bool MayCreate(RequestContext context, string name) =>
         context.Allows(AclOperation.Describe, Resource.Topic(name))
         && (context.Allows(AclOperation.Create, Resource.Cluster) || context.Allows(AclOperation.Create, Resource.Topic(name)));
@@ -88,6 +91,11 @@ public sealed class MetadataHandler(Broker broker) : AsyncApiHandler<MetadataReq
             : TopicName.Problem(asked.Name) is not null || rejected?.Contains(asked.Name) == true ? ErrorCode.InvalidTopicException
             : view.Creates && !MayCreate(view.Context, asked.Name) ? view.Context.Refuse(AclOperation.Create, Resource.Topic(asked.Name))
             : ErrorCode.UnknownTopicOrPartition;
+        if (error == ErrorCode.UnknownTopicOrPartition && asked.Name is { } missing)
+        {
+            NoteUnknown(view.Context, missing);
+        }
+
         // Versions below 12 have no way to say "no name".
         var shown = asked.Name ?? (view.Version < 12 ? "" : null);
         return new() { ErrorCode = error, Name = shown, TopicId = asked.TopicId, IsInternal = asked.Name is not null && TopicName.IsInternal(asked.Name) };
