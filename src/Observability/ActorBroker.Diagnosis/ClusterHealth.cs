@@ -207,7 +207,8 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
         var count = topic.Partitions.Min(static partition => partition.Replicas.Count);
 
         // As in Kafka, a leader never needs more replicas than the partition has.
-        var blocked = topic.Partitions.Count(partition => partition.Isr.Count < Math.Min(least, partition.Replicas.Count));
+        var blocked = topic.Partitions.Count(partition =>
+            partition.Leader >= 0 && partition.Isr.Count < Math.Min(least, partition.Replicas.Count));
         var found = blocked > 0
             ? Finding.Problem(
                 $"{blocked} partition(s) of {topic.Name} cannot be written to with acks=all: fewer than {least} replicas are in sync "

@@ -33,6 +33,9 @@ internal sealed record ClusterReports(
     /// <summary>Gets whether the principal lacks DescribeConfigs on the cluster.</summary>
     public bool IsDenied { get; private init; }
 
+    /// <summary>Gets whether every node has responded, and reaches the controllers.</summary>
+    public bool IsWhole => Silent is [] && Unreachable.Count == 0 && !Nodes.Any(static node => node.IsQuorumLost);
+
     /// <summary>Requests each broker's report from that broker, and all reports through any broker. It throws no KafkaException.</summary>
     public static async Task<ClusterReports> ReadAsync(
         KafkaAdmin admin, IReadOnlyList<BrokerAddress> brokers, CancellationToken cancellation)
@@ -49,7 +52,10 @@ internal sealed record ClusterReports(
             .DistinctBy(static report => report.Node).OrderBy(static report => report.Node).ToList();
         var unreachable = brokers.Zip(responses).Where(static one => one.Second.Failure is not null)
             .ToDictionary(static one => one.First.NodeId, static one => one.Second.Failure!);
-        return new(nodes, [.. collected.Reports.Select(static one => one.Node).Except(nodes.Select(static one => one.Node))], unreachable)
+
+        // A broker that has lost the others closes waiting connections, so their silence also shows in its missing response.
+        var known = collected.Failure is null ? collected.Reports.Select(static report => report.Node) : unreachable.Keys;
+        return new(nodes, [.. known.Except(nodes.Select(static report => report.Node))], unreachable)
         {
             IsDenied = collected.IsDenied || Array.Exists(responses, static response => response.IsDenied),
         };

@@ -17,7 +17,8 @@ internal static partial class Prometheus
     {
         var rules = File.ReadAllText("deploy/prometheus/alerts.yml");
         Directory.CreateDirectory(directory);
-        File.WriteAllText(Path.Combine(directory, "alerts.yml"), isFast ? Duration().Replace(rules, Shorten) : rules);
+        rules = isFast ? string.Join("\n\n", rules.Split("\n\n").Select(ShortenRule)) : rules;
+        File.WriteAllText(Path.Combine(directory, "alerts.yml"), rules);
         File.WriteAllText(Path.Combine(directory, "prometheus.yml"), $$"""
             global: { scrape_interval: 1s, evaluation_interval: 1s }
             rule_files: [alerts.yml]
@@ -45,6 +46,9 @@ internal static partial class Prometheus
             throw new IOException($"Prometheus does not respond: {error.Message}", error);
         }
     }
+
+    /// <summary>A quantile covers up to two real minutes, so its rule keeps its wait.</summary>
+    private static string ShortenRule(string rule) => rule.Contains("quantile=") ? rule : Duration().Replace(rule, Shorten);
 
     /// <summary>Only the step of a subquery is given in seconds.</summary>
     private static string Shorten(Match duration)

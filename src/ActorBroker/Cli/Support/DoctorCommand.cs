@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Cli.Clients;
 using ActorBroker.Cli.Connectors;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
@@ -19,8 +20,8 @@ internal sealed class DoctorCommand(CommandContext context)
     /// <summary>The time for all requests while a node is out of service. With the start of the process, that is under 10 s.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
 
-    /// <summary>The time for the checks of a cluster in which every node responds, which grows with its size.</summary>
-    private static readonly TimeSpan ResponsiveTimeout = TimeSpan.FromSeconds(60);
+    /// <summary>How often the timeout restarts while every node keeps responding, because a large cluster takes longer.</summary>
+    private const int MaxExtensions = 15;
 
     private readonly ClusterAccess access = new();
     private readonly NodeDirectories node = new();
@@ -159,7 +160,7 @@ internal sealed class DoctorCommand(CommandContext context)
             return;
         }
 
-        var isWhole = reports is { Unreachable.Count: 0, Silent: [] } && !reports.Nodes.Any(static node => node.IsQuorumLost);
+        var isWhole = reports.IsWhole;
         var brokers = await (isWhole ? BrokerChecks.ReadSettledAsync(admin, cancellation) : BrokerChecks.ReadAsync(admin, cancellation));
         var topics = await admin.ListTopicsAsync(includeInternal: true, cancellation);
         var worker = arguments.GetValue(connectUrl);
@@ -168,13 +169,15 @@ internal sealed class DoctorCommand(CommandContext context)
             Consumer = worker is null ? () => access.Settings(arguments).With("enable.auto.commit", false).Consumer() : null,
             AssumedInventory = options is null ? null : Inventory.Of(options),
         };
-        if (isWhole && checkup.Immediate(new CheckupReport()).All(static finding => finding.Level != FindingLevel.Problem))
-        {
-            deadline.CancelAfter(ResponsiveTimeout);
-        }
 
         context.Progress("checking topics, groups and services");
-        var report = await checkup.RunAsync(reports, TimeProvider.System, cancellation);
+        var checking = checkup.RunAsync(reports, TimeProvider.System, cancellation);
+        if (isWhole && checkup.Immediate(new CheckupReport()).All(static finding => finding.Level != FindingLevel.Problem))
+        {
+            await ExtendWhileResponsiveAsync(checking, settings, deadline);
+        }
+
+        var report = await checking;
 
         // A connection attempt gives the precise reason, so it replaces the finding about the same broker's missing response.
         var rest = report.Findings.Where(finding => finding.Outage is not { Kind: OutageKind.Address, Nodes: [var node] }
@@ -205,6 +208,33 @@ internal sealed class DoctorCommand(CommandContext context)
             while (stuck.Count > 0 && limit - watched >= TimeSpan.FromMilliseconds(1));
 
             found.AddRange(stuck);
+        }
+    }
+
+    /// <summary>The requests use other connections than the checks, which would delay them.</summary>
+    private static async Task ExtendWhileResponsiveAsync(Task checking, ClientSettings settings, CancellationTokenSource deadline)
+    {
+        for (var extension = 0; extension < MaxExtensions; extension++)
+        {
+            if (await Task.WhenAny(checking, Task.Delay(Timeout / 2)) == checking)
+            {
+                return;
+            }
+
+            try
+            {
+                using var contact = await ClusterContact.OpenAsync(settings, deadline.Token);
+                if (!contact.Reports.IsWhole)
+                {
+                    return;
+                }
+            }
+            catch (Exception error) when (error is KafkaException or OperationCanceledException)
+            {
+                return;
+            }
+
+            deadline.CancelAfter(Timeout);
         }
     }
 
