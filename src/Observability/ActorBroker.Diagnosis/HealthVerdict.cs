@@ -71,7 +71,11 @@ internal static class HealthVerdict
         {
             var nodes = finding.Outage?.Nodes ?? finding.Because;
             var found = nodes.Select(node => causes.GetValueOrDefault(node)).ToList();
-            return found is [_, ..] && found.TrueForAll(cause => cause is not null && Explains(cause, finding)) ? found[0] : null;
+            var explaining = found.FindAll(cause => cause is not null && Explains(cause, finding));
+
+            // Of the brokers that report a shared address, one has it by right.
+            var isExplained = explaining.Count == found.Count || finding.Outage?.Kind == OutageKind.ReportedAddress;
+            return isExplained ? explaining.FirstOrDefault() : null;
         }
     }
 

@@ -161,7 +161,9 @@ internal sealed class DoctorCommand(CommandContext context)
         }
 
         var isWhole = reports.IsWhole;
-        var brokers = await (isWhole ? BrokerChecks.ReadSettledAsync(admin, cancellation) : BrokerChecks.ReadAsync(admin, cancellation));
+        var brokers = reports.Silent is []
+            ? await BrokerChecks.ReadSettledAsync(admin, cancellation)
+            : await BrokerChecks.ReadAsync(admin, cancellation);
         var topics = await admin.ListTopicsAsync(includeInternal: true, cancellation);
         var worker = arguments.GetValue(connectUrl);
         var checkup = new ClusterCheckup(admin, cluster, topics, brokers)

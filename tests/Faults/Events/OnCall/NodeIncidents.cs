@@ -109,8 +109,8 @@ internal static class NodeIncidents
 
     [Event("authorizer-differs")]
     public static Task ChangeAuthorizerAsync(Run run, WatchedCluster cluster) => ReconfigureAsync(
-        run, cluster, "authorizer.type=none",
-        new("a node has no authorizer", "SettingsDiffer", "^the settings of node 3 differ.*authorizer.type", "^Set the same values"));
+        run, cluster, "allow.everyone.if.no.acl.found=true",
+        new("a node allows everyone", "SettingsDiffer", "^the settings of node 3 differ.*authorizer.allow", "^Set the same values"));
 
     [Event("address-is-wrong")]
     public static Task AdvertiseNowhereAsync(Run run, WatchedCluster cluster) => AdvertiseAsync(
