@@ -53,6 +53,8 @@ internal sealed class Segment
     /// <summary>Where reads ended.</summary>
     public ReadPlaces ReadPlaces { get; } = new();
 
+    public RecordCounts RecordCounts { get; } = new();
+
     /// <summary>Bytes of whole batches. Final once the segment is closed.</summary>
     public int Size { get; set; }
 
@@ -202,6 +204,7 @@ internal sealed class Segment
     /// <summary>Notes an appended batch in the indexes. <see cref="Size"/> is moved by the caller.</summary>
     public void Index(in BatchHeader header, int position, int indexIntervalBytes)
     {
+        RecordCounts.NoteAppend(header);
         if (firstTimestamp == Unknown && position == 0)
         {
             firstTimestamp = header.MaxTimestamp;
