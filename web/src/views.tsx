@@ -55,6 +55,8 @@ const all: readonly View[] = [
         page: later(async () => (await import("./views/Sql")).Sql) },
     { name: "Clients", heading: "Applications", path: "clients", key: "c", needs: "/clients",
         page: later(async () => (await import("./views/Clients")).Clients) },
+    { name: "Top", heading: "Applications", path: "top", key: "p", needs: "/top",
+        page: later(async () => (await import("./views/Top")).Top) },
     { name: "Groups", heading: "Applications", path: "groups", key: "g", needs: "/groups",
         page: later(async () => (await import("./views/Groups")).Groups) },
     { name: "Share groups", heading: "Applications", path: "share-groups", key: "s", needs: "/share-groups/{group}",

@@ -108,6 +108,7 @@ internal static class CommandLine
         "quorum" => QuorumCommand.Build(context),
         "status" => StatusCommand.Build(context),
         "doctor" => DoctorCommand.Build(context),
+        "top" => TopCommand.Build(context),
         "losses" => LossesCommand.Build(context),
         "bundle" => BundleCommand.Build(context),
         "topics" => TopicsCommand.Build(context),

@@ -14,6 +14,7 @@ using ActorBroker.Model.Metrics;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Node.Figures;
+using ActorBroker.Node.Lag;
 using ActorBroker.Node.Gateway;
 using ActorBroker.Node.Metrics;
 using ActorBroker.Node.Status;
@@ -490,7 +491,8 @@ internal sealed class NodeIncarnation : IDisposable
         start.Links?.AcceptTunnels(target);
         mirroring.FollowLinks();
         tiering.Start();
-        await using var figures = environment.HasConsole ? await StartFigures(node, host, quotas, clients).ConfigureAwait(false) : null;
+        await using var figures = await StartFigures(node, host, quotas, clients).ConfigureAwait(false);
+        new LagMetrics(figures.Lag, options.Metrics.MaxGroups, environment.Clocks.Policy).Declare(meters);
         Figures = figures;
         Access = access;
         Host = host;
@@ -522,11 +524,14 @@ internal sealed class NodeIncarnation : IDisposable
     {
         var source = new FiguresSource(
             node.Start.System, node.Start.Node, node.Broker, node.Groups, node.Shares, () => host.ConnectionCount, () => quotas.Used(environment.Clocks.Policy), () => status.Report);
-        var figures = new NodeFigures(source, clients, environment.Loggers.CreateLogger("ActorBroker.Console"), environment.Clocks)
+        var figures = new NodeFigures(
+            source, clients, environment.HasConsole, environment.Loggers.CreateLogger("ActorBroker.Console"), environment.Clocks)
         {
             Memory = environment.Memory,
         };
         await node.Start.StartPart(figures.Peers.Service, figures.Peers.ActorName).ConfigureAwait(false);
+        node.Broker.DescribeLag = figures.Lag.DescribeAsync;
+        node.Broker.DescribeUsage = figures.DescribeUsage;
         return figures;
     }
 

@@ -35,6 +35,12 @@ public sealed partial class Broker
     /// <summary>Gets or sets the source of the entries with the settings and the reports of all nodes.</summary>
     internal Func<string, Task<string>>? DescribeNodeSettings { get; set; }
 
+    /// <summary>Gets or sets the source of <see cref="Model.Figures.LagEntry"/>.</summary>
+    internal Func<Model.Figures.LagQuery, Visibility, Task<Model.Figures.CoordinatorLag>>? DescribeLag { get; set; }
+
+    /// <summary>Gets or sets the source of <see cref="Model.Figures.NodeUsage.EntryName"/>.</summary>
+    internal Func<Visibility, Model.Figures.NodeUsage>? DescribeUsage { get; set; }
+
     /// <summary>Logs a warning if a setting that a client has just stored has no effect.</summary>
     internal void WarnIfInert(ConfigResource resource, string name, string? value)
     {

@@ -105,7 +105,7 @@ internal static class BrokerChecks
         _ => null,
     };
 
-    private static string Duration(double milliseconds)
+    internal static string Duration(double milliseconds)
     {
         var (value, unit) = milliseconds switch
         {

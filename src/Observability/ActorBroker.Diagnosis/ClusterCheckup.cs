@@ -15,6 +15,9 @@ internal sealed class ClusterCheckup(
     /// <summary>Gets the services' names to assume if the brokers do not report them.</summary>
     public Inventory? AssumedInventory { get; init; }
 
+    /// <summary>Gets the time without progress after which a group is reported; null for the brokers' defaults.</summary>
+    public int? GroupStallMs { get; init; }
+
     /// <summary>Returns the findings that need no further request.</summary>
     /// <param name="report">The result of the latest <see cref="RunAsync"/>.</param>
     public IEnumerable<Finding> Immediate(CheckupReport report) => BrokerChecks.Judge(brokers, topics, report.Silent)
@@ -33,6 +36,7 @@ internal sealed class ClusterCheckup(
             new("the metadata version", () => AsAdvisoryAsync(health.UpgradeAsync(cancellation))),
             new("the topics' settings", async () => health.Settings(report.MinInSync = await health.MinInSyncAsync(cancellation))),
             new("the topics' owners", () => AsAdvisoryAsync(OwnerChecks.RunAsync(admin, topics, cancellation)), FindingLevel.Warning),
+            new("the groups", () => LagChecks.RunAsync(admin, responsive.Brokers, GroupStallMs, cancellation), FindingLevel.Warning),
             new("the cluster links", () => ClusterLinkHealth.RunAsync(admin, cancellation), FindingLevel.Warning),
             new("the listeners", () => AsAdvisoryAsync(OAuthChecks.OfBrokersAsync(admin, responsive.Brokers, cancellation))),
             new("the replication defaults", () => AsAdvisoryAsync(ReplicationChecks.RunAsync(admin, responsive, cancellation)),

@@ -6,11 +6,9 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Diagnosis;
 
 /// <summary>Finds groups that do not get on: it takes two looks at them with some time between.</summary>
+/// <remarks>Only for code that was written against release 1.0.0. The product uses <see cref="KafkaAdmin.Lag"/>.</remarks>
 public sealed class GroupHealth(KafkaAdmin admin)
 {
-    /// <summary>How long a group must stand still to be stuck. Kafka Streams commits only every 30 seconds.</summary>
-    internal static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(40);
-
     private static readonly string[] Rebalancing = ["PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling", "NotReady"];
 
     /// <summary>What one look shows of those that may be stuck.</summary>

@@ -125,6 +125,16 @@ export interface components {
                 [key: string]: number;
             };
         };
+        ClientUsage: {
+            clientId: string;
+            principal: string;
+            address: string;
+            /** Format: double */
+            byteRate: number;
+            /** Format: double */
+            recordRate: null | number;
+            topics: string[];
+        };
         ClusterLinkDescription: {
             name: string;
             source: string;
@@ -161,6 +171,15 @@ export interface components {
                 [key: string]: string;
             };
             properties?: null | string;
+        };
+        ClusterUsage: {
+            producers: components["schemas"]["ClientUsage"][];
+            consumers: components["schemas"]["ClientUsage"][];
+            topics: components["schemas"]["TopicUsage"][];
+            keys: components["schemas"]["KeyUsage"][];
+            storage: components["schemas"]["StoredTopic"][];
+            disks: components["schemas"]["DiskUsage"][];
+            omissions: string[];
         };
         ConfigChanges: {
             set?: null | {
@@ -207,6 +226,18 @@ export interface components {
         };
         DeletedGroup: {
             group: string;
+        };
+        DiskUsage: {
+            /** Format: int32 */
+            broker: number;
+            path: string;
+            /** Format: int64 */
+            logBytes: number;
+            /** Format: int64 */
+            totalBytes: null | number;
+            /** Format: int64 */
+            freeBytes: null | number;
+            largestTopic: null | string;
         };
         Done: {
             name: string;
@@ -259,6 +290,9 @@ export interface components {
             offsets: components["schemas"]["OffsetRow"][];
             timeline: components["schemas"]["GroupEvent"][];
             why: string[];
+            /** Format: int64 */
+            catchUpMs?: null | number;
+            findings?: string[];
             group: string;
             type: string;
             state: string;
@@ -270,6 +304,9 @@ export interface components {
             /** Format: int32 */
             coordinator: number;
             protocol: string;
+            /** Format: int64 */
+            lagMs?: null | number;
+            cause?: null | string;
         };
         GroupEvent: {
             /** Format: int64 */
@@ -292,6 +329,9 @@ export interface components {
             /** Format: int32 */
             coordinator: number;
             protocol: string;
+            /** Format: int64 */
+            lagMs?: null | number;
+            cause?: null | string;
         };
         History: {
             subject: string;
@@ -341,6 +381,16 @@ export interface components {
         InventoryResourceType: "Topic" | "Group" | "TransactionalId";
         /** @enum {unknown} */
         InventoryUse: "Owns" | "Reads" | "Writes";
+        KeyUsage: {
+            topic: string;
+            /** Format: int32 */
+            partition: number;
+            key: string;
+            /** Format: double */
+            share: number;
+            /** Format: double */
+            recordRate: number;
+        };
         Login: {
             user?: null | string;
             password?: null | string;
@@ -667,6 +717,11 @@ export interface components {
             leaderEpoch: null | number;
             metadata: null | string;
             member: null | string;
+            /** Format: int64 */
+            next?: null | number;
+            /** Format: int64 */
+            lagMs?: null | number;
+            cause?: null | string;
         };
         Overview: {
             level: string;
@@ -1019,6 +1074,9 @@ export interface components {
             offsets: components["schemas"]["OffsetRow"][];
             timeline: components["schemas"]["GroupEvent"][];
             why: string[];
+            /** Format: int64 */
+            catchUpMs?: null | number;
+            findings?: string[];
             group: string;
             type: string;
             state: string;
@@ -1030,6 +1088,9 @@ export interface components {
             /** Format: int32 */
             coordinator: number;
             protocol: string;
+            /** Format: int64 */
+            lagMs?: null | number;
+            cause?: null | string;
         };
         SharePartitionRow: {
             topic: string;
@@ -1066,6 +1127,15 @@ export interface components {
             offset: number;
             /** Format: int64 */
             timestampMs: number;
+        };
+        StoredTopic: {
+            topic: string;
+            /** Format: int64 */
+            sizeBytes: number;
+            /** Format: int32 */
+            replicas: number;
+            /** Format: double */
+            share: number;
         };
         /** Format: binary */
         Stream: string;
@@ -1183,6 +1253,15 @@ export interface components {
             cleanupPolicy: string;
             worstLag: null | components["schemas"]["WorstLag"];
             problems: string[];
+        };
+        TopicUsage: {
+            topic: string;
+            /** Format: double */
+            bytesIn: number;
+            /** Format: double */
+            bytesOut: number;
+            /** Format: double */
+            recordsIn: number;
         };
         TopologyDescription: {
             subtopologies: components["schemas"]["SubtopologyDescription"][];

@@ -20,7 +20,8 @@ export function Clients(): JSX.Element {
         <Page title="Clients">
             <ClientCounts />
             <h2>Kafka clients that push their metrics</h2>
-            <Search label="Search clients" of="client" total={all.length} found={rows.length} />
+            <p class="muted">Most clients do not push metrics. <a href="/top">Top</a> ranks all producers and consumers.</p>
+            {all.length > 0 && <Search label="Search clients" of="reporting client" total={all.length} found={rows.length} />}
             <Show of={loaded}>
                 {() => <Table label="Clients" rows={rows} columns={columns} rowKey={(client) => client.instanceId} sort="client" picked={picked} onPick={(client) => setPicked(client.instanceId === picked ? "" : client.instanceId)}
                     empty={all.length > 0 ? <p>No matching clients.</p> : <><p><strong>No client has sent metrics yet.</strong></p><p>Set <code>console.client-metrics = true</code> and create a subscription with <code>actorbroker client-metrics</code>.</p></>} />}

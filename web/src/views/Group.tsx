@@ -8,31 +8,43 @@ import { Chart } from "../ui/Chart";
 import { ago, count, duration, none, plural, time } from "../ui/format";
 import { DeleteDialog, Facts, Page, Section, Show, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
+import { causeTag } from "./lagCauses";
 import { ResetOffsets } from "./ResetOffsets";
 import { StreamsTasks } from "./StreamsTasks";
 import { Topology } from "./Topology";
+
+type Row = Answer["offsets"][number];
 
 /** A group: who is in it, what it has read, and what happened to it. */
 export function Group({ name }: { name: string }): JSX.Element {
     const loaded = useApi<Answer>(route("groups", name), 5000);
     const [dialog, setDialog] = useState<"reset" | "delete" | null>(null);
+    const [partition, setPartition] = useState<Row | undefined>();
+    const reset = (row?: Row): void => {
+        setPartition(row);
+        setDialog("reset");
+    };
     const group = loaded.data;
     const actions = group && (
         <>
-            {has("POST", "/groups/{group}/reset") && group.offsets.length > 0 && <button type="button" onClick={() => setDialog("reset")}>Reset offsets</button>}
+            {has("POST", "/groups/{group}/reset") && group.offsets.length > 0 && <button type="button" onClick={() => reset()}>Reset offsets</button>}
             {has("DELETE", "/groups/{group}") && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}
         </>
     );
     return (
         <Page title={name} under={<><a href="/groups">Groups</a>{group && ` · ${group.type}`}</>} actions={actions}>
-            <Show of={loaded}>{(data) => <Details group={data} />}</Show>
-            {group && dialog === "reset" && <ResetOffsets group={group} onClose={() => { setDialog(null); loaded.reload(); }} />}
+            <Show of={loaded}>{(data) => <Details group={data} reset={reset} />}</Show>
+            {group && dialog === "reset" && <ResetOffsets group={group} partition={partition} onClose={() => { setDialog(null); loaded.reload(); }} />}
             {dialog === "delete" && <DeleteDialog kind="group" name={name} then="/groups" onClose={() => setDialog(null)} loses="This deletes the group's committed offsets. The group must have no active members." work={() => request("DELETE", route("groups", name))} />}
         </Page>
     );
 }
 
-function Details({ group }: { group: Answer }): JSX.Element {
+function Details({ group, reset }: { group: Answer; reset: (row: Row) => void }): JSX.Element {
+    const action: Column<Row> = { id: "reset", head: "Action", width: 5, from: "medium", cell: (one) => (
+        <button type="button" class="link" aria-label={`Reset ${one.topic} ${one.partition}`} onClick={() => reset(one)}>Reset</button>
+    ) };
+    const columns = has("POST", "/groups/{group}/reset") ? [...offsets, action] : offsets;
     const uncommitted = group.type === "share" ? 0 : group.offsets.filter((row) => row.committed === null).length;
     const note = uncommitted > 0 && `${plural(uncommitted, "uncommitted partition")}, with lag counted from the earliest offset`;
     return (
@@ -40,7 +52,7 @@ function Details({ group }: { group: Answer }): JSX.Element {
             <GroupHead group={group} />
             {group.type === "streams" && has("GET", "/groups/{group}/tasks") && <StreamsTasks group={group.group} />}
             <Section title="Offsets" aside={note}>
-                <Table label="Offsets" rows={group.offsets} columns={offsets} rowKey={(one) => `${one.topic} ${one.partition}`} sort="-lag" empty={<p>The group has no subscriptions or committed offsets.</p>} />
+                <Table label="Offsets" rows={group.offsets} columns={columns} rowKey={(one) => `${one.topic} ${one.partition}`} sort="-lag" empty={<p>The group has no subscriptions or committed offsets.</p>} />
             </Section>
             <Members group={group} />
             {group.type === "streams" && has("GET", "/groups/{group}/topology") && <Topology group={group.group} />}
@@ -53,30 +65,49 @@ function Details({ group }: { group: Answer }): JSX.Element {
 export function GroupHead({ group }: { group: Answer }): JSX.Element {
     const subject = `group/${group.group}`;
     const history = useApi<History[]>(has("GET", "/history") ? `/history${query({ subject, minutes: 60 })}` : null, 10_000);
+    const findings = group.findings ?? [];
     const measured = history.data?.some((one) => one.metrics["lag"]?.some((value) => value !== null));
     return (
         <>
             <Facts facts={[
                 { name: "State", value: group.state.toLowerCase(), level: /stable|empty/i.test(group.state) ? undefined : "warning" },
                 { name: "Lag", value: count(group.lag) },
+                { name: "Oldest unread", value: duration(group.lagMs), level: group.cause ? "warning" : undefined },
+                ...(group.catchUpMs ? [{ name: "Catches up in", value: duration(group.catchUpMs) }] : []),
                 { name: "Members", value: count(group.members) },
                 { name: "Protocol", value: group.protocol || none },
                 { name: "Coordinator", value: `node ${group.coordinator}`, link: has("GET", "/nodes") ? route("nodes", group.coordinator) : undefined },
                 ...(group.groupEpoch === null ? [] : [{ name: "Epoch", value: group.assignmentEpoch === group.groupEpoch ? group.groupEpoch : `${group.groupEpoch} (assigned: ${group.assignmentEpoch ?? none})` }]),
             ]} />
+            {findings.length > 0 && (
+                <ul class="why" aria-label="Why the group is behind">{findings.map((text) => <li key={text}>{text}</li>)}</ul>
+            )}
             {group.why.length > 0 && <ul class="why" aria-label="Why the group is not stable">{group.why.map((reason) => <li key={reason}>{reason}</li>)}</ul>}
             {has("GET", "/history") && (group.type !== "share" || measured) && <Chart title={group.type === "share" ? "Lag" : "Lag of committed partitions"} history={history.data} unit="records" lines={[{ subject, metric: "lag", name: "lag" }]} />}
         </>
     );
 }
 
-const offsets: Column<Answer["offsets"][number]>[] = [
+/** Links a committed offset to the next record that the group has to read. */
+function NextRecord({ row }: { row: Row }): JSX.Element {
+    const { topic, partition, committed, next = null } = row;
+    if (next === null || !has("GET", "/topics/{topic}/messages")) {
+        return <>{count(committed)}</>;
+    }
+    const record = query({ partition, from: `offset:${next}`, record: `${partition}:${next}` });
+    return <a href={route("topics", topic, "messages") + record} title="Open the next unread record">{count(committed)}</a>;
+}
+
+const offsets: Column<Row>[] = [
     { id: "topic", head: "Topic", value: (one) => one.topic, title: (one) => one.topic, cell: (one) => <a href={route("topics", one.topic)}>{one.topic}</a> },
     { id: "partition", head: "Part.", width: 4.5, number: true, value: (one) => one.partition, cell: (one) => one.partition },
     { id: "committed", head: "Committed", width: 7.5, from: "medium", number: true, value: (one) => one.committed,
-        cell: (one) => (one.committed === null ? <Tag>none</Tag> : count(one.committed)) },
+        cell: (one) => (one.committed === null ? <Tag>none</Tag> : <NextRecord row={one} />) },
     { id: "end", head: "End", width: 7.5, from: "medium", number: true, value: (one) => one.end, cell: (one) => count(one.end) },
     { id: "lag", head: "Lag", width: 7, number: true, value: (one) => one.lag, cell: (one) => count(one.lag) },
+    { id: "age", head: "Oldest unread", width: 8.5, from: "medium", number: true, value: (one) => one.lagMs ?? null,
+        cell: (one) => duration(one.lagMs) },
+    { id: "cause", head: "Cause", width: 9, from: "wide", value: (one) => one.cause ?? null, cell: (one) => causeTag(one.cause) },
     { id: "member", head: "Member", from: "wide", value: (one) => one.member, title: (one) => one.member ?? "", cell: (one) => one.member ?? <span class="muted">unassigned</span> },
 ];
 

@@ -2,11 +2,12 @@ import type { JSX } from "preact";
 import { has } from "../api/client";
 import type { GroupRow } from "../api/types";
 import { parts, route, useParam } from "../router";
-import { count } from "../ui/format";
+import { count, duration } from "../ui/format";
 import { Pager, usePage } from "../ui/paging";
 import { Page, Show, Tag } from "../ui/parts";
 import { type Column, Search, Table } from "../ui/Table";
 import { Group } from "./Group";
+import { causeTag } from "./lagCauses";
 
 /** Groups of all types, or one. */
 export const Groups = (): JSX.Element => (parts.value[1] === undefined ? <List /> : <Group key={parts.value[1]} name={parts.value[1]} />);
@@ -42,9 +43,12 @@ export const groupLink = (group: { group: string; type: string }): string => rou
 export const groupColumns: Column<GroupRow>[] = [
     { id: "group", head: "Group", value: (group) => group.group, title: (group) => group.group, cell: (group) => <a href={groupLink(group)}>{group.group}</a> },
     { id: "type", head: "Type", width: 6.5, from: "medium", value: (group) => group.type, cell: (group) => group.type },
-    { id: "state", head: "State", width: 7.5, value: (group) => group.state, cell: (group) => stateTag(group.state) },
+    { id: "state", head: "State", width: 9, value: (group) => group.state,
+        cell: (group) => (group.cause && group.cause !== "NoMembers" ? causeTag(group.cause) : stateTag(group.state)) },
     { id: "topics", head: "Topics", from: "wide", value: (group) => group.topics.join(), title: (group) => group.topics.join(", "), cell: (group) => group.topics.join(", ") },
     { id: "members", head: "Members", width: 6.5, from: "medium", number: true, value: (group) => group.members, cell: (group) => count(group.members) },
     { id: "coordinator", head: "Coordinator", width: 7.5, from: "wide", number: true, value: (group) => group.coordinator, cell: (group) => group.coordinator },
     { id: "lag", head: "Lag", width: 7, number: true, value: (group) => group.lag, cell: (group) => count(group.lag) },
+    { id: "lagMs", head: "Oldest unread", width: 8.5, from: "medium", number: true, value: (group) => group.lagMs ?? null,
+        cell: (group) => duration(group.lagMs) },
 ];

@@ -103,7 +103,7 @@ internal sealed class BalancePrinter(CommandContext context, bool isJson)
         ? [.. messages]
         : [.. messages.Take(MaxMessages), $"And {messages.Count - MaxMessages} more, which --json lists."];
 
-    private static string Size(long bytes)
+    internal static string Size(long bytes)
     {
         var power = (int)long.Log2(Math.Max(1, bytes)) / 10;
         return power == 0 ? $"{bytes} B" : Invariant($"{bytes / Math.Pow(1024, power):0.0} {"KMGTPE"[power - 1]}iB");

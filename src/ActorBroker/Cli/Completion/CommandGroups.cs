@@ -14,7 +14,7 @@ internal static class CommandGroups
         ("Secure", ["users", "acls", "quotas", "tokens", "certificates"]),
         ("Operate a cluster", ["cluster", "quorum", "reassign", "elect", "log-dirs", "service"]),
         ("Back up and migrate", ["backup", "restore", "links", "storage"]),
-        ("Diagnose", ["status", "doctor", "losses", "bundle", "api-versions", "dump-log"]),
+        ("Diagnose", ["status", "doctor", "top", "losses", "bundle", "api-versions", "dump-log"]),
         ("Measure and test",
             ["perf-produce", "perf-consume", "e2e-latency", "verify-producer", "verify-consumer", "verify-share-consumer"]),
     ];
@@ -53,6 +53,7 @@ internal static class CommandGroups
         "service run",
         "status --data-dir data --wait",
         "doctor -b localhost:9092",
+        "top --limit 20",
         "bundle --data-dir data",
         "api-versions -b localhost:9092",
         "dump-log --files data/orders-0/00000000000000000000.log --print-data-log",

@@ -35,7 +35,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
     private readonly Option<bool> members = CommonOptions.Flag("--members", "With --describe: show the members.");
     private readonly Option<bool> offsets = CommonOptions.Flag(
         "--offsets", "With --describe: show offsets and lag. This is the default view.");
-    private readonly Option<bool> verbose = CommonOptions.Flag("--verbose", "With --describe --members: the assigned partitions, or tasks. With --describe --state: type and epochs.");
+    private readonly Option<bool> verbose = CommonOptions.Flag("--verbose", "With --describe: the lag's age and cause, as on a terminal. "
+        + "With --members: the assigned partitions, or tasks. With --state: type and epochs.");
     private readonly Option<bool> topology = CommonOptions.Flag("--topology", "With --describe: show the processors of a streams group.");
     private readonly Option<bool> why = CommonOptions.Flag(
         "--why", "With --describe: show which members are blocking the group, which are waiting, and the recent rebalances.");
@@ -220,7 +221,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             shown.Add(
                 withState ? State(group, arguments)
                 : arguments.GetValue(members) ? Members(group, arguments)
-                : arguments.GetValue(why) ? new GroupWhy(context, node).Show(group, arguments, isText: !arguments.GetValue(json))
+                : arguments.GetValue(why) ? await WhyAsync(admin, group, arguments, cancellation)
                 : group.Type == ShareType ? await ShareOffsetsAsync(admin, group, arguments, cancellation)
                 : await OffsetsAsync(admin, group, committed, arguments, cancellation));
         }
@@ -231,6 +232,22 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         }
 
         return exit;
+    }
+
+    private async Task<GroupLagPrinter> ReadLagAsync(
+        KafkaAdmin admin, GroupDescription group, ParseResult arguments, CancellationToken cancellation) => new(
+        context, group, await admin.Lag.TryDescribeAsync(group.GroupId, cancellation),
+        context.OutputIsTerminal || arguments.GetValue(verbose) || arguments.GetValue(why));
+
+    private async Task<object> WhyAsync(KafkaAdmin admin, GroupDescription group, ParseResult arguments, CancellationToken cancellation)
+    {
+        var report = new GroupWhy(context, node).Show(group, arguments, isText: !arguments.GetValue(json));
+        if (!arguments.GetValue(json))
+        {
+            (await ReadLagAsync(admin, group, arguments, cancellation)).Explain();
+        }
+
+        return report;
     }
 
     private object State(GroupDescription group, ParseResult arguments)
@@ -287,17 +304,33 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
     /// <summary>A share group has no committed offsets: it says up to where everything is done with.</summary>
     private async Task<object> ShareOffsetsAsync(KafkaAdmin admin, GroupDescription group, ParseResult arguments, CancellationToken cancellation)
     {
+        var lag = await ReadLagAsync(admin, group, arguments, cancellation);
         var rows = (await admin.ListShareGroupOffsetsAsync(group.GroupId, cancellation))
+            .Select(row => lag.Of(row.Partition) is { Records: { } count } one ? row with { StartOffset = one.Offset, Lag = count } : row)
             .OrderBy(static row => row.Partition.Topic, StringComparer.Ordinal).ThenBy(static row => row.Partition.Partition).ToArray();
         if (!arguments.GetValue(json) && rows.Length > 0)
         {
             context.Line();
             context.Table(
-                ["GROUP", "TOPIC", "#PARTITION", "#START-OFFSET", "#LAG"],
-                rows.Select(row => (string[])[group.GroupId, row.Partition.Topic, Text(row.Partition.Partition), NonNegative(row.StartOffset), NonNegative(row.Lag)]));
+                ["GROUP", "TOPIC", "#PARTITION", "#START-OFFSET", "#LAG", .. lag.Headings],
+                rows.Select(row => (string[])
+                [
+                    group.GroupId, row.Partition.Topic, Text(row.Partition.Partition), NonNegative(row.StartOffset), NonNegative(row.Lag),
+                    .. lag.Cells(row.Partition),
+                ]));
+            lag.Explain();
         }
 
-        return new { Group = group.GroupId, Offsets = rows.Select(row => new { row.Partition.Topic, row.Partition.Partition, row.StartOffset, row.Lag }) };
+        return new
+        {
+            Group = group.GroupId,
+            Offsets = rows.Select(row => new
+            {
+                row.Partition.Topic, row.Partition.Partition, row.StartOffset, row.Lag,
+                LagSeconds = GroupLagPrinter.Seconds(lag.Of(row.Partition)?.Age), lag.Of(row.Partition)?.DeletedRecords,
+            }),
+            Lag = lag.Summary(),
+        };
     }
 
     private async Task<object> OffsetsAsync(KafkaAdmin admin, GroupDescription group, IReadOnlyList<CommittedOffset> committed, ParseResult arguments, CancellationToken cancellation)
@@ -317,9 +350,19 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         }
 
         var specs = new Dictionary<TopicPartition, OffsetSpec>();
+        var lag = await ReadLagAsync(admin, group, arguments, cancellation);
         foreach (var row in found.Values)
         {
-            specs.Add(row.Partition, OffsetSpec.Latest);
+            if (lag.Of(row.Partition) is { EndOffset: not null } measured)
+            {
+                row.Current = measured.Offset;
+                row.End = measured.EndOffset;
+                row.Measured = measured;
+            }
+            else
+            {
+                specs.Add(row.Partition, OffsetSpec.Latest);
+            }
         }
 
         foreach (var end in (await admin.ListOffsetsAsync(specs, cancellation: cancellation)).Where(static end => end.Error == ErrorCode.None))
@@ -333,18 +376,25 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         {
             context.Line();
             context.Table(
-                ["GROUP", "TOPIC", "#PARTITION", "#CURRENT-OFFSET", "#LOG-END-OFFSET", "#LAG", "CONSUMER-ID", "HOST", "CLIENT-ID"],
+                ["GROUP", "TOPIC", "#PARTITION", "#CURRENT-OFFSET", "#LOG-END-OFFSET", "#LAG", "CONSUMER-ID", "HOST", "CLIENT-ID", .. lag.Headings],
                 rows.Select(row => (string[])
                 [
                     group.GroupId, row.Partition.Topic, Text(row.Partition.Partition), Text(row.Current), Text(row.End), Text(row.Lag),
-                    Dash(row.Owner?.MemberId), Dash(row.Owner?.ClientHost), Dash(row.Owner?.ClientId),
+                    Dash(row.Owner?.MemberId), Dash(row.Owner?.ClientHost), Dash(row.Owner?.ClientId), .. lag.Cells(row.Partition),
                 ]));
+            lag.Explain();
         }
 
         return new
         {
             Group = group.GroupId,
-            Offsets = rows.Select(row => new { row.Partition.Topic, row.Partition.Partition, CurrentOffset = row.Current, LogEndOffset = row.End, row.Lag, ConsumerId = row.Owner?.MemberId, Host = row.Owner?.ClientHost, row.Owner?.ClientId }),
+            Offsets = rows.Select(row => new
+            {
+                row.Partition.Topic, row.Partition.Partition, CurrentOffset = row.Current, LogEndOffset = row.End, row.Lag,
+                ConsumerId = row.Owner?.MemberId, Host = row.Owner?.ClientHost, row.Owner?.ClientId,
+                LagSeconds = GroupLagPrinter.Seconds(row.Measured?.Age), row.Measured?.NextOffset, row.Measured?.DeletedRecords,
+            }),
+            Lag = lag.Summary(),
         };
 
         OffsetRow Row(TopicPartition partition)
@@ -433,6 +483,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
         public long? End { get; set; }
 
-        public long? Lag => End - Current;
+        public PartitionLagReport? Measured { get; set; }
+
+        public long? Lag => Measured?.Records ?? End - Current;
     }
 }

@@ -27,7 +27,7 @@ internal sealed class DoctorCommand(CommandContext context)
     private readonly NodeDirectories node = new();
     private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<int?> watch = CommonOptions.Number(
-        "--watch-ms", "The longest time to watch groups that may be stuck, in milliseconds. Default: 40000, as in the console.");
+        "--watch-ms", "Report groups that have made no progress for this many milliseconds. Default: 40000, and 300000 for sinks.");
     private readonly Option<string?> connectUrl = ConnectRestClient.UrlOption(
         "Check connectors through this worker, which also finds skipped records. By default, Connect's status topic is read.");
 
@@ -169,6 +169,7 @@ internal sealed class DoctorCommand(CommandContext context)
         var checkup = new ClusterCheckup(admin, cluster, topics, brokers)
         {
             Consumer = worker is null ? () => access.Settings(arguments).With("enable.auto.commit", false).Consumer() : null,
+            GroupStallMs = arguments.GetValue(watch) is { } ms ? Math.Max(0, ms) : null,
             AssumedInventory = options is null ? null : Inventory.Of(options),
         };
 
@@ -193,24 +194,6 @@ internal sealed class DoctorCommand(CommandContext context)
         }
 
         found.AddRange(worker is null ? [] : await ConnectChecks.OfWorkerAsync(worker, settings.Admin(), cancellation));
-        var groups = new GroupHealth(admin);
-        if (isWhole && await groups.LookAsync(cancellation) is { Count: > 0 } before)
-        {
-            var limit = arguments.GetValue(watch) is { } ms ? TimeSpan.FromMilliseconds(ms) : GroupHealth.StuckAfter;
-            context.Progress($"watching {before.Count} group(s) for up to {limit.TotalSeconds:F0} s");
-            List<Finding> stuck;
-            var watched = TimeSpan.Zero;
-            do
-            {
-                var pause = TimeSpan.FromSeconds(Math.Min(5, (limit - watched).TotalSeconds));
-                await Task.Delay(pause, cancellation);
-                watched += pause;
-                stuck = [.. GroupHealth.Compare(before, await groups.LookAsync(cancellation), watched)];
-            }
-            while (stuck.Count > 0 && limit - watched >= TimeSpan.FromMilliseconds(1));
-
-            found.AddRange(stuck);
-        }
     }
 
     /// <summary>The requests use other connections than the checks, which would delay them.</summary>

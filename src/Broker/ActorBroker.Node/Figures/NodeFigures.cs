@@ -7,6 +7,7 @@ using ActorBroker.Model;
 using ActorBroker.Model.Budgets;
 using ActorBroker.Model.Figures;
 using ActorBroker.Model.Options;
+using ActorBroker.Node.Lag;
 using ActorBroker.Node.Status;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Replicas.Streams;
@@ -42,7 +43,8 @@ internal sealed class NodeFigures : IAsyncDisposable
     private readonly TimeProvider historyClock;
     private readonly TrafficMeter traffic;
     private readonly LiveTraffic live;
-    private readonly LagReader lags;
+    private readonly BacklogSource backlogs;
+    private readonly bool hasConsole;
     private readonly GroupReporter reporter;
     private readonly ITimer timer;
     private readonly CancellationTokenSource stopping = new();
@@ -53,11 +55,14 @@ internal sealed class NodeFigures : IAsyncDisposable
     private SeriesStore? history;
     private bool isHistoryFailing;
     private readonly long startedMs;
-    private volatile Found last = new([], [], 0);
+    private volatile Found last = new([], 0);
 
     /// <param name="clients">What clients push; null where nobody keeps it.</param>
-    public NodeFigures(FiguresSource source, ClientMetricsTable? clients, ILogger logger, Clocks clocks)
+    /// <param name="hasConsole">Whether to store the history.</param>
+    public NodeFigures(FiguresSource source, ClientMetricsTable? clients, bool hasConsole, ILogger logger, Clocks clocks)
     {
+        this.hasConsole = hasConsole;
+
         // The console queries the history by the services' clock, which a test can move.
         (this.source, this.clients, this.logger, time, historyClock) = (source, clients, logger, clocks.Waits, clocks.Policy);
         var (cluster, partitions) = (source.Broker.Cluster, source.Broker.Partitions);
@@ -69,15 +74,19 @@ internal sealed class NodeFigures : IAsyncDisposable
         traffic = new TrafficMeter(partitions, time);
         live = new LiveTraffic(partitions, time);
         source.Broker.TopicClients = options.Console.MaxTopicClients is > 0 and var max ? new TopicClientTable(max, time) : null;
-        lags = new LagReader(cluster, partitions, source.Groups, new ShareProgress(source.Groups, source.Shares), Peers);
+        backlogs = new BacklogSource(options.Node.Id, cluster, partitions, Peers, clocks.Policy);
+        Lag = new LagMonitor(source.Groups, new PositionReader(cluster, source.Groups, source.Shares, options.Queues), backlogs, clocks);
         reporter = new GroupReporter(cluster, source.Groups, time);
-        history = OpenHistory(options.Console.HistoryMaxSeries, options.Storage.DataDirs[0]);
+        history = hasConsole ? OpenHistory(options.Console.HistoryMaxSeries, options.Storage.DataDirs[0]) : null;
         lookedAt = time.GetTimestamp();
         startedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        timer = time.CreateTimer(static self => ((NodeFigures)self!).Look(), this, TimeSpan.Zero, FirstInterval);
+        var interval = hasConsole ? FirstInterval : TimeSpan.FromMilliseconds(SeriesStore.StepMs);
+        timer = time.CreateTimer(static self => ((NodeFigures)self!).Look(), this, hasConsole ? TimeSpan.Zero : interval, interval);
     }
 
     public NodePeers Peers { get; }
+
+    public LagMonitor Lag { get; }
 
     public MemoryBudget? Memory { get; init; }
 
@@ -87,7 +96,19 @@ internal sealed class NodeFigures : IAsyncDisposable
         await timer.DisposeAsync().ConfigureAwait(false);
         await looking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stopping.Dispose();
+        Lag.Dispose();
         history?.Dispose();
+    }
+
+    /// <summary>Returns the value of <see cref="NodeUsage.EntryName"/>. It reads from the logs.</summary>
+    public NodeUsage DescribeUsage(Visibility visible)
+    {
+        var topics = live.Look(last.Topics).Where(topic => topic.BytesIn + topic.BytesOut > 0 && visible.Topic(topic.Topic)).ToList();
+        var clients = source.Broker.TopicClients?.Read(null);
+        var sampled = topics.Where(topic => !TopicName.IsInternal(topic.Topic) && visible.Records(topic.Topic));
+        return new(
+            topics, clients is null ? null : clients with { Clients = [.. clients.Clients.Where(client => visible.Topic(client.Topic))] },
+            HotKeySampler.Sample(source.Broker.Partitions, sampled));
     }
 
     private async Task<NodeAnswer> AnswerAsync(NodeQuestion question)
@@ -97,7 +118,7 @@ internal sealed class NodeFigures : IAsyncDisposable
         {
             Process = question.Process ? ProcessOf(now) : null,
             Topics = question.Traffic ? live.Look(now.Topics) : null,
-            Groups = question.Traffic ? now.Groups : null,
+            Groups = question.Traffic ? [.. GroupTotals()] : null,
             Actors = question.Actors ? [.. MailboxLoad.Of(source.System, source.Node).Select(static load => new PartFigures(load.Part, load.Actors, load.Waiting)).OrderBy(static part => part.Path, StringComparer.Ordinal)] : null,
             Quotas = question.Quotas ? source.Quotas() : null,
             Memory = question.Quotas && Memory is not null ? MemoryReport.Of(Memory) : null,
@@ -107,6 +128,7 @@ internal sealed class NodeFigures : IAsyncDisposable
             Segments = question.SegmentsOf is { } topic ? source.Broker.Partitions.All.Where(partition => partition.IsServing && partition.Id.Topic == topic).ToDictionary(static partition => partition.Id.Partition, static partition => partition.SegmentCount) : null,
             Acquired = question.SharedBy is { } shared ? await AcquiredAsync(shared).ConfigureAwait(false) : null,
             Ends = question.Ends is { } ends ? [.. ends.Select(EndOf)] : null,
+            Backlogs = question.Backlogs is { } queries ? await Task.Run(() => backlogs.ReadLed(queries)).ConfigureAwait(false) : null,
             Series = question.Series is { Count: > 0 and <= 10_000, StepMs: > 0 } series ? await Task.Run(() => Read(series)).ConfigureAwait(false) : null,
         };
     }
@@ -117,6 +139,13 @@ internal sealed class NodeFigures : IAsyncDisposable
         var image = source.Broker.Cluster.Image;
         return [.. counted.Where(one => image.FindTopic(one.Partition.TopicId) is not null).Select(one => new AcquiredFigures(image.FindTopic(one.Partition.TopicId)!.Name, one.Partition.Partition, one.Records))];
     }
+
+    private IEnumerable<GroupFigures> GroupTotals() =>
+        from lag in Lag.Latest
+        where lag.Report.Partitions.Count > 0
+        let topics = lag.Report.Partitions.Where(static one => one.Records is not null)
+            .AggregateBy(static one => one.Partition.Topic, 0L, static (sum, one) => sum + one.Records!.Value)
+        select new GroupFigures(lag.Report.GroupId, lag.Records, topics.ToDictionary());
 
     private long EndOf(PartitionName name) => KnownEnd.Of(source.Broker.Partitions.Find(name.Topic, name.Partition)).Value;
 
@@ -151,12 +180,15 @@ internal sealed class NodeFigures : IAsyncDisposable
             SweepTopicClients();
 
             // A node that was removed gets no responses, and must not wait for them before it rejoins.
-            var groups = await lags.LookAsync().WaitAsync(stopping.Token).ConfigureAwait(false);
+            await Lag.SampleAsync().WaitAsync(stopping.Token).ConfigureAwait(false);
             var (used, at) = (Environment.CpuUsage.TotalTime, time.GetTimestamp());
             var elapsed = time.GetElapsedTime(lookedAt, at);
-            last = new Found(topics, groups, elapsed > TimeSpan.Zero ? Math.Round(100 * (used - usedBefore) / elapsed, 1) : 0);
+            last = new Found(topics, elapsed > TimeSpan.Zero ? Math.Round(100 * (used - usedBefore) / elapsed, 1) : 0);
             (usedBefore, lookedAt) = (used, at);
-            Remember(node);
+            if (hasConsole)
+            {
+                Remember(node);
+            }
         }
         catch (Exception e) when (!stopping.IsCancellationRequested)
         {
@@ -198,7 +230,8 @@ internal sealed class NodeFigures : IAsyncDisposable
             history ??= OpenHistory(options.Console.HistoryMaxSeries, options.Storage.DataDirs[0]);
             history?.Add(historyClock.GetUtcNow().ToUnixTimeMilliseconds(), [
                 .. SamplesOf("node", node, withSize: false),
-                .. last.Groups.Select(static group => new SeriesSample($"group/{group.Group}", "lag", group.Lag)),
+                .. Lag.Latest.Where(static lag => lag.Report.Partitions.Count > 0)
+                    .Select(static lag => new SeriesSample($"group/{lag.Report.GroupId}", "lag", lag.Records)),
                 .. last.Topics.SelectMany(static topic => SamplesOf($"topic/{topic.Topic}", topic, withSize: true)),
             ]);
             isHistoryFailing &= history is null;
@@ -242,5 +275,5 @@ internal sealed class NodeFigures : IAsyncDisposable
     ];
 
     /// <summary>What the last look found.</summary>
-    private sealed record Found(IReadOnlyList<TopicFigures> Topics, IReadOnlyList<GroupFigures> Groups, double CpuPercent);
+    private sealed record Found(IReadOnlyList<TopicFigures> Topics, double CpuPercent);
 }

@@ -87,7 +87,7 @@ public sealed class ClusterSurvey
         return response.Results.SelectMany(static result => result.Configs).FirstOrDefault(entry => entry.Name == name)?.Value;
     }
 
-    private static async Task<List<SurveyedGroup>> GroupsAsync(BrokerConnection coordinator, int maxGroups, CancellationToken cancellation)
+    internal static async Task<List<SurveyedGroup>> GroupsAsync(BrokerConnection coordinator, int maxGroups, CancellationToken cancellation)
     {
         var listed = await coordinator.SendAsync<ListGroupsResponse>(new ListGroupsRequest(), cancellation).ConfigureAwait(false);
         KafkaException.ThrowIf(listed.ErrorCode);

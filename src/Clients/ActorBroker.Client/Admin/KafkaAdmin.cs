@@ -47,6 +47,9 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     /// <summary>Gets the bulk queries for all groups and partitions.</summary>
     public ClusterSurvey Survey => new(cluster);
 
+    /// <summary>Gets the lag of groups, in records and in time, with its causes.</summary>
+    public GroupLagAdmin Lag => new(this, cluster);
+
     /// <summary>Gets the cluster link operations.</summary>
     internal ClusterLinkAdmin Links => new(cluster);
 

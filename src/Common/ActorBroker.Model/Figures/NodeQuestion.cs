@@ -41,6 +41,9 @@ public sealed record NodeQuestion
 
     [JsonInclude]
     internal TopicClientsQuery? TopicClients { get; init; }
+
+    [JsonInclude]
+    internal IReadOnlyList<BacklogQuery>? Backlogs { get; init; }
 }
 
 /// <summary>A partition by the name of its topic.</summary>
@@ -81,6 +84,10 @@ public sealed record NodeAnswer(int Node)
 
     /// <summary>In the order of the question; -1 for a partition that the node does not lead.</summary>
     public IReadOnlyList<long>? Ends { get; init; }
+
+    /// <summary>Gets the backlogs in the order of the question; null for a partition that the node does not lead.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<Backlog?>? Backlogs { get; init; }
 
     /// <summary>Gets the recent writers and readers; also null if the node does not track them.</summary>
     [JsonInclude]

@@ -15,6 +15,10 @@ public sealed record MetricsOptions
     /// <summary>Maximum partitions with per-partition metrics. Beyond the limit, only topic and node metrics are reported.</summary>
     [NodeSetting("max-partitions", Max = 1_000_000)]
     public int MaxPartitions { get; init; } = 2_000;
+
+    /// <summary>Maximum groups with lag metrics on each node. Beyond the limit, the groups that are worst off are reported.</summary>
+    [NodeSetting("max-groups", Max = 100_000)]
+    internal int MaxGroups { get; init; } = 500;
 }
 
 /// <summary>Sends metrics and traces to an OpenTelemetry collector.</summary>

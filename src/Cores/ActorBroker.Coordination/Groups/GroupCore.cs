@@ -313,6 +313,9 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
             case GroupRequest.Explain explain:
                 Effects.Reply(explain.Token, new GroupReply.Explain(CoordinatorError.None, Explain()));
                 break;
+            case GroupRequest.ReadProgress read:
+                Effects.Reply(read.Token, ReadProgress());
+                break;
             case GroupRequest request:
                 OnMembers(request, nowMs);
                 break;
@@ -450,6 +453,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
     private static GroupReply AnswerOfDeletedGroup(GroupRequest request) => request switch
     {
         GroupRequest.Describe or GroupRequest.Delete or GroupRequest.DeleteOffsets or GroupRequest.FetchOffsets => AbsentGroup.ReplyTo(request)!,
+        GroupRequest.ReadProgress => AbsentGroup.ReplyTo(request)!,
         _ => GroupReply.Refuse(request, CoordinatorError.CoordinatorNotAvailable),
     };
 
@@ -521,6 +525,15 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
     private GroupExplanation Explain() => modern is null
         ? new GroupExplanation(GroupType.Classic, group.State, group.Generation, ClassicExplanation.Of(group, membership.RebalanceDeadlineMs), history.Rebalances) { Departures = history.Departures }
         : new GroupExplanation(modern.Type, modern.Progress, modern.Epoch, modern.Explain(), history.Rebalances) { Departures = history.Departures, Obstacle = modern.Obstacle };
+
+    private GroupReply.Progress ReadProgress()
+    {
+        var subscribed = stored.Offsets.Keys.Select(static partition => partition.Topic).Distinct().Where(Rules.IsSubscribed).ToHashSet();
+        var positions = stored.Offsets.Select(one =>
+            new GroupReply.OffsetProgress(one.Key, one.Value.Offset, subscribed.Contains(one.Key.Topic), one.Value.CommitTimestampMs));
+        var type = modern?.Type ?? GroupType.Classic;
+        return new(CoordinatorError.None, type, modern?.State ?? group.State, [.. positions], history.Rebalances);
+    }
 
     private GroupReply.Describe Describe()
     {

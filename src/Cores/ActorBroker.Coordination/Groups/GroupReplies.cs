@@ -1,3 +1,4 @@
+using ActorBroker.Coordination.Explanations;
 using ActorBroker.Model;
 
 namespace ActorBroker.Coordination.Groups;
@@ -51,6 +52,14 @@ public abstract record GroupReply
     /// <param name="Explanation">Null where there is an error.</param>
     public sealed record Explain(CoordinatorError Error, GroupExplanation? Explanation) : GroupReply;
 
+    /// <param name="Rebalances">The last ones, newest first.</param>
+    internal sealed record Progress(
+        CoordinatorError Error, GroupType Type, GroupState State, IReadOnlyList<OffsetProgress> Offsets,
+        IReadOnlyList<PastRebalance> Rebalances) : GroupReply;
+
+    /// <param name="IsSubscribed">Whether a member reads the topic.</param>
+    internal sealed record OffsetProgress(TopicPartition Partition, Offset Offset, bool IsSubscribed, long CommittedMs);
+
     /// <summary>The reply that refuses a request as a whole.</summary>
     public static GroupReply Refuse(GroupRequest request, CoordinatorError error) => request switch
     {
@@ -64,6 +73,7 @@ public abstract record GroupReply
         GroupRequest.Delete => new Delete(error),
         GroupRequest.Describe => new Describe(error, GroupState.Dead, "", "", []),
         GroupRequest.Explain => new Explain(error, null),
+        GroupRequest.ReadProgress => new Progress(error, GroupType.Classic, GroupState.Dead, [], []),
         ModernGroupRequest modern => modern.Refuse(error),
         _ => throw new ArgumentOutOfRangeException(nameof(request), request, "Not a request to a group."),
     };

@@ -111,6 +111,9 @@ public abstract record GroupRequest : CoordinatorEvent.Request
 
     /// <summary>Asks why the group is as it is. It is a question of operators, not of Kafka's protocol.</summary>
     public sealed record Explain(RequestToken Token) : GroupRequest(Token);
+
+    /// <summary>Reads what the node needs to judge the group's lag.</summary>
+    internal sealed record ReadProgress(RequestToken Token) : GroupRequest(Token);
 }
 
 /// <summary>An assignment protocol that a member offers (for consumers: an assignor), with its own opaque metadata.</summary>

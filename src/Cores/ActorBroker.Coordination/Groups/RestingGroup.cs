@@ -58,6 +58,8 @@ internal sealed class RestingGroup : RestingCore<GroupRecord, GroupReply>
 
     public IEnumerable<(TopicPartition Partition, Offset Offset)> Positions => offsets.Select(static one => (one.Partition, one.Offset));
 
+    public int PositionCount => offsets.Length;
+
     protected override int ContentBytes
     {
         get

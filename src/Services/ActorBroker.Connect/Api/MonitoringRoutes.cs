@@ -56,6 +56,7 @@ internal static class MonitoringRoutes
             ["offset"] = one.Committed,
             ["end_offset"] = one.End,
             ["lag"] = one.Lag,
+            ["lag_ms"] = (long?)one.Measured?.Age?.TotalMilliseconds,
         }.WithoutNulls());
         return new JsonObject
         {

@@ -11,7 +11,10 @@ namespace ActorBroker.Connect.Herding;
 /// <param name="Task">The task that the partition is assigned to, if any.</param>
 internal sealed record SinkLag(TopicPartition Partition, long? Committed, long Start, long End, int? Task)
 {
-    public long Lag => Math.Max(0, End - Math.Max(Committed ?? 0, Start));
+    /// <summary>Gets the coordinator's report; null without a committed offset, or if the coordinator does not measure lag.</summary>
+    public PartitionLagReport? Measured { get; init; }
+
+    public long Lag => Measured?.Records ?? Math.Max(0, End - Math.Max(Committed ?? 0, Start));
 
     /// <summary>Reads the lag with the connector's own permissions. The list is empty if the lag is unavailable.</summary>
     public static async Task<List<SinkLag>> TryReadAsync(ConnectWorker worker, StoredConnector connector, CancellationToken cancellation)
@@ -59,8 +62,13 @@ internal sealed record SinkLag(TopicPartition Partition, long? Committed, long S
         var members = (await admin.DescribeGroupsAsync([group], cancellation).ConfigureAwait(false))[0].Members;
         var starts = await ListAsync(OffsetSpec.Earliest).ConfigureAwait(false);
         var ends = await ListAsync(OffsetSpec.Latest).ConfigureAwait(false);
+        var measured = (await admin.Lag.TryDescribeAsync(group, cancellation).ConfigureAwait(false))?.Partitions
+            .ToDictionary(static one => one.Partition);
         return [.. partitions.Where(ends.ContainsKey)
-            .Select(one => new SinkLag(one, committed.GetValueOrDefault(one), starts.GetValueOrDefault(one), ends[one], TaskOf(one)))];
+            .Select(one => new SinkLag(one, committed.GetValueOrDefault(one), starts.GetValueOrDefault(one), ends[one], TaskOf(one))
+            {
+                Measured = measured?.GetValueOrDefault(one),
+            })];
 
         int? TaskOf(TopicPartition partition) => members.FirstOrDefault(member => member.Assignment.Contains(partition)) is { } owner
             && int.TryParse(owner.ClientId.Split('-')[^1], CultureInfo.InvariantCulture, out var task) ? task : null;

@@ -12,5 +12,6 @@ namespace ActorBroker.WebConsole.Cluster;
 [JsonSerializable(typeof(IReadOnlyList<History>))]
 [JsonSerializable(typeof(IReadOnlyList<Node>))]
 [JsonSerializable(typeof(IReadOnlyList<ClientFigures>))]
+[JsonSerializable(typeof(Diagnosis.ClusterUsage))]
 [JsonSerializable(typeof(IReadOnlyList<NodeSettingRow>))]
 internal sealed partial class ClusterJson : JsonSerializerContext;

@@ -146,7 +146,7 @@ internal sealed class ClusterWatch(KafkaAdmin admin, TimeProvider time)
     private async Task LoadGroupsAsync()
     {
         var groups = await admin.Survey.GroupsAsync().ConfigureAwait(false);
-        var lags = await GroupLag.MeasureAsync(admin, groups, picture, CancellationToken.None).ConfigureAwait(false);
+        var lags = await GroupLag.ReadAsync(admin, groups, picture, CancellationToken.None).ConfigureAwait(false);
         Update(before => before with { Groups = lags });
     }
 

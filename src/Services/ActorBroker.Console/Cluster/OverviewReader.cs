@@ -22,7 +22,6 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
     private readonly Shared<Overview> overview =
         new(services.Time, TimeSpan.FromSeconds(1.5), static overview => TimeSpan.FromMilliseconds(0.1 * overview.Partitions));
     private readonly Shared<Slow> slow = new(services.Time, TimeSpan.FromSeconds(10), static slow => slow.ExtraLifetime);
-    private readonly StuckGroupWatch stuckGroups = new(user.Admin, services.Time);
     private Slow lastSlow = new(new(), [], "");
     private IReadOnlyList<BrokerCondition> lastHealth = [];
 
@@ -30,9 +29,6 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
     private long? unconfirmedSince;
 
     public Task<Overview> GetAsync() => overview.GetAsync(ReadAsync);
-
-    /// <summary>Gets the findings about stuck groups. Reading them starts a check when one is due.</summary>
-    internal IReadOnlyList<Finding> StuckGroups => stuckGroups.Poll();
 
     /// <summary>When each log directory is full; as old as half a minute.</summary>
     public async Task<IReadOnlyList<DirectoryForecast>> DisksAsync()
@@ -62,7 +58,7 @@ internal sealed class OverviewReader(ConsoleUser user, ConsoleServices services)
 
         var partitions = topics.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Name, State: partition))).ToArray();
         var immediate = new ClusterCheckup(admin, cluster, topics, WithoutStartingClocks(health)).Immediate(lastSlow.Report);
-        var findings = HealthVerdict.Of([.. immediate, .. lastSlow.Report.Findings, .. stuckGroups.Poll()]);
+        var findings = HealthVerdict.Of([.. immediate, .. lastSlow.Report.Findings]);
         findings = findings is [] ? lastSlow.Unchecked : findings;
         var userTopics = topics.Count(topic => !services.IsInternal(topic));
         var offline = partitions.Count(static one => one.State.Leader < 0);

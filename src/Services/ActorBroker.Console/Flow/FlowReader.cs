@@ -23,7 +23,7 @@ internal sealed class FlowReader(ConsoleRequest request)
     public async Task<FlowGraph> ReadAsync()
     {
         using var timeout = services.Time.Timeout(Timeout);
-        var (watch, figures, stuck) = (request.Watch(), request.Figures(), request.Overview().StuckGroups);
+        var (watch, figures) = (request.Watch(), request.Figures());
         var (traffic, clients) = (figures.TrafficSoonAsync(), RecentClients.ReadAsync(request, null));
         var picture = await watch.LookAsync(CancellationToken.None).ConfigureAwait(false);
         var objects = ReadObjectsAsync(timeout.Token);
@@ -40,7 +40,7 @@ internal sealed class FlowReader(ConsoleRequest request)
         // Until the groups are known, their members would appear as consumers without a group.
         graph.AddClients(clients.Result.Clients.Where(client =>
             client.IsWriter || (picture.Groups is not null && client.ClientId != request.User.ClientId)));
-        graph.AddFindings([.. objects.Result.Findings, .. stuck]);
+        graph.AddFindings([.. objects.Result.Findings, .. (picture.Groups ?? []).SelectMany(static group => group.Findings)]);
         return graph.Build(
             [.. omissions.Order(StringComparer.Ordinal), .. clients.Result.Omissions], picture.Groups is null || traffic.Result is null);
     }

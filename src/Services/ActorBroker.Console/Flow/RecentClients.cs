@@ -27,7 +27,7 @@ internal sealed record RecentClients(IReadOnlyList<TopicClientFigures> Clients, 
         if (brokers.Except(reports.Keys).ToList() is [_, ..] missing)
         {
             omissions.Add(
-                $"The clients of node {string.Join(", ", missing)} are missing. It did not respond, or its console or "
+                $"The clients of node {string.Join(", ", missing)} are missing. It did not respond, or its "
                 + "console.max-topic-clients is disabled.");
         }
 

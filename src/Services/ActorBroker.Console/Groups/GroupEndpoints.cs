@@ -22,6 +22,7 @@ internal static class GroupEndpoints
                 ["members"] = static row => row.Members,
                 ["coordinator"] = static row => row.Coordinator,
                 ["lag"] = static row => row.Lag,
+                ["lagMs"] = static row => row.LagMs,
             }));
         routes.Get("/groups/{group}", "Describes a group's members, offsets, uncommitted partitions and recent rebalances.",
             static () => GroupJson.Default.GroupDetails, DescribeAsync);
@@ -59,7 +60,7 @@ internal static class GroupEndpoints
         var described = topics.Count == 0 ? [] : await request.User.Admin.DescribeTopicsAsync(topics, request.Cancellation).ConfigureAwait(false);
         var ends = await request.User.Admin.Survey.OffsetsAsync(described, OffsetSpec.Latest, cancellation: request.Cancellation).ConfigureAwait(false);
         var picture = new ClusterPicture(described) { Ends = ends };
-        var lags = await GroupLag.MeasureAsync(request.User.Admin, [group], picture, request.Cancellation).ConfigureAwait(false);
+        var lags = await GroupLag.ReadAsync(request.User.Admin, [group], picture, request.Cancellation).ConfigureAwait(false);
         return GroupTable.Details(lags[0], ends, await story.ConfigureAwait(false));
     }
 
@@ -80,7 +81,7 @@ internal static class GroupEndpoints
         if (groups is null)
         {
             var surveyed = await request.User.Admin.Survey.GroupsAsync(cancellation: request.Cancellation).ConfigureAwait(false);
-            groups = await GroupLag.MeasureAsync(request.User.Admin, surveyed, picture, request.Cancellation).ConfigureAwait(false);
+            groups = await GroupLag.ReadAsync(request.User.Admin, surveyed, picture, request.Cancellation).ConfigureAwait(false);
         }
 
         return [.. groups.Select(GroupTable.Row).Where(row => type is null || row.Type == type)];

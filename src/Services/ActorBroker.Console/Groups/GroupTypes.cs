@@ -7,7 +7,14 @@ namespace ActorBroker.WebConsole.Groups;
 /// <summary>A group in the list of all.</summary>
 /// <param name="Lag">The total lag, including uncommitted partitions; null if unknown.</param>
 /// <param name="Coordinator">A node id.</param>
-public record GroupRow(string Group, string Type, string State, int Members, IReadOnlyList<string> Topics, long? Lag, int Coordinator, string Protocol);
+public record GroupRow(string Group, string Type, string State, int Members, IReadOnlyList<string> Topics, long? Lag, int Coordinator, string Protocol)
+{
+    /// <summary>Gets the age of the oldest unread record; null if there is none, or it is unknown.</summary>
+    public long? LagMs { get; init; }
+
+    /// <summary>Gets the name of the <see cref="Model.LagCause"/>; null without a cause.</summary>
+    public string? Cause { get; init; }
+}
 
 /// <param name="GroupEpoch">Null of a classic group.</param>
 /// <param name="AssignmentEpoch">Null of a classic group.</param>
@@ -15,7 +22,14 @@ public record GroupRow(string Group, string Type, string State, int Members, IRe
 /// <param name="Why">What keeps it from being stable.</param>
 public record GroupDetails(
     string Group, string Type, string State, int Members, IReadOnlyList<string> Topics, long? Lag, int Coordinator, string Protocol, int? GroupEpoch, int? AssignmentEpoch,
-    IReadOnlyList<MemberRow> MembersList, IReadOnlyList<OffsetRow> Offsets, IReadOnlyList<GroupEvent> Timeline, IReadOnlyList<string> Why) : GroupRow(Group, Type, State, Members, Topics, Lag, Coordinator, Protocol);
+    IReadOnlyList<MemberRow> MembersList, IReadOnlyList<OffsetRow> Offsets, IReadOnlyList<GroupEvent> Timeline, IReadOnlyList<string> Why) : GroupRow(Group, Type, State, Members, Topics, Lag, Coordinator, Protocol)
+{
+    /// <summary>Gets the estimated time until the group has caught up; null unless its lag shrinks.</summary>
+    public long? CatchUpMs { get; init; }
+
+    /// <summary>Gets what <c>doctor</c> reports about the group, with its advice.</summary>
+    public IReadOnlyList<string> Findings { get; init; } = [];
+}
 
 /// <param name="Target">What it will have when all have done their part; null where the coordinator does not say it.</param>
 public sealed record MemberRow(
@@ -26,7 +40,17 @@ public sealed record Place(string Topic, int Partition);
 
 /// <param name="Committed">Of a share group the first record that is not done with.</param>
 /// <param name="Member">Who reads it now.</param>
-public sealed record OffsetRow(string Topic, int Partition, long? Committed, long? End, long? Lag, int? LeaderEpoch, string? Metadata, string? Member);
+public sealed record OffsetRow(string Topic, int Partition, long? Committed, long? End, long? Lag, int? LeaderEpoch, string? Metadata, string? Member)
+{
+    /// <summary>Gets the offset of the next unread record; null if there is none, or it is unknown.</summary>
+    public long? Next { get; init; }
+
+    /// <summary>Gets the age of that record.</summary>
+    public long? LagMs { get; init; }
+
+    /// <inheritdoc cref="GroupRow.Cause"/>
+    public string? Cause { get; init; }
+}
 
 /// <param name="Topics">Some partitions of each topic, or null for all of them; null for everything that the group has offsets of.</param>
 /// <param name="DryRun">Only says what would be done.</param>

@@ -34,7 +34,13 @@ internal static class ShareGroupEndpoints
         return new ShareGroupDetails(
             details.Group, details.Type, details.State, details.Members, details.Topics, details.Lag, details.Coordinator, details.Protocol, details.GroupEpoch, details.AssignmentEpoch,
             details.MembersList, details.Offsets, details.Timeline, details.Why,
-            await PartitionsAsync(request, details).ConfigureAwait(false), await DeadLettersAsync(request, details.Group).ConfigureAwait(false));
+            await PartitionsAsync(request, details).ConfigureAwait(false), await DeadLettersAsync(request, details.Group).ConfigureAwait(false))
+        {
+            LagMs = details.LagMs,
+            Cause = details.Cause,
+            CatchUpMs = details.CatchUpMs,
+            Findings = details.Findings,
+        };
     }
 
     private static async Task<IReadOnlyList<SharePartitionRow>?> PartitionsAsync(ConsoleRequest request, GroupDetails group)

@@ -30,6 +30,7 @@ internal static class ApiRoutes
         HistoryEndpoints.Map(routes);
         NodeEndpoints.Map(routes);
         ClientEndpoints.Map(routes);
+        UsageEndpoints.Map(routes);
         TopicEndpoints.Map(routes);
         ConfigEndpoints.Map(routes);
         MessageEndpoints.Map(routes, registries);

@@ -119,14 +119,16 @@ internal sealed class SqlQueryGroups(ServiceContext context, ILogger logger) : I
             select Admin.Transactions.FenceAsync($"{group}-{process.Key}-{thread}", cancellation));
     }
 
-    /// <summary>Returns the number of offsets between the group's position and the topics' ends.</summary>
+    /// <summary>Returns the unread records. Partitions for which the coordinator has no count are counted in offsets.</summary>
     public async Task<long> ReadLagAsync(string group, IEnumerable<string> topics, CancellationToken cancellation)
     {
         var committed = await ReadCommittedAsync(group, cancellation);
         var names = topics.Union(committed.Keys.Select(static partition => partition.Topic)).ToList();
         var starts = await ListOffsetsAsync(names, OffsetSpec.Earliest, cancellation);
         var ends = await ListOffsetsAsync(names, OffsetSpec.Latest, cancellation);
-        return ends.Sum(end => Math.Max(0, end.Value - Math.Max(starts.GetValueOrDefault(end.Key), committed.GetValueOrDefault(end.Key))));
+        var measured = (await Admin.Lag.TryDescribeAsync(group, cancellation))?.Partitions.ToDictionary(static one => one.Partition);
+        return ends.Sum(end => measured?.GetValueOrDefault(end.Key)?.Records
+            ?? Math.Max(0, end.Value - Math.Max(starts.GetValueOrDefault(end.Key), committed.GetValueOrDefault(end.Key))));
     }
 
     public async Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(

@@ -54,8 +54,12 @@ public sealed class HealthAgreementTests
         await producer.ProduceAsync(new ProducerRecord("orders", null, "x"));
         await kafka.Admin.AlterGroupOffsetsAsync(
             "billing", new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(0) });
-        await using var consumer = new KafkaConsumer(
-            new ConsumerOptions { BootstrapServers = kafka.BootstrapServers, GroupId = "billing", EnableAutoCommit = false });
+        await using var consumer = new KafkaConsumer(new ConsumerOptions
+        {
+            // The session must outlast the steps of the clock.
+            BootstrapServers = kafka.BootstrapServers, GroupId = "billing", EnableAutoCommit = false,
+            GroupProtocol = GroupProtocol.Classic, SessionTimeoutMs = 1_800_000,
+        });
         await consumer.SubscribeAsync("orders");
         Assert.NotNull(await consumer.ConsumeAsync(Eventually.Deadline));
 

@@ -27,11 +27,18 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         Checks(AclOperation.DescribeConfigs, ResourceType.Group),
         Checks(AclOperation.DescribeConfigs, ResourceType.Cluster),
         Checks(AclOperation.Describe, ResourceType.Topic),
+        Checks(AclOperation.Describe, ResourceType.Group),
+        Checks(AclOperation.Read, ResourceType.Topic),
     ];
 
     // An empty list of names means all settings, as null does: so does Kafka.
     protected override async ValueTask<IApiResponse?> HandleAsync(RequestContext context, DescribeConfigsRequest request)
     {
+        if (request.Resources is [{ ResourceType: (sbyte)ConfigResourceType.Broker, ConfigurationKeys: [LagEntry.Name, var query] } only])
+        {
+            return new DescribeConfigsResponse { Results = [await DescribeLagAsync(context, only, query).ConfigureAwait(false)] };
+        }
+
         var response = new DescribeConfigsResponse { Results = [.. request.Resources.Select(one => Answer(context, one, request))] };
 
         // The entry queries other nodes and is large, so a request gets only one, and only for its first resource.
@@ -44,7 +51,45 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             response.Results[0].Configs.Add(ReadOnlyEntry(key, ConfigType.String, Writable(reports, version)));
         }
 
+        // This entry reads from the logs, so the same limit applies.
+        if (request.Resources is [{ ResourceType: (sbyte)ConfigResourceType.Broker, ConfigurationKeys: [NodeUsage.EntryName] }]
+            && response.Results[0].ErrorCode == ErrorCode.None && broker.DescribeUsage is { } describeUsage)
+        {
+            var (visible, version) = (VisibilityOf(context), context.ApiVersion);
+            var usage = await Task.Run(() => describeUsage(visible).Format()).ConfigureAwait(false);
+            response.Results[0].Configs.Add(ReadOnlyEntry(NodeUsage.EntryName, ConfigType.String, Writable(usage, version)));
+        }
+
         return response;
+    }
+
+    private static Visibility VisibilityOf(RequestContext context) => new(
+        group => context.Allows(AclOperation.Describe, Resource.Group(group)),
+        topic => context.Allows(AclOperation.Describe, Resource.Topic(topic)),
+        topic => context.Allows(AclOperation.Read, Resource.Topic(topic)));
+
+    /// <summary>Lag needs the permissions of OffsetFetch, and none on the cluster.</summary>
+    private async Task<DescribeConfigsResponse.DescribeConfigsResult> DescribeLagAsync(
+        RequestContext context, DescribeConfigsRequest.DescribeConfigsResource resource, string text)
+    {
+        var query = LagEntry.TryParseQuery(text);
+        var result = new DescribeConfigsResponse.DescribeConfigsResult
+        {
+            ResourceType = resource.ResourceType,
+            ResourceName = resource.ResourceName,
+            ErrorCode = query is null ? ErrorCode.InvalidRequest
+                : query.Group is { } group ? context.Check(AclOperation.Describe, Resource.Group(group))
+                : ErrorCode.None,
+            ErrorMessage = query is null ? $"The key after {LagEntry.Name} is not a valid query." : null,
+        };
+        if (result.ErrorCode == ErrorCode.None && broker.DescribeLag is { } describe)
+        {
+            var (visible, version) = (VisibilityOf(context), context.ApiVersion);
+            var lag = await Task.Run(() => describe(query!, visible)).ConfigureAwait(false);
+            result.Configs.Add(ReadOnlyEntry(LagEntry.Name, ConfigType.String, Writable(LagEntry.Format(lag), version)));
+        }
+
+        return result;
     }
 
     private static DescribeConfigsResponse.DescribeConfigsResourceResult ReadOnlyEntry(string name, ConfigType type, string? value) => new()

@@ -1,0 +1,37 @@
+using ActorBroker.Coordination.Explanations;
+using ActorBroker.Coordination.Groups;
+using ActorBroker.Model;
+using ActorBroker.Model.Figures;
+
+namespace ActorBroker.Node.Lag;
+
+/// <summary>What a coordinator knows about the progress of a group.</summary>
+internal sealed record GroupPositions(string GroupId, GroupState State, IReadOnlyList<Position> Positions)
+{
+    /// <summary>Gets the recent rebalances, newest first.</summary>
+    public IReadOnlyList<PastRebalance> Rebalances { get; init; } = [];
+
+    /// <summary>Gets whether the group has neither members nor recent requests.</summary>
+    public bool IsIdle { get; init; }
+
+    /// <summary>Gets whether the group belongs to a queue, a feed or an event hub, whose readers are not its members.</summary>
+    public bool IsManaged { get; init; }
+}
+
+/// <summary>A group's position in a partition.</summary>
+/// <param name="IsSubscribed">Whether a member subscribes to the topic.</param>
+/// <param name="WrittenMs">When the position was stored.</param>
+internal sealed record Position(TopicPartition Partition, long Offset, bool IsSubscribed, long WrittenMs)
+{
+    /// <inheritdoc cref="BacklogQuery.Finished"/>
+    public long[]? Finished { get; init; }
+
+    /// <summary>Gets the number of further finished records, whose offsets are not in <see cref="Finished"/>.</summary>
+    public long OtherFinished { get; init; }
+
+    /// <summary>Gets a number that changes whenever the group makes progress.</summary>
+    public long Progress { get; init; } = Offset;
+
+    /// <summary>Gets whether the topic is a read-only mirror, whose groups have their members in another cluster.</summary>
+    public bool IsMirrored { get; init; }
+}
