@@ -307,3 +307,36 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The process is using more than 85% of its file descriptor limit" }
+
+  # By group, because its coordinator can move. Exclude the groups that are meant to be behind, such as nightly jobs.
+  - name: actorbroker-lag
+    rules:
+      # Set the threshold to the delay that your applications tolerate. A replay that catches up within an hour does not count.
+      - alert: GroupLagHigh
+        expr: max by (job, group) (actorbroker_group_lag_seconds) > 900 unless min by (job, group) (actorbroker_group_catch_up_seconds) < 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A group is more than 15 minutes behind: actorbroker groups describe shows why" }
+
+      - alert: GroupStalled
+        expr: max by (job, group, cause) (max_over_time(actorbroker_group_lag_cause[1m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A group is stuck or falling behind: actorbroker doctor names the member, partition or transaction" }
+
+      - alert: GroupNearRetention
+        expr: max by (job, group) (actorbroker_group_retention_at_risk) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Retention will soon delete records that a group has not read: raise the topic's retention" }
+
+      - alert: GroupMissedRecords
+        expr: max by (job, group) (actorbroker_group_deleted_records) > 0
+        labels: { severity: critical }
+        annotations: { summary: "Records were deleted before a group read them: actorbroker doctor shows which" }
+
+      - alert: QueueLagHigh
+        expr: max by (job, vhost, queue) (actorbroker_queue_head_age_seconds) > 900 and max by (job, vhost, queue) (actorbroker_queue_consumers) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A queue has consumers, and its next message has waited for more than 15 minutes" }

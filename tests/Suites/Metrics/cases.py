@@ -12,6 +12,8 @@ BROKER = NODE + ',broker="2"'
 # What Prometheus makes of the templates in the summaries.
 TEMPLATES = {"{{ $labels.broker }}": "2", "{{ $value | humanizeDuration }}": "-1m 30s"}
 LINK = NODE + ',link="east"'
+GROUP = NODE + ',group="billing"'
+QUEUE = NODE + ',vhost="/",queue="orders"'
 MOVED_LINK = LINK.replace("node-1", "node-2")
 OTHER = NODE.replace("node-1", "node-2")
 PRODUCE = NODE + ',request="Produce",quantile="0.99"'
@@ -143,6 +145,20 @@ CASES = {
     "FilesUsedUp": (
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "1024x60"},
         {f"process_open_fds{{{NODE}}}": "900x60", f"process_max_fds{{{NODE}}}": "65536x60"}, "node"),
+    "GroupLagHigh": (
+        {f"actorbroker_group_lag_seconds{{{GROUP}}}": "0+60x60"},
+        {f"actorbroker_group_lag_seconds{{{GROUP}}}": "7200x60", f"actorbroker_group_catch_up_seconds{{{GROUP}}}": "600x60"}, "group"),
+    "GroupStalled": (
+        {f'actorbroker_group_lag_cause{{{GROUP},cause="stuck_member"}}': "1x60"},
+        {f'actorbroker_group_lag_cause{{{GROUP},cause="stuck_member"}}': "_x57 1x2"}, "cause"),
+    "GroupNearRetention": (
+        {f"actorbroker_group_retention_at_risk{{{GROUP}}}": "0x50 1x10"},
+        {f"actorbroker_group_retention_at_risk{{{GROUP}}}": "0x60"}, "group"),
+    "GroupMissedRecords": (
+        {f"actorbroker_group_deleted_records{{{GROUP}}}": "0x58 50"}, {f"actorbroker_group_deleted_records{{{GROUP}}}": "0x60"}, "group"),
+    "QueueLagHigh": (
+        {f"actorbroker_queue_head_age_seconds{{{QUEUE}}}": "0+60x60", f"actorbroker_queue_consumers{{{QUEUE}}}": "1x60"},
+        {f"actorbroker_queue_head_age_seconds{{{QUEUE}}}": "0+60x60", f"actorbroker_queue_consumers{{{QUEUE}}}": "0x60"}, "queue"),
 }
 
 
@@ -152,7 +168,8 @@ def labels_of(kind):
              "none": "", "instance": 'instance="node-1:9404"', "node": NODE, "connector": 'job="kafka",connector="orders"',
              "link": 'job="kafka",link="east"', "cluster": 'job="kafka"', "query": 'job="kafka",query="CTAS_A_1"',
              "service": 'job="kafka",service="registry"', "queue": 'job="kafka",vhost="/",queue="orders"',
-             "reason": 'job="kafka",reason="queue_full"', "loss": 'job="kafka",kind="overtaken"'}
+             "reason": 'job="kafka",reason="queue_full"', "loss": 'job="kafka",kind="overtaken"',
+             "group": 'job="kafka",group="billing"', "cause": 'job="kafka",group="billing",cause="stuck_member"'}
     text = known.get(kind, f"{NODE},{kind}")
     return dict(re.findall(r'(\w+)="([^"]*)"', text))
 

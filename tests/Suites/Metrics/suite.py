@@ -169,7 +169,7 @@ class Suite:
     def dashboards(self):
         """Each question of the dashboards is one that Prometheus understands."""
         wrong = []
-        variables = {"$job": "kafka", "$instance": ".*", "$topic": ".+", "$__rate_interval": "10s"}
+        variables = {"$job": "kafka", "$instance": ".*", "$topic": ".+", "$group": ".+", "$__rate_interval": "10s"}
         for name in sorted(os.listdir(DASHBOARDS)):
             with open(os.path.join(DASHBOARDS, name), encoding="utf-8") as file:
                 expressions = [target["expr"] for panel in json.load(file)["panels"] for target in panel.get("targets", [])]

@@ -1,5 +1,5 @@
 # Alerting rules. tests/Suites/Metrics/cases.py has a firing and a non-firing case for each rule.
-# A condition of the whole cluster fires once, not on each node.
+# A condition of the whole cluster fires once, not on each node. docs/operations/troubleshooting.md has a section for each alert.
 groups:
   - name: actorbroker
     rules:
@@ -146,14 +146,14 @@ groups:
         expr: avg_over_time((max by (job, connector) (kafka_connect_worker_connector_failed_task_count) > bool 0)[5m:15s]) > 0.5
         for: 2m
         labels: { severity: critical }
-        annotations: { summary: "A connector's tasks keep failing: see actorbroker connectors --describe" }
+        annotations: { summary: "A connector's tasks keep failing: see actorbroker connectors describe" }
 
       # A connector whose tasks fail too has only the alert above.
       - alert: ConnectorFailed
         expr: max by (job, connector) (kafka_connect_connector_status{status="failed"}) unless max by (job, connector) (kafka_connect_worker_connector_failed_task_count) > 0
         for: 2m
         labels: { severity: critical }
-        annotations: { summary: "A connector has failed: see actorbroker connectors --describe" }
+        annotations: { summary: "A connector has failed: see actorbroker connectors describe" }
 
       - alert: QueryFailing
         expr: max by (job, query) (actorbroker_sql_query_status{status="error"}) > 0
@@ -180,7 +180,7 @@ groups:
         expr: max by (job, vhost, queue) (actorbroker_queue_dead_letters) > 0
         for: 15m
         labels: { severity: warning }
-        annotations: { summary: "A Service Bus entity has dead letters: find the cause with actorbroker queues --peek, then replay or purge them" }
+        annotations: { summary: "A Service Bus entity has dead letters: find the cause with actorbroker queues peek, then replay or purge them" }
 
       - alert: TransientQueuesNearlyFull
         expr: actorbroker_queues_transient_bytes / actorbroker_queues_transient_limit_bytes > 0.8
@@ -218,7 +218,7 @@ groups:
         expr: sum by (job, link) (actorbroker_mirroring_partitions_stopped) > 0
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: "Mirror partitions have stopped: actorbroker links --describe shows the reason and the fix" }
+        annotations: { summary: "Mirror partitions have stopped: actorbroker links describe shows the reason and the fix" }
 
       # Set the threshold to the data loss that a failover may cause. Paused mirrors do not count.
       - alert: MirrorLagHigh
@@ -239,6 +239,12 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "Objects in the remote store are corrupt or missing: actorbroker doctor names them" }
 
+      # By cluster, because every node reports the same record.
+      - alert: MessagesLost
+        expr: max by (job, kind) (actorbroker_losses_unacknowledged) > 0
+        labels: { severity: critical }
+        annotations: { summary: "Acknowledged messages were lost: actorbroker losses shows which, and acknowledges them" }
+
       # By cluster, because every broker reports the same backups. The age is absent while no broker can read the status.
       - alert: BackupStale
         expr: max by (job) (actorbroker_backup_max_age_seconds) unless min by (job) (actorbroker_backup_age_seconds) <= max by (job) (actorbroker_backup_max_age_seconds)
@@ -252,8 +258,85 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "Scheduled backups keep failing: actorbroker doctor shows the error" }
 
+      # The first certificate of the chain to expire counts, which may be an issuer's.
+      - alert: CertificateExpiresSoon
+        expr: min by (job, use) (actorbroker_certificate_expiry_seconds) - time() < 30 * 86400 > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations: { summary: "A certificate expires within 30 days: actorbroker doctor names it" }
+
+      - alert: CertificateExpired
+        expr: min by (job, use) (actorbroker_certificate_expiry_seconds) <= time()
+        labels: { severity: critical }
+        annotations: { summary: "A certificate has expired: new connections fail" }
+
+      - alert: CertificateNotReloaded
+        expr: max by (job, use) (actorbroker_certificate_reload_failed) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "Changed TLS files cannot be loaded: the node uses the previous ones, and would not start again" }
+
+      - alert: PeersRejected
+        expr: max by (job) (actorbroker_peers_rejected) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "Handshakes on the cluster port keep failing: actorbroker doctor shows the peer and the reason" }
+
+      - alert: AdvertisedAddressWrong
+        expr: max by (job) (actorbroker_listeners_misadvertised) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A broker advertises an address that does not lead to it" }
+
+      # Longer than a rolling restart that changes a setting.
+      - alert: SettingsDiffer
+        expr: max by (job, role) (actorbroker_settings_digest) != min by (job, role) (actorbroker_settings_digest)
+        for: 30m
+        labels: { severity: warning }
+        annotations: { summary: "Nodes have different values for settings that should agree: actorbroker doctor lists them" }
+
+      # Longer than network.failing-client-window, so that a single burst of failures does not fire it.
+      - alert: ClientsFailing
+        expr: sum by (job, kind) (actorbroker_clients_failing) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "A client keeps failing: actorbroker doctor names it and the reason" }
+
       - alert: FilesUsedUp
         expr: process_open_fds > 0.85 * process_max_fds
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The process is using more than 85% of its file descriptor limit" }
+
+  # By group, because its coordinator can move. Exclude the groups that are meant to be behind, such as nightly jobs.
+  - name: actorbroker-lag
+    rules:
+      # Set the threshold to the delay that your applications tolerate. A replay that catches up within an hour does not count.
+      - alert: GroupLagHigh
+        expr: max by (job, group) (actorbroker_group_lag_seconds) > 900 unless min by (job, group) (actorbroker_group_catch_up_seconds) < 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A group is more than 15 minutes behind: actorbroker groups describe shows why" }
+
+      - alert: GroupStalled
+        expr: max by (job, group, cause) (max_over_time(actorbroker_group_lag_cause[1m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A group is stuck or falling behind: actorbroker doctor names the member, partition or transaction" }
+
+      - alert: GroupNearRetention
+        expr: max by (job, group) (actorbroker_group_retention_at_risk) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Retention will soon delete records that a group has not read: raise the topic's retention" }
+
+      - alert: GroupMissedRecords
+        expr: max by (job, group) (actorbroker_group_deleted_records) > 0
+        labels: { severity: critical }
+        annotations: { summary: "Records were deleted before a group read them: actorbroker doctor shows which" }
+
+      - alert: QueueLagHigh
+        expr: max by (job, vhost, queue) (actorbroker_queue_head_age_seconds) > 900 and max by (job, vhost, queue) (actorbroker_queue_consumers) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A queue has consumers, and its next message has waited for more than 15 minutes" }
