@@ -20,8 +20,8 @@ internal sealed class UsageReader(KafkaAdmin admin, int limit)
     {
         var brokers = (await admin.DescribeClusterAsync(cancellation).ConfigureAwait(false)).Brokers;
         var readingDisks = Task.WhenAll(brokers.Select(broker => TryAsync(
-            "disks", broker.NodeId, async token => await admin.DescribeLogDirsAsync([broker.NodeId], cancellation: token)
-                .ConfigureAwait(false), cancellation)));
+            "disks", broker.NodeId, async token => await admin.Survey.LogDirsAsync(broker.NodeId, token).ConfigureAwait(false),
+            cancellation)));
         var traffic = await Task.WhenAll(brokers.Select(broker => TryAsync(
             "traffic", broker.NodeId, token => ReadTrafficAsync(broker.NodeId, token), cancellation))).ConfigureAwait(false);
         var disks = await readingDisks.ConfigureAwait(false);
@@ -93,10 +93,10 @@ internal sealed class UsageReader(KafkaAdmin admin, int limit)
             .OrderByDescending(static client => client.ByteRate).ThenBy(static client => client.ClientId, StringComparer.Ordinal).Take(limit),
     ];
 
-    private List<TopicUsage> RankTopics(List<NodeUsage> reports) =>
+    private List<TopicRates> RankTopics(List<NodeUsage> reports) =>
     [
         .. reports.SelectMany(static report => report.Topics).GroupBy(static topic => topic.Topic)
-            .Select(static same => new TopicUsage(
+            .Select(static same => new TopicRates(
                 same.Key, Rate(same.Sum(static topic => topic.BytesIn)), Rate(same.Sum(static topic => topic.BytesOut)),
                 Rate(same.Sum(static topic => topic.RecordsIn))))
             .OrderByDescending(static topic => topic.BytesIn + topic.BytesOut).Take(limit),
@@ -108,7 +108,7 @@ internal sealed class UsageReader(KafkaAdmin admin, int limit)
             .Select(key => new KeyUsage(key.Topic, key.Partition, TextOf(key), Math.Round(key.Share, 3), Rate(key.RecordRate))),
     ];
 
-    private List<StoredTopic> RankStorage(List<LogDirDescription> directories)
+    private List<TopicStorage> RankStorage(List<LogDirDescription> directories)
     {
         var replicas = directories.SelectMany(static directory => directory.Replicas).ToList();
         var total = Math.Max(1.0, replicas.Sum(static replica => replica.SizeBytes));
@@ -119,7 +119,7 @@ internal sealed class UsageReader(KafkaAdmin admin, int limit)
                 let bytes = topic.Sum()
                 where bytes > 0
                 orderby bytes descending
-                select new StoredTopic(topic.Key, bytes, topic.Count(), Math.Round(bytes / total, 3))).Take(limit),
+                select new TopicStorage(topic.Key, bytes, topic.Count(), Math.Round(bytes / total, 3))).Take(limit),
         ];
     }
 

@@ -36,19 +36,6 @@ public sealed partial class CompactionTests
     }
 
     [Fact]
-    public void Compacted_records_are_not_counted_as_readable()
-    {
-        Append(("a", "1"), ("b", "1"), ("a", "2"));
-        Append(("c", "1"), ("a", "3"));
-        Roll();
-        Run();
-
-        var counts = Enumerable.Range(0, 5).Select(from => new RecordCounter(log.View, new(long.MaxValue)).Count(new(from), new(5)));
-
-        Assert.Equal([3, 3, 2, 2, 1], counts);
-    }
-
-    [Fact]
     public void The_active_segment_is_left_alone()
     {
         Append(("a", "1"));

@@ -1,4 +1,6 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Configs;
+using ActorBroker.Storage.Compaction;
 using ActorBroker.Storage.Contracts;
 using ActorBroker.Storage.Reading;
 using ActorBroker.Storage.Tests.Fixtures;
@@ -57,6 +59,23 @@ public sealed class RecordCounterTests
             Assert.Equal(expected.Count, counter.Count(new(from), new(upTo)));
             Assert.Equal(expected.Count == 0 ? null : expected.Min, counter.First?.Offset);
         }
+    }
+
+    [Fact]
+    public void Compacted_records_are_not_counted()
+    {
+        var log = new LogFixture(new() { CleanupPolicy = CleanupPolicy.Compact, MinCleanableDirtyRatio = 0 });
+        log.Append(Batches.Keyed(log.NowMs, ("a", "1"), ("b", "1"), ("a", "2")));
+        log.Append(Batches.Keyed(log.NowMs, ("c", "1"), ("a", "3")));
+        log.Log.SetHighWatermark(log.View.LogEndOffset);
+        log.Log.Roll();
+        var job = log.Log.TryBeginCompaction(new CompactionLimits(), log.NowMs)!;
+        job.Run(default);
+        log.Log.CompleteCompaction(job);
+
+        var counts = Enumerable.Range(0, 5).Select(from => new RecordCounter(log.View, new(long.MaxValue)).Count(new(from), new(5)));
+
+        Assert.Equal([3, 3, 2, 2, 1], counts);
     }
 
     [Fact]

@@ -11,6 +11,7 @@ public sealed partial class UnusedMemberTests
     private static readonly HashSet<string> UsedAllTheSame =
     [
         "ActorType", "AllocateShard", "CleanUp", "DowningActorProps", // Akka.NET calls them
+        "SummarizeAsync", // released as public
         "ControlLength", "NameLength", // of the kernel's structures
         "EnforcesMaxTasks", "GeneratesSchemas", "HasHeader", "ReloadAction", // Connect validates and describes these settings by reflection
         "CreateContext", "DisposeContext", "GetClientCertificateAsync", "ProcessRequestAsync", // Kestrel does

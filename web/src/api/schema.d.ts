@@ -175,9 +175,9 @@ export interface components {
         ClusterUsage: {
             producers: components["schemas"]["ClientUsage"][];
             consumers: components["schemas"]["ClientUsage"][];
-            topics: components["schemas"]["TopicUsage"][];
+            topics: components["schemas"]["TopicRates"][];
             keys: components["schemas"]["KeyUsage"][];
-            storage: components["schemas"]["StoredTopic"][];
+            storage: components["schemas"]["TopicStorage"][];
             disks: components["schemas"]["DiskUsage"][];
             omissions: string[];
         };
@@ -1128,15 +1128,6 @@ export interface components {
             /** Format: int64 */
             timestampMs: number;
         };
-        StoredTopic: {
-            topic: string;
-            /** Format: int64 */
-            sizeBytes: number;
-            /** Format: int32 */
-            replicas: number;
-            /** Format: double */
-            share: number;
-        };
         /** Format: binary */
         Stream: string;
         StreamsGroupTasks: {
@@ -1226,6 +1217,15 @@ export interface components {
             owner?: null | string;
             protected?: boolean;
         };
+        TopicRates: {
+            topic: string;
+            /** Format: double */
+            bytesIn: number;
+            /** Format: double */
+            bytesOut: number;
+            /** Format: double */
+            recordsIn: number;
+        };
         TopicReader: {
             group: string;
             type: string;
@@ -1254,14 +1254,14 @@ export interface components {
             worstLag: null | components["schemas"]["WorstLag"];
             problems: string[];
         };
-        TopicUsage: {
+        TopicStorage: {
             topic: string;
+            /** Format: int64 */
+            sizeBytes: number;
+            /** Format: int32 */
+            replicas: number;
             /** Format: double */
-            bytesIn: number;
-            /** Format: double */
-            bytesOut: number;
-            /** Format: double */
-            recordsIn: number;
+            share: number;
         };
         TopologyDescription: {
             subtopologies: components["schemas"]["SubtopologyDescription"][];

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using ActorBroker.Cli.Balancing;
 using ActorBroker.Cli.Options;
+using ActorBroker.Client;
 using ActorBroker.Diagnosis;
 
 namespace ActorBroker.Cli.Support;
@@ -39,7 +40,8 @@ internal sealed class TopCommand(CommandContext context)
             throw CommandException.Usage("--limit must be at least 1.");
         }
 
-        await using var admin = access.Admin(arguments);
+        // The brokers are queried concurrently, so that an unresponsive one does not delay the others.
+        await using var admin = new KafkaAdmin(access.Settings(arguments).Admin());
         var reader = new UsageReader(admin, rows);
         var usage = await reader.ReadAsync(cancellation);
         if (arguments.GetValue(json))

@@ -43,7 +43,7 @@ internal sealed class NodeFigures : IAsyncDisposable
     private readonly TimeProvider historyClock;
     private readonly TrafficMeter traffic;
     private readonly LiveTraffic live;
-    private readonly BacklogSource backlogs;
+    private readonly ClusterBacklogs backlogs;
     private readonly bool hasConsole;
     private readonly GroupReporter reporter;
     private readonly ITimer timer;
@@ -74,7 +74,7 @@ internal sealed class NodeFigures : IAsyncDisposable
         traffic = new TrafficMeter(partitions, time);
         live = new LiveTraffic(partitions, time);
         source.Broker.TopicClients = options.Console.MaxTopicClients is > 0 and var max ? new TopicClientTable(max, time) : null;
-        backlogs = new BacklogSource(options.Node.Id, cluster, partitions, Peers, clocks.Policy);
+        backlogs = new ClusterBacklogs(options.Node.Id, cluster, partitions, Peers.AskAsync, clocks.Policy);
         Lag = new LagMonitor(source.Groups, new PositionReader(cluster, source.Groups, source.Shares, options.Queues), backlogs, clocks);
         reporter = new GroupReporter(cluster, source.Groups, time);
         history = hasConsole ? OpenHistory(options.Console.HistoryMaxSeries, options.Storage.DataDirs[0]) : null;

@@ -29,7 +29,7 @@ internal sealed class GroupLagTracker(long observedMs)
 
     /// <param name="backlogs">In the order of the group's positions; null where unknown.</param>
     /// <param name="stallMs">Replaces the default time without progress after which a group gets a cause.</param>
-    public GroupLagReport Observe(GroupPositions group, ReadOnlySpan<Backlog?> backlogs, long nowMs, long? stallMs = null)
+    public GroupLagReport Observe(GroupProgress group, ReadOnlySpan<Backlog?> backlogs, long nowMs, long? stallMs = null)
     {
         lock (gate)
         {
@@ -84,7 +84,7 @@ internal sealed class GroupLagTracker(long observedMs)
     private static TimeSpan Duration(long milliseconds) =>
         TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 0, (long)TimeSpan.MaxValue.TotalMilliseconds - 1));
 
-    private LagSample Record(GroupPositions group, ReadOnlySpan<Backlog?> backlogs, long nowMs)
+    private LagSample Record(GroupProgress group, ReadOnlySpan<Backlog?> backlogs, long nowMs)
     {
         Dictionary<TopicPartition, Backlog> known = new(backlogs.Length);
         Dictionary<TopicPartition, PartitionProgress> next = new(backlogs.Length);
@@ -153,7 +153,7 @@ internal sealed class GroupLagTracker(long observedMs)
     }
 
     /// <summary>A deployment also rebalances often, so a loop needs members that time out, or records that wait.</summary>
-    private (LagCause, long)? FindRebalanceCause(GroupPositions group, List<PastRebalance> recent, LagSample sample, long stallMs)
+    private (LagCause, long)? FindRebalanceCause(GroupProgress group, List<PastRebalance> recent, LagSample sample, long stallMs)
     {
         var isUnstable = group.State is not (GroupState.Stable or GroupState.Empty or GroupState.Dead);
         unstableSinceMs = !isUnstable ? null

@@ -8,7 +8,7 @@ using ActorBroker.Server;
 namespace ActorBroker.Node.Lag;
 
 /// <summary>A group's report from the periodic sample.</summary>
-/// <param name="IsManaged">See <see cref="GroupPositions.IsManaged"/>.</param>
+/// <param name="IsManaged">See <see cref="GroupProgress.IsManaged"/>.</param>
 internal sealed record SampledLag(GroupLagReport Report, long AtMs, bool IsManaged)
 {
     // Each scrape reads these totals of every group, so they are computed once.
@@ -27,7 +27,7 @@ internal sealed record SampledLag(GroupLagReport Report, long AtMs, bool IsManag
 /// The one source of the lag of the groups that this node coordinates. A periodic sample feeds the metrics and the history, and
 /// lets the trackers see progress. A query measures again. This class is thread-safe, but samples must not overlap.
 /// </summary>
-internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positions, BacklogSource backlogs, Clocks clocks) : IDisposable
+internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positions, ClusterBacklogs backlogs, Clocks clocks) : IDisposable
 {
     /// <summary>The limit for the idle groups in a query for all groups. Any group can be queried by name.</summary>
     private const int MaxListedIdleGroups = 10_000;
@@ -146,9 +146,9 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
         return (await MeasureAsync(read, isSample: false, query.StallMs).ConfigureAwait(false), isComplete);
     }
 
-    private async Task<(List<GroupPositions> Groups, bool IsComplete)> ReadAsync(HashSet<string> active, IEnumerable<RestingGroup> resting)
+    private async Task<(List<GroupProgress> Groups, bool IsComplete)> ReadAsync(HashSet<string> active, IEnumerable<RestingGroup> resting)
     {
-        List<GroupPositions> read = [];
+        List<GroupProgress> read = [];
         List<string> asked = [.. active];
         foreach (var group in resting.Where(group => !active.Contains(group.Id)))
         {
@@ -168,7 +168,7 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
     }
 
     /// <summary>Returns the groups that respond in time. One that does not respond holds up only one of the concurrent reads.</summary>
-    private async Task<IEnumerable<GroupPositions>> AskAsync(List<string> ids)
+    private async Task<IEnumerable<GroupProgress>> AskAsync(List<string> ids)
     {
         if (ids.Count == 0)
         {
@@ -176,7 +176,7 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
         }
 
         ConcurrentQueue<string> pending = new(ids);
-        ConcurrentQueue<GroupPositions> found = [];
+        ConcurrentQueue<GroupProgress> found = [];
         var readers = Enumerable.Range(0, Math.Min(ids.Count, MaxConcurrentReads)).Select(async _ =>
         {
             while (pending.TryDequeue(out var id))
@@ -192,7 +192,7 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
         return found.ToArray();
     }
 
-    private async Task<GroupLagReport[]> MeasureAsync(List<GroupPositions> read, bool isSample, int? stallMs)
+    private async Task<GroupLagReport[]> MeasureAsync(List<GroupProgress> read, bool isSample, int? stallMs)
     {
         var measured = await backlogs.ReadAsync([.. read.SelectMany(static group => group.Positions)], isSample).ConfigureAwait(false);
         await DiscardOutdatedAsync(read, measured).ConfigureAwait(false);
@@ -216,7 +216,7 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
     /// Kafka Streams deletes records as soon as it has committed them, so a position that was read just before looks like a loss.
     /// Such a measurement counts only if the group still has that position.
     /// </summary>
-    private async Task DiscardOutdatedAsync(List<GroupPositions> read, Backlog?[] measured)
+    private async Task DiscardOutdatedAsync(List<GroupProgress> read, Backlog?[] measured)
     {
         List<(string GroupId, Position Position, int Index)> suspects = [];
         var index = 0;

@@ -17,14 +17,14 @@ internal sealed class PositionReader(ClusterState cluster, GroupCoordinators gro
     private const int MaxFinishedRanges = 64;
 
     /// <summary>Reads an idle group without waking it. A share group's positions are not in its record.</summary>
-    public GroupPositions Read(RestingGroup idle)
+    public GroupProgress Read(RestingGroup idle)
     {
         var positions = idle.Positions.Select(one => new Position(one.Partition, one.Offset.Value, IsSubscribed: false, idle.Recency));
         return Create(idle.Id, GroupState.Empty, positions) with { IsIdle = true };
     }
 
     /// <summary>Asks a group's actor. Returns null if the coordinator is loading or has moved, or a share state is unavailable.</summary>
-    public async Task<GroupPositions?> ReadAsync(string groupId)
+    public async Task<GroupProgress?> ReadAsync(string groupId)
     {
         var request = new GroupRequest.ReadProgress(CoordinatorCall.NextToken());
         var reply = await groups.AskAsync<GroupReply.Progress>(groupId, request).ConfigureAwait(false);
@@ -39,7 +39,7 @@ internal sealed class PositionReader(ClusterState cluster, GroupCoordinators gro
         return positions is null ? null : Create(groupId, reply.State, positions) with { Rebalances = reply.Rebalances };
     }
 
-    private GroupPositions Create(string groupId, GroupState state, IEnumerable<Position> positions)
+    private GroupProgress Create(string groupId, GroupState state, IEnumerable<Position> positions)
     {
         var image = cluster.Image;
         List<Position> valid = [];

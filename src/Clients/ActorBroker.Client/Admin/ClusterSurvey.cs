@@ -75,6 +75,13 @@ public sealed class ClusterSurvey
         return found;
     }
 
+    /// <summary>Returns one broker's log directories, without connecting to the other brokers.</summary>
+    internal async Task<IReadOnlyList<LogDirDescription>> LogDirsAsync(int broker, CancellationToken cancellation)
+    {
+        var connection = await cluster.ConnectAsync(broker, ConnectionPurpose.General, cancellation).ConfigureAwait(false);
+        return await LogDirDescriber.DescribeAsync(connection, broker, null, cancellation).ConfigureAwait(false);
+    }
+
     /// <summary>Returns a topic's entry whose value depends on the broker; null if that does not know it or denies the request.</summary>
     internal async Task<string?> ReadTopicEntryAsync(int broker, string topic, string name, CancellationToken cancellation)
     {

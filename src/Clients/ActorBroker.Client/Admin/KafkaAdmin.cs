@@ -108,29 +108,13 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     public async Task<IReadOnlyList<LogDirDescription>> DescribeLogDirsAsync(
         IReadOnlyCollection<int>? brokers = null, IReadOnlyCollection<TopicPartition>? partitions = null, CancellationToken cancellation = default)
     {
-        var request = new DescribeLogDirsRequest
-        {
-            Topics = partitions?.GroupBy(static one => one.Topic)
-                .Select(static topic => new DescribeLogDirsRequest.DescribableLogDirTopic { Topic = topic.Key, Partitions = [.. topic.Select(static one => one.Partition)] }).ToList(),
-        };
         var found = new List<LogDirDescription>();
         foreach (var (node, connection) in await cluster.ConnectAllAsync(cancellation).ConfigureAwait(false))
         {
-            if (brokers is not null && !brokers.Contains(node.NodeId))
+            if (brokers is null || brokers.Contains(node.NodeId))
             {
-                continue;
+                found.AddRange(await LogDirDescriber.DescribeAsync(connection, node.NodeId, partitions, cancellation).ConfigureAwait(false));
             }
-
-            var response = await connection.SendAsync<DescribeLogDirsResponse>(request, cancellation).ConfigureAwait(false);
-            KafkaException.ThrowIf(response.ErrorCode);
-            found.AddRange(response.Results.Select(dir => new LogDirDescription(
-                node.NodeId,
-                dir.LogDir,
-                dir.ErrorCode,
-                dir.TotalBytes,
-                dir.UsableBytes,
-                [.. dir.Topics.SelectMany(topic => topic.Partitions.Select(partition => new ReplicaLogSize(
-                    new TopicPartition(topic.Name, partition.PartitionIndex), partition.PartitionSize, partition.OffsetLag, partition.IsFutureKey)))]) { IsCordoned = dir.IsCordoned }));
         }
 
         return found;

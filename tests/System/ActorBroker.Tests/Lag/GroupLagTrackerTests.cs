@@ -95,7 +95,7 @@ public sealed class GroupLagTrackerTests
         {
             var flows = partitions(second);
             var positions = flows.Select((flow, index) => new Position(new("orders", index), flow.Offset, state != GroupState.Empty, 0));
-            var group = new GroupPositions("billing", state, [.. positions]) { Rebalances = rebalances?.Invoke(second) ?? [] };
+            var group = new GroupProgress("billing", state, [.. positions]) { Rebalances = rebalances?.Invoke(second) ?? [] };
             return tracker.Observe(group, [.. flows.Select(flow => flow.BacklogAt(second))], 1_000L * second);
         }),
     ];

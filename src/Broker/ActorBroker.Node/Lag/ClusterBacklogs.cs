@@ -1,13 +1,14 @@
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Model.Figures;
-using ActorBroker.Node.Figures;
 using ActorBroker.Replicas.Partitions;
 
 namespace ActorBroker.Node.Lag;
 
 /// <summary>Measures backlogs where their partitions are. This class is thread-safe.</summary>
-internal sealed class BacklogSource(NodeId self, ClusterState cluster, LocalPartitions partitions, NodePeers peers, TimeProvider clock)
+/// <param name="ask">Queries another node, and returns null if it does not respond in time.</param>
+internal sealed class ClusterBacklogs(
+    NodeId self, ClusterState cluster, LocalPartitions partitions, Func<NodeId, NodeQuestion, Task<NodeAnswer?>> ask, TimeProvider clock)
 {
     /// <summary>Keeps a message below the cluster's frame size, also with long topic names.</summary>
     private const int MaxQueryBytes = 96 * 1024;
@@ -15,7 +16,7 @@ internal sealed class BacklogSource(NodeId self, ClusterState cluster, LocalPart
     /// <summary>Responds to another node, for the partitions that this node leads.</summary>
     public Backlog?[] ReadLed(IReadOnlyList<BacklogQuery> queries)
     {
-        var reader = new BacklogReader(clock.GetUtcNow().ToUnixTimeMilliseconds());
+        var reader = new LocalBacklogs(clock.GetUtcNow().ToUnixTimeMilliseconds());
         return [.. queries.Select(query => FindLed(query) is { } partition ? reader.Read(partition, query) : null)];
     }
 
@@ -24,7 +25,7 @@ internal sealed class BacklogSource(NodeId self, ClusterState cluster, LocalPart
     public async Task<Backlog?[]> ReadAsync(IReadOnlyList<Position> positions, bool acceptsFollowers)
     {
         var image = cluster.Image;
-        var reader = new BacklogReader(clock.GetUtcNow().ToUnixTimeMilliseconds());
+        var reader = new LocalBacklogs(clock.GetUtcNow().ToUnixTimeMilliseconds());
         var backlogs = new Backlog?[positions.Count];
         Dictionary<NodeId, List<(int Index, BacklogQuery Query)>> remote = [];
         for (var index = 0; index < positions.Count; index++)
@@ -67,7 +68,7 @@ internal sealed class BacklogSource(NodeId self, ClusterState cluster, LocalPart
                 Backlogs = [.. chunk.Select(static one => one.Query)],
                 Ends = [.. chunk.Select(static one => new PartitionName(one.Query.Topic, one.Query.Partition))],
             };
-            if (await peers.AskAsync(leader, question).ConfigureAwait(false) is not { } answer)
+            if (await ask(leader, question).ConfigureAwait(false) is not { } answer)
             {
                 return;
             }

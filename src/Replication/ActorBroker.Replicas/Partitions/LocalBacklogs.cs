@@ -8,7 +8,7 @@ namespace ActorBroker.Replicas.Partitions;
 
 /// <summary>Measures the unread records of local replicas. It reads files, and is not thread-safe.</summary>
 /// <param name="nowMs">The time by which retention is judged.</param>
-internal sealed class BacklogReader(long nowMs)
+internal sealed class LocalBacklogs(long nowMs)
 {
     /// <summary>The bytes of log whose headers one reader inspects. Later readers continue where it has stopped.</summary>
     private const int MaxScannedBytes = 128 << 20;

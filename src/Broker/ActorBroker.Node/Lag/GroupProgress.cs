@@ -6,7 +6,7 @@ using ActorBroker.Model.Figures;
 namespace ActorBroker.Node.Lag;
 
 /// <summary>What a coordinator knows about the progress of a group.</summary>
-internal sealed record GroupPositions(string GroupId, GroupState State, IReadOnlyList<Position> Positions)
+internal sealed record GroupProgress(string GroupId, GroupState State, IReadOnlyList<Position> Positions)
 {
     /// <summary>Gets the recent rebalances, newest first.</summary>
     public IReadOnlyList<PastRebalance> Rebalances { get; init; } = [];
