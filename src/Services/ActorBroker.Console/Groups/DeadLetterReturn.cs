@@ -19,7 +19,8 @@ internal static class DeadLetterReturn
     {
         // Nobody sees these records here, so nothing of them is hidden.
         var reader = new MessageReader(
-            request.User.Client(), request.User.Admin, new MessagePresenter(new RecordMask([], body.Topic), null), request.Services.Time);
+            request.User.Client(), request.User.Admin, new MessagePresenter(new RecordMask([], body.Topic), null), request.Services.Time,
+            request.EnsureMayRead);
         var letter = await reader.ReadOneAsync(body.Topic, body.Partition, body.Offset, request.Cancellation).ConfigureAwait(false)
             ?? throw ProblemException.NotFound($"{body.Topic}-{body.Partition} has no record at offset {body.Offset}.");
         var topic = Header(letter, "topic");

@@ -66,6 +66,15 @@ internal sealed class ConsoleRequest(ServiceRequest hosted, ConsoleServices serv
         ? services.Node.MayDescribe(User.Principal, type, name)
         : hosted.Caller.Allows(AclOperation.Describe, type, name);
 
+    /// <summary>Denies a user without Read also if the topic has no records, so that no fetch would reach the cluster.</summary>
+    public void EnsureMayRead(string topic)
+    {
+        if (User.Connect is not null)
+        {
+            hosted.Caller.Demand(AclOperation.Read, AclResourceType.Topic, topic);
+        }
+    }
+
     /// <summary>Checks a right for what the console takes from the nodes themselves; requests of <see cref="User"/>'s clients the cluster checks.</summary>
     /// <exception cref="ProblemException">The user lacks it.</exception>
     public void EnsureMayDescribe(AclResourceType type, string name = "")

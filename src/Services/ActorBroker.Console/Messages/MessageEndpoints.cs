@@ -136,7 +136,7 @@ internal sealed class MessageEndpoints(RecordRegistries registries)
     }
 
     private MessageReader ReaderOf(ConsoleRequest request) =>
-        new(request.User.Client(), request.User.Admin, PresenterOf(request), request.Services.Time);
+        new(request.User.Client(), request.User.Admin, PresenterOf(request), request.Services.Time, request.EnsureMayRead);
 
     private MessagePresenter PresenterOf(ConsoleRequest request) => new(
         new RecordMask(request.Services.Options.Masking, request.Route("topic")), null, FormatOf(request, "key"), FormatOf(request, "value"))

@@ -103,7 +103,7 @@ internal sealed class SelectionScanner
         var until = selection.Until is null ? null : ReadPosition.TryParse(selection.Until) is { From: ReadFrom.Onward } cursor
             ? cursor.Offsets
             : throw ProblemException.BadInput("'until' must be the cursor of a previous copy response.");
-        var reader = new MessageReader(request.User.Client(), admin, presenter, request.Services.Time);
+        var reader = new MessageReader(request.User.Client(), admin, presenter, request.Services.Time, request.EnsureMayRead);
         var topic = await reader.FindAsync(query.Topic, cancellation).ConfigureAwait(false);
         if (query.From.IsBackward && limit is { } count)
         {

@@ -6,7 +6,9 @@ namespace ActorBroker.WebConsole.Messages.Reading;
 
 /// <summary>Answers requests for records, within a budget of bytes and time. Of the records themselves it holds one at a time.</summary>
 /// <param name="access">How the cluster is reached, in the name of whoever asks.</param>
-internal sealed class MessageReader(ClientOptions access, KafkaAdmin admin, MessagePresenter presenter, TimeProvider time)
+/// <param name="ensureMayRead">Throws if the user may not read the named topic.</param>
+internal sealed class MessageReader(
+    ClientOptions access, KafkaAdmin admin, MessagePresenter presenter, TimeProvider time, Action<string> ensureMayRead)
 {
     /// <summary>What one request reads at most, in bytes of keys and values.</summary>
     public const long MaxReadBytes = 128 * 1024 * 1024;
@@ -36,7 +38,9 @@ internal sealed class MessageReader(ClientOptions access, KafkaAdmin admin, Mess
     public async Task<TopicDescription> FindAsync(string name, CancellationToken cancellation)
     {
         var topic = (await admin.DescribeTopicsAsync([name], cancellation).ConfigureAwait(false)).Single();
-        return topic.Error == ErrorCode.None ? topic : throw new KafkaException(topic.Error, $"topic '{name}'");
+        KafkaException.ThrowIf(topic.Error, $"topic '{name}'");
+        ensureMayRead(name);
+        return topic;
     }
 
     /// <summary>The offsets that there are for the query now. Partitions without a leader are left out.</summary>
