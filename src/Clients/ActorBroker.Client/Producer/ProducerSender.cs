@@ -528,6 +528,7 @@ internal sealed class ProducerSender : IMetadataListener, IAsyncDisposable
         // It is normal for the first batch of a transaction to arrive before the markers of the previous transaction.
         if (error != ErrorCode.ConcurrentTransactions || batch.Attempts > 2)
         {
+            lastProblem = new KafkaException(error, $"{batch.Partition}: {message ?? error.Message()}");
             ClientTrace.SendsAgain(options.Log, batch.Count, batch.Partition, error, message);
         }
     }

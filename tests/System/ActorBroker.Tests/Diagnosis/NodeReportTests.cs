@@ -31,6 +31,27 @@ public sealed class NodeReportTests : IDisposable
     }
 
     [Fact]
+    public async Task A_producer_that_times_out_on_a_full_disk_reports_the_cause()
+    {
+        await using var kafka = await TestKafka.StartAsync(static options => options.Topic("orders"));
+        kafka.Nodes[0].IsDiskFull = true;
+
+        // The backoff outlasts the delivery timeout, so the batch expires while it waits for its retry.
+        await using var producer = new KafkaProducer(new ProducerOptions
+        {
+            BootstrapServers = kafka.BootstrapServers,
+            DeliveryTimeoutMs = 3_000,
+            RequestTimeoutMs = 2_900,
+            RetryBackoffMs = 9_000,
+            RetryBackoffMaxMs = 9_000,
+            EnableIdempotence = false,
+        });
+        var error = await Assert.ThrowsAnyAsync<KafkaException>(async () => await producer.ProduceAsync(new("orders", null, "x")));
+
+        Assert.Contains("is full", error.Message);
+    }
+
+    [Fact]
     public async Task Records_that_are_rejected_without_an_acknowledgement_are_named_in_the_log_and_by_the_doctor()
     {
         await using var node = new LoggedNode();
