@@ -37,6 +37,9 @@ public sealed record Finding(FindingLevel Level, string What, string Advice)
     /// <summary>Gets the nodes whose outage would explain the finding.</summary>
     internal IReadOnlyList<int> Because { get; init; } = [];
 
+    /// <summary>Gets the object whose own finding is redundant, because this one names it as the cause.</summary>
+    internal FindingSubject? Names { get; init; }
+
     /// <summary>Gets the part of the advice that still applies when the finding is merged into that of its cause.</summary>
     internal string? LastResort { get; init; }
 

@@ -7,6 +7,8 @@ namespace ActorBroker.Diagnosis;
 internal sealed record FindingSubject(string Kind, string Name)
 {
     public const string Group = "group";
+
+    /// <summary>An open transaction, whose name is its producer id.</summary>
     public const string Transaction = "transaction";
 }
 
@@ -55,6 +57,8 @@ internal static class HealthVerdict
         var all = findings.DistinctBy(static finding => finding.What).ToList();
         var subjects = all.Select(static finding => finding.Subject).OfType<FindingSubject>().ToHashSet();
         all.RemoveAll(finding => finding.Subject is (FindingSubject.Group, var group) && subjects.Any(owner => Owns(owner, group)));
+        var named = all.Select(static finding => finding.Names).OfType<FindingSubject>().ToHashSet();
+        all.RemoveAll(finding => finding.Subject is { } subject && named.Contains(subject));
         var causes = all.SelectMany(static finding => finding.Outage?.Nodes ?? [], static (finding, node) => (finding, node))
             .GroupBy(static one => one.node, static one => one.finding)
             .ToDictionary(static same => same.Key, static same => same.MinBy(static finding => finding.Outage!.Kind)!);

@@ -73,7 +73,10 @@ internal static class LagFindings
                     ? "Have the producer commit, or restart it, which aborts the transaction; "
                       + $"actorbroker transactions describe {Argument(id)} shows its timeout"
                     : $"Have the producer commit; actorbroker transactions describe-producers {partition.Partition.Topic} "
-                      + $"--partition {partition.Partition.Partition} shows the transaction"),
+                      + $"--partition {partition.Partition.Partition} shows the transaction") with
+            {
+                Names = new(FindingSubject.Transaction, $"{partition.BlockingProducerId}"),
+            },
             (LagCause.StuckMember, { } partition) => Create(
                 group,
                 $"group {name} has members but has made no progress for {time} at offset {partition.NextOffset} of "

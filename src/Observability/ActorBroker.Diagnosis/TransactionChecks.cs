@@ -47,7 +47,7 @@ internal static class TransactionChecks
                 : "Have its producer commit, or restart that producer, which aborts the transaction") with
         {
             Topic = first.Topic,
-            Subject = transactionalId is null ? null : new(FindingSubject.Transaction, transactionalId),
+            Subject = new(FindingSubject.Transaction, $"{first.ProducerId}"),
         };
     }
 }

@@ -84,8 +84,8 @@ internal static class ClientIncidents
             });
 
         // The console listens on the node's loopback.
-        void Connectors(params string[] arguments) =>
-            CommandLine.Execute("nsenter", ["--net=/run/netns/node-1", run.Program, "connectors", .. arguments]);
+        void Connectors(params string[] arguments) => CommandLine.Execute(
+            "nsenter", ["--net=/run/netns/node-1", run.Program, "connectors", .. arguments, "-b", $"{cluster.Nodes.EndPointOf(1)}"]);
     }
 
     /// <summary>Runs the command with which the advice ends.</summary>
