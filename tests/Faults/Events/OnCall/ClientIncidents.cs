@@ -85,7 +85,11 @@ internal static class ClientIncidents
 
         // The console listens on the node's loopback.
         void Connectors(params string[] arguments) => CommandLine.Execute(
-            "nsenter", ["--net=/run/netns/node-1", run.Program, "connectors", .. arguments, "-b", $"{cluster.Nodes.EndPointOf(1)}"]);
+            "nsenter",
+            [
+                "--net=/run/netns/node-1", run.Program, "connectors", .. arguments, "-b", $"{cluster.Nodes.EndPointOf(1)}",
+                "--connect-url", "http://127.0.0.1:8080/connect",
+            ]);
     }
 
     /// <summary>Runs the command with which the advice ends.</summary>
