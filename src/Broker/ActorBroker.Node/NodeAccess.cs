@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Node;
 
-/// <summary>What decides on the clients of a node, and where it is written down; nothing of both by default.</summary>
+/// <summary>What decides on the clients of a node, and where it is written down.</summary>
 internal sealed class NodeAccess : IAsyncDisposable
 {
     private NodeAccess(IAuthorizer? authorizer, AuditTrail? trail) => (Authorizer, Trail) = (authorizer, trail);
@@ -25,9 +25,12 @@ internal sealed class NodeAccess : IAsyncDisposable
     public static NodeAccess Of(NodeParts node, NodeEnvironment environment)
     {
         var options = node.Start.Options;
+        var hasDefaultAudit = ClusterDefaults.HasDefaultAudit(options, node.Broker.Cluster.Image);
         return new NodeAccess(
-            options.Authorizer.Enabled ? AuthorizerOf(options, node.Broker) : null,
-            options.Audit is { Topic: null, File: null } ? null : StartAudit(options.Audit, node, environment));
+            options.Authorizer.Enabled ? AuthorizerOf(options, node.Broker, hasDefaultAudit) : null,
+            options.Audit is { Topic: null, File: null } && !hasDefaultAudit
+                ? null
+                : StartAudit(options.Audit, hasDefaultAudit, node, environment));
     }
 
     /// <summary>Decides for the console of this machine.</summary>
@@ -87,10 +90,14 @@ internal sealed class NodeAccess : IAsyncDisposable
     private static bool TryParse<T>(string text, out T value)
         where T : struct, Enum => Enum.TryParse(text.Replace("_", "", StringComparison.Ordinal), ignoreCase: true, out value) && Enum.IsDefined(value) && !char.IsAsciiDigit(text[0]);
 
-    private static StandardAuthorizer AuthorizerOf(BrokerOptions options, Broker broker) =>
+    private static StandardAuthorizer AuthorizerOf(BrokerOptions options, Broker broker, bool hasDefaultAudit) =>
         new(options.Authorizer, () => broker.Cluster.Image.Acls)
         {
-            ProtectedTopics = [.. Inventory.Of(options).SensitiveTopics(), Inventory.StandbyTopic, Inventory.LossTopic],
+            ProtectedTopics =
+            [
+                .. Inventory.Of(options).SensitiveTopics(), Inventory.StandbyTopic, Inventory.LossTopic,
+                .. hasDefaultAudit ? [Inventory.DefaultAuditTopic] : Array.Empty<string>(),
+            ],
             Queues = options.Queues,
             SchemaTopic = options.Registry.ProtectsTopic ? options.Registry.Topic : null,
             FindAnonymousLimits = options.Authorizer.RestrictsAnonymous ? FollowLimits(broker) : null,
@@ -102,20 +109,22 @@ internal sealed class NodeAccess : IAsyncDisposable
         return () => limits.GetValue(broker.Live.Current, static current => new(current));
     }
 
-    private static AuditTrail StartAudit(AuditOptions options, NodeParts node, NodeEnvironment environment)
+    private static AuditTrail StartAudit(AuditOptions options, bool hasDefaultTopic, NodeParts node, NodeEnvironment environment)
     {
         var logger = environment.Loggers.CreateLogger(AuditStream.MeterName);
-        var targets = new List<IAuditTarget>();
+        var (self, time) = (node.Broker.NodeId, environment.Clocks.Waits);
+        var streams = new List<AuditStream>();
         if (options.File is { } file)
         {
-            targets.Add(new AuditFile(file, options.FileMaxBytes));
+            streams.Add(new(new AuditFile(file, options.FileMaxBytes), self, options.QueueEntries, logger, time));
         }
 
-        if (options.Topic is { } topic)
+        if ((hasDefaultTopic ? Inventory.DefaultAuditTopic : options.Topic) is { } topic)
         {
-            targets.Add(new AuditTopic(topic, node.Broker, node.Shares.Appends, environment.Clocks.Waits));
+            var target = new AuditTopic(topic, node.Broker, node.Shares.Appends, time);
+            streams.Add(new(target, self, options.QueueEntries, logger, time) { OmitsHousekeeping = hasDefaultTopic });
         }
 
-        return new AuditTrail(node.Broker.NodeId, [.. targets.Select(target => new AuditStream(target, node.Broker.NodeId, options.QueueEntries, logger, environment.Clocks.Waits))]);
+        return new AuditTrail(self, streams);
     }
 }

@@ -182,6 +182,7 @@ internal sealed class NodeParts
         Services = Inventory.Of(options),
         Replication = ReplicationDefaults.Of(options),
         HasClusterProfile = options.ClusterAkkaHocon is not null,
+        HasDefaultAudit = true,
         DiskIgnoresCase = logs.IgnoresCase,
         Health = options.Cluster.Health,
         AutoLeaderRebalance = options.Cluster.AutoLeaderRebalance,

@@ -192,7 +192,17 @@ public sealed partial class Broker
     {
         var effective = ReplicationDefaults.Apply(Options, cluster.Image);
         var wanted = Math.Max(effective.Topics.DefaultReplicationFactor, effective.Groups.OffsetsTopicReplicationFactor);
-        return NewTopic(name, -1, (short)Math.Clamp(cluster.Image.Brokers.Count, 1, wanted), new Dictionary<string, string>());
+        var replicas = (short)Math.Clamp(cluster.Image.Brokers.Count, 1, wanted);
+        return name != Model.Inventories.Inventory.DefaultAuditTopic
+            ? NewTopic(name, -1, replicas, new Dictionary<string, string>())
+            : NewTopic(name, 1, replicas, new Dictionary<string, string>
+            {
+                // Retention removes whole segments, so the size stays below 128 MiB.
+                [TopicConfigNames.CleanupPolicy] = "delete",
+                [TopicConfigNames.RetentionMs] = $"{90 * TimeSpan.MillisecondsPerDay}",
+                [TopicConfigNames.RetentionBytes] = $"{112 << 20}",
+                [TopicConfigNames.SegmentBytes] = $"{16 << 20}",
+            });
     });
 
     private Task<string[][]> EnsureTopics(IEnumerable<string> names, Func<string, NewTopic> describe, MutatingClient? client = null)

@@ -51,7 +51,7 @@ public sealed partial class Broker
         NodeId = options.Node.Id;
         Live = live;
         Configs = new ConfigView(live);
-        ServiceState = new ServiceState(options);
+        ServiceState = new ServiceState(options) { HasDefaultAudit = () => ClusterDefaults.HasDefaultAudit(options, cluster.Image) };
         cookie = options.Cluster.Cookie;
         DelegationTokens = new DelegationTokens(options.DelegationTokens, cluster, policyTime);
         ProducerIds = new ProducerIds(NextProducerIds) { Floor = () => cluster.Image.ProducerIdFloor };

@@ -19,6 +19,8 @@ internal sealed class ServiceState
     /// <summary>The end of the client id with which MirrorMaker commits the offsets that it has translated.</summary>
     private const string MirrorAdminSuffix = "|checkpoint-target-admin";
 
+    private const string LinkClientId = "actorbroker-mirroring";
+
     private readonly BrokerOptions options;
     private readonly Inventory inventory;
     private readonly FrozenSet<string> names;
@@ -37,13 +39,22 @@ internal sealed class ServiceState
         prefixes = [.. topics[InventoryMatch.Prefix]];
     }
 
+    /// <summary>Gets the function that returns whether the default audit topic is in use.</summary>
+    public Func<bool> HasDefaultAudit { get; init; } = static () => false;
+
     /// <summary>Returns whether a client sees a topic as internal.</summary>
     /// <remarks>The links and backups of every release skip internal topics, and must copy the services' state.</remarks>
-    public bool IsInternalTo(ConnectionInfo client, string topic) => TopicName.IsInternal(topic) || (!client.IsOwnClient && Holds(topic));
+    public bool IsInternalTo(ConnectionInfo client, string topic) =>
+        TopicName.IsInternal(topic) || IsDefaultAudit(topic) || (!client.IsOwnClient && Holds(topic));
 
     /// <summary>Returns why a client must not append to a topic; null if it may.</summary>
     public string? FindWriteRejection(RequestContext context, ClusterImage image, string topic)
     {
+        if (IsDefaultAudit(topic))
+        {
+            return $"Cannot append to internal topic {topic}, which stores the audit log.";
+        }
+
         if (context.Connection.IsNode || !Holds(topic) || MayWrite(context, topic)
             || image.FindTopic(topic) is not { } found || image.IsUnprotected(found.Id))
         {
@@ -59,6 +70,13 @@ internal sealed class ServiceState
         context.ClientId?.EndsWith(MirrorAdminSuffix, StringComparison.Ordinal) == true
         && inventory.Objects.SelectMany(static service => service.Resources)
             .Any(resource => resource is { Use: InventoryUse.Owns, Type: InventoryResourceType.Group } && resource.Covers(group));
+
+    /// <summary>Returns whether MirrorMaker or a cluster link copies the offsets of another cluster.</summary>
+    public static bool CopiesOffsets(RequestContext context) =>
+        context.ClientId?.EndsWith(MirrorAdminSuffix, StringComparison.Ordinal) == true
+        || context is { Connection.IsOfService: true, ClientId: LinkClientId };
+
+    private bool IsDefaultAudit(string topic) => topic == Inventory.DefaultAuditTopic && HasDefaultAudit();
 
     private bool Holds(string topic)
     {

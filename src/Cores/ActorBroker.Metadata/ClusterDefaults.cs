@@ -1,4 +1,5 @@
 using ActorBroker.Model.Configs;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 
 namespace ActorBroker.Metadata;
@@ -14,6 +15,9 @@ internal static class ClusterDefaults
     /// <summary>The entry of a cluster whose defaults are those of hocon/cluster.conf.</summary>
     public const string ProfileKey = "default:cluster.profile";
 
+    /// <summary>The entry of a cluster that has an audit log by default.</summary>
+    public const string AuditKey = "default:audit.topic";
+
     private const string NoLimit = "9223372036854775807";
 
     public static ConfigResource Resource => BalancingLedger.Resource;
@@ -21,6 +25,15 @@ internal static class ClusterDefaults
     /// <summary>Returns whether the cluster has the built-in defaults, or is new and gets them with its first broker.</summary>
     public static bool HasProfile(ClusterImage image) =>
         image.ConfigOf(Resource).ContainsKey(ProfileKey) || (image.Brokers.IsEmpty && image.Topics.IsEmpty);
+
+    /// <summary>Returns whether a node records to the default audit topic. In an older cluster, that name may be a user's.</summary>
+    public static bool HasDefaultAudit(BrokerOptions options, ClusterImage image) =>
+        options.Audit is { Topic: null, UsesDefaultTopic: true }
+        && (image.ConfigOf(Resource).ContainsKey(AuditKey) || (image.Brokers.IsEmpty && image.Topics.IsEmpty));
+
+    /// <summary>Returns the audit topic of a node; null if it has none.</summary>
+    public static string? AuditTopic(BrokerOptions options, ClusterImage image) =>
+        HasDefaultAudit(options, image) ? Inventory.DefaultAuditTopic : options.Audit.Topic;
 
     /// <summary>Returns the cluster's default of <c>flush.mode</c> on a node; null for that of a standalone node.</summary>
     public static string? FlushMode(BrokerOptions options, ClusterImage image) =>

@@ -76,4 +76,7 @@ public sealed record ControllerOptions(
 
     /// <summary>Gets whether a cluster that this controller creates gets the built-in defaults of a cluster.</summary>
     internal bool HasClusterProfile { get; init; }
+
+    /// <summary>Gets whether a new cluster records that it has an audit log by default.</summary>
+    internal bool HasDefaultAudit { get; init; }
 }

@@ -38,7 +38,7 @@ internal sealed class ConsoleNode(BrokerOptions options, Func<BrokerNode?> find)
 
     public (bool IsReady, string Text) Health => ServiceNode.HealthOf(Started);
 
-    public string? AuditTopic => options.Audit.Topic;
+    public string? AuditTopic => Started?.Image is { } image ? Metadata.ClusterDefaults.AuditTopic(options, image) : options.Audit.Topic;
 
     public IReadOnlyList<KnownNode> Nodes => Started is { Image: { } image, Voters: var voters }
         ? [.. ConsoleNodes.Of(image, voters).Where(known => KnowsVoterIds || image.Brokers.ContainsKey(new(known.Id)))]

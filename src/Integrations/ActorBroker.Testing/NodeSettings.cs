@@ -27,6 +27,7 @@ internal static class NodeSettings
     private static readonly string[] Defaults =
     [
         "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
+        "audit.default-topic=false",
     ];
 
     /// <summary>Those of all nodes alike.</summary>

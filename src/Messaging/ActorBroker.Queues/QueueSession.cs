@@ -150,7 +150,11 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
         {
             var queue = await FindAsync(name, AclOperation.Delete).ConfigureAwait(false);
             var count = await Queues.DeleteAsync(queue, StoreExit.Requested, ifUnused, ifEmpty).ConfigureAwait(false);
-            Audit(queue.Topic, "deleted");
+
+            // Clients delete their empty temporary queues all the time.
+            var isRoutine = count == 0 && (queue.Connection is not null || queue.IsAutoDelete);
+            Audit(queue.Topic ?? (isRoutine ? null : ResourceNames.OfQueue(queue.Name)),
+                count == 0 ? "deleted" : $"deleted with {count} messages");
             await Mutations.CountDeletionAsync(queue).ConfigureAwait(false);
             return count;
         }
@@ -170,7 +174,7 @@ internal sealed partial class QueueSession : IQuotaAccount, IAsyncDisposable
             count += (await store.CallAsync(new PurgeQueue()).ConfigureAwait(false)).Count;
         }
 
-        Audit(queue.Topic, $"purged {count} messages");
+        Audit(queue.Topic ?? ResourceNames.OfQueue(queue.Name), $"purged {count} messages");
         return count;
     }
 

@@ -22,6 +22,18 @@ public sealed class ClusterDefaultsTests
         Assert.Equal($"{long.MaxValue}", LimitOf(controller.Image));
     }
 
+    [Fact]
+    public void Only_a_cluster_that_has_recorded_the_default_has_an_audit_topic()
+    {
+        var earlier = TestController.With(1).Image;
+        var recorded = earlier.Apply(new ConfigChanged(ClusterDefaults.Resource, ClusterDefaults.AuditKey, "1"));
+
+        Assert.Null(ClusterDefaults.AuditTopic(new(), earlier));
+        Assert.Equal("__audit", ClusterDefaults.AuditTopic(new(), recorded));
+        Assert.Equal("own", ClusterDefaults.AuditTopic(new() { Audit = new() { Topic = "own" } }, recorded));
+        Assert.Null(ClusterDefaults.AuditTopic(new() { Audit = new() { UsesDefaultTopic = false } }, recorded));
+    }
+
     private static string LimitOf(ClusterImage image) =>
         ClusterDefaults.TimestampAfterMaxMs(image, ImmutableDictionary<string, string>.Empty, ImmutableDictionary<string, string>.Empty);
 }

@@ -117,9 +117,11 @@ public sealed class StandardAuthorizer(AuthorizerOptions options, Func<AclTable>
     private bool IsSuperUser(Principal principal) =>
         superUsers.Contains(principal.ToString()) || (!principal.Groups.IsEmpty && superUsers.Overlaps(principal.Groups.Principals));
 
-    /// <summary>Checkpoints and losses are never copied, so a name such as orders__standby belongs to a user.</summary>
+    /// <summary>Checkpoints, losses and audit entries are never copied, so a name such as orders__standby belongs to a user.</summary>
     private bool IsProtected(string name) => Array.Exists(
-        ProtectedTopics, topic => topic is Inventory.StandbyTopic or Inventory.LossTopic ? name == topic : Inventory.IsCopyOf(name, topic));
+        ProtectedTopics, topic => topic is Inventory.StandbyTopic or Inventory.LossTopic or Inventory.DefaultAuditTopic
+            ? name == topic
+            : Inventory.IsCopyOf(name, topic));
 
     /// <summary>A backup or a link that may read the queues' definitions needs their delayed messages too.</summary>
     private bool IsProtectedDelay(Principal principal, AclOperation operation, string name) =>

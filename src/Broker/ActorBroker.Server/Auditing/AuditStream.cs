@@ -57,6 +57,9 @@ public sealed class AuditStream : IAsyncDisposable
     /// <summary>Lines that did not reach the target and never will.</summary>
     public long Dropped => Volatile.Read(ref dropped);
 
+    /// <summary>Gets whether routine maintenance is left out, which would push users' changes out of a bounded target.</summary>
+    internal bool OmitsHousekeeping { get; init; }
+
     /// <summary>Sends a line on its way; never waits.</summary>
     public void Write(byte[] line)
     {

@@ -24,7 +24,18 @@ internal static class AuditedChanges
         Of<ElectLeadersRequest, ElectLeadersResponse>(static (_, response) => response.ReplicaElectionResults.SelectMany(static topic =>
             topic.PartitionResult.Select(partition => new AuditedChange($"partition {topic.Topic}-{partition.PartitionId}", "leader elected", partition.ErrorCode)))),
         Of<DeleteRecordsRequest, DeleteRecordsResponse>(static (_, response) => response.Topics.SelectMany(static topic =>
-            topic.Partitions.Select(partition => new AuditedChange($"partition {topic.Name}-{partition.PartitionIndex}", $"records deleted below {partition.LowWatermark}", partition.ErrorCode)))),
+            topic.Partitions.Select(partition => new AuditedChange(
+                $"partition {topic.Name}-{partition.PartitionIndex}", $"records deleted below {partition.LowWatermark}",
+                partition.ErrorCode)
+            {
+                IsHousekeeping = topic.Name.EndsWith("-repartition", StringComparison.Ordinal),
+            }))),
+        Of<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(static (request, response) =>
+            from pair in request.Markers.Zip(response.Markers)
+            from topic in pair.Second.Topics
+            from partition in topic.Partitions
+            let change = $"transaction of producer {pair.First.ProducerId} {(pair.First.TransactionResult ? "committed" : "aborted")}"
+            select new AuditedChange($"partition {topic.Name}-{partition.PartitionIndex}", change, partition.ErrorCode)),
         Of<AlterConfigsRequest, AlterConfigsResponse>(static (request, response) => request.ValidateOnly ? [] : response.Responses.Select(result => new AuditedChange(
             Text(result.ResourceType, result.ResourceName),
             "replaced: " + string.Join(", ", request.Resources.Where(resource => (resource.ResourceType, resource.ResourceName) == (result.ResourceType, result.ResourceName)).SelectMany(static resource => resource.Configs).Select(static config => config.Name)),

@@ -26,4 +26,8 @@ public readonly record struct AuditedClient(Principal Principal, IPAddress Host,
 /// <param name="Resource">For example <c>topic orders</c>.</param>
 /// <param name="Details">What became of it; never a secret.</param>
 /// <param name="Error">None when the change was made.</param>
-public sealed record AuditedChange(string Resource, string? Details, ErrorCode Error);
+public sealed record AuditedChange(string Resource, string? Details, ErrorCode Error)
+{
+    /// <summary>Gets whether an application makes this change routinely, as Kafka Streams trims its repartition topics.</summary>
+    internal bool IsHousekeeping { get; init; }
+}

@@ -1,4 +1,5 @@
 using ActorBroker.Model;
+using ActorBroker.Model.Services;
 using ActorBroker.Protocol;
 using ActorBroker.Server.Access;
 using Microsoft.Extensions.Logging;
@@ -57,9 +58,11 @@ internal sealed class Auditor(ILogger logger, IAuthorizer? authorizer, AuditTrai
     {
         if (trail is not null)
         {
-            var line = AuditLine.Of(trail.Node, time.GetUtcNow(), client, change);
-            foreach (var stream in trail.Streams)
+            var isHousekeeping = change.IsHousekeeping || client.Principal.ToString() == CallerIdentity.Node.Principal;
+            byte[]? line = null;
+            foreach (var stream in trail.Streams.Where(stream => !(isHousekeeping && stream.OmitsHousekeeping)))
             {
+                line ??= AuditLine.Of(trail.Node, time.GetUtcNow(), client, change);
                 stream.Write(line);
             }
         }

@@ -58,6 +58,9 @@ public sealed class ConnectionInfo(long id, ListenerOptions listener, IPEndPoint
     /// <inheritdoc cref="ClientSoftwareName"/>
     public string? ClientSoftwareVersion { get; set; }
 
+    /// <summary>Gets the state that separates the client's offset resets from its ordinary commits.</summary>
+    internal Auditing.OffsetResetAudit Resets => LazyInitializer.EnsureInitialized(ref field, static () => new());
+
     /// <summary>Gets whether the client is ActorBroker's, of any release. Its commands, links and services all use that client.</summary>
     internal bool IsOwnClient => ClientSoftwareName == "actorbroker-client";
 

@@ -114,6 +114,19 @@ public sealed partial class RequestContext
         {
             followed = request;
         }
+        else if (ApiKey is ApiKey.DescribeGroups or ApiKey.ConsumerGroupDescribe or ApiKey.StreamsGroupDescribe)
+        {
+            Connection.Resets.IsTool = true;
+        }
+    }
+
+    /// <summary>Writes a commit from outside a group to the audit log, unless it is a consumer's progress.</summary>
+    internal void AuditOffsets(string group, IEnumerable<(Model.TopicPartition Partition, long From, long To)> moves, bool hasEpoch)
+    {
+        if (connection.Auditor is { } auditor && Connection.Resets.Describe(group, moves, hasEpoch) is { } details)
+        {
+            auditor.Changed(Client, new AuditedChange($"group {group}", details, ErrorCode.None));
+        }
     }
 
     private void DemandDeclaration(AclOperation operation, ResourceType type)

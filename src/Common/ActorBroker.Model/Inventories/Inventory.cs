@@ -24,6 +24,12 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
     /// <summary>The topic with this cluster's record of losses. The inventory does not list it either.</summary>
     public const string LossTopic = "__losses";
 
+    /// <summary>The audit topic of a new cluster that has no <c>audit.topic</c>. The inventory does not list it either.</summary>
+    public const string DefaultAuditTopic = "__audit";
+
+    /// <summary>The broker setting that reports the audit topic in effect; empty if there is none.</summary>
+    public const string AuditTopicEntry = "actorbroker.audit.topic";
+
     /// <summary>Gets a sentence for each kind of object that could not be listed.</summary>
     public IReadOnlyList<string> Omissions { get; init; } = [];
 
@@ -93,7 +99,8 @@ internal sealed record Inventory(IReadOnlyList<InventoryObject> Objects)
 
     /// <summary>Returns whether a topic belongs to the broker or to one of the objects, and not to a user.</summary>
     public bool IsInternal(string topic) =>
-        TopicName.IsInternal(topic) || topic is StandbyTopic or BackupStatusTopic or LossTopic || FindOwned(topic) is not null;
+        TopicName.IsInternal(topic) || topic is StandbyTopic or BackupStatusTopic or LossTopic or DefaultAuditTopic
+        || FindOwned(topic) is not null;
 
     /// <summary>Returns the entry by which an object owns a topic; null if the topic is a user's.</summary>
     public InventoryResource? FindOwned(string topic) => Objects.SelectMany(static owner => owner.Resources)

@@ -40,9 +40,16 @@ public sealed record AuthorizerOptions
 /// </summary>
 public sealed record AuditOptions
 {
-    /// <summary>The audit topic, which is created if it does not exist; null for none.</summary>
+    /// <summary>The audit topic, which is created if it does not exist; null for the default topic.</summary>
     [NodeSetting("topic")]
     public string? Topic { get; init; }
+
+    /// <summary>
+    /// Whether a cluster without an audit topic records to __audit, which keeps 90 days and at most 128 MiB. Clusters that 1.0.0 or
+    /// earlier created have no default topic.
+    /// </summary>
+    [NodeSetting("default-topic")]
+    public bool UsesDefaultTopic { get; init; } = true;
 
     /// <summary>The audit file; null for none. It can be renamed at any time, for example by logrotate.</summary>
     [NodeSetting("file", IsPath = true)]

@@ -41,7 +41,11 @@ internal sealed class GroupOffsets(
             return;
         }
 
-        effects.Write(records, [new PromisedReply<GroupReply>(request.Token, new GroupReply.CommitOffsets(errors))], request.Transaction);
+        var reply = new GroupReply.CommitOffsets(errors)
+        {
+            Replaced = request is { GenerationId: < 0, Transaction: null } ? [.. request.Offsets.Select(CurrentOffset)] : null,
+        };
+        effects.Write(records, [new PromisedReply<GroupReply>(request.Token, reply)], request.Transaction);
     }
 
     public void Fetch(GroupRequest.FetchOffsets request, IOffsetRules rules)
@@ -66,6 +70,9 @@ internal sealed class GroupOffsets(
 
         effects.Reply(request.Token, new GroupReply.FetchOffsets(CoordinatorError.None, offsets));
     }
+
+    private Offset CurrentOffset(OffsetToCommit next) =>
+        stored.Offsets.TryGetValue(next.Partition, out var committed) ? committed.Offset : Offset.Unknown;
 
     public static FetchedOffset NothingCommitted(TopicPartition partition) => new(partition, Offset.Unknown, LeaderEpoch.Unknown, "");
 

@@ -35,7 +35,11 @@ public abstract record GroupReply
     public sealed record Leave(CoordinatorError Error, IReadOnlyList<LeftMember> Members) : GroupReply;
 
     /// <param name="Errors">In the order of the request's partitions.</param>
-    public sealed record CommitOffsets(IReadOnlyList<CoordinatorError> Errors) : GroupReply;
+    public sealed record CommitOffsets(IReadOnlyList<CoordinatorError> Errors) : GroupReply
+    {
+        /// <summary>Gets the offsets that a commit from outside the group has replaced, in the same order; null for a member's.</summary>
+        internal IReadOnlyList<Offset>? Replaced { get; init; }
+    }
 
     /// <param name="Offsets">In the order of the request's partitions; for all, sorted by topic and partition.</param>
     public sealed record FetchOffsets(CoordinatorError Error, IReadOnlyList<FetchedOffset> Offsets) : GroupReply;

@@ -43,6 +43,11 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
             draft.SetConfig(ClusterDefaults.Resource, ClusterDefaults.ProfileKey, "1");
         }
 
+        if (isNewCluster && options.HasDefaultAudit)
+        {
+            draft.SetConfig(ClusterDefaults.Resource, ClusterDefaults.AuditKey, "1");
+        }
+
         ReplicationDefaultRules.OnRegistered(draft, options.Replication, command.Replication, isNewCluster);
         if (!isRepeated)
         {

@@ -202,6 +202,12 @@ internal sealed class EntityOperation(LinkUser user, EntityHandle entity, Subque
             "Messages cannot be deleted in batches from one session. Receive and delete them instead.")
             : await entity.DeleteMessagesAsync(
             part, fields.Count(MessageCount), fields.OptionalTimeMs("enqueued-time-utc") ?? long.MaxValue);
+        if (count > 0)
+        {
+            var what = part == Subqueue.Main ? "messages" : "dead letters";
+            user.Caller.AuditChange($"Topic:{entity.Queue.Topic}", $"purged {count} {what}");
+        }
+
         return new(new() { [MessageCount] = (int)count });
     }
 

@@ -143,6 +143,12 @@ internal sealed class RegistryCall(ServiceRequest request, RegistryStore store)
             return new(next => render(next, result), records);
         });
         var (status, response) = await store.Writer.ExecuteAsync(write, request.Cancellation).ConfigureAwait(false);
+        if (call.Method == "DELETE" && status < 300 && !request.IsForwarded)
+        {
+            var subject = RouteValue("subject") is { } name ? $"subject {name}" : "schema registry";
+            request.Caller.AuditChange(subject, $"DELETE {http.Path.ToUriComponent()}{http.QueryString}");
+        }
+
         request.Http.Response.StatusCode = response is [] ? 204 : status;
         if (response is not [])
         {

@@ -142,6 +142,8 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             AddIfRequested(NodeResources.EntryName, ConfigType.String, () => broker.Resources?.Invoke().Format() ?? "null");
             AddIfRequested(SecretsReport.EntryName, ConfigType.String, () => broker.DescribeSecrets?.Invoke().Format() ?? "null");
             AddIfRequested(InventoryEntry.Name, ConfigType.String, () => InventoryEntry.Format(Inventory.Of(broker.Live.Current)));
+            AddIfRequested(
+                Inventory.AuditTopicEntry, ConfigType.String, () => ClusterDefaults.AuditTopic(broker.Options, broker.Cluster.Image) ?? "");
             AddIfRequested(RemoteStoreEntries.Store, ConfigType.String, () => broker.Live.Current.Tiering.Store ?? "");
             AddIfRequested(RemoteStoreEntries.Problems, ConfigType.String, () => ServiceProblemsEntry.Format(broker.RemoteStoreProblems));
             AddIfRequested(

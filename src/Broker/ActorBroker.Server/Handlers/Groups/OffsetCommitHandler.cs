@@ -82,6 +82,15 @@ public sealed class OffsetCommitHandler(Broker broker, GroupCoordinators groups)
                 answers[i].ErrorCode = reply.Errors[i].ToErrorCode();
             }
 
+            if (reply.Replaced is { } replaced && !context.Connection.IsNode && !ServiceState.CopiesOffsets(context))
+            {
+                context.AuditOffsets(
+                    request.GroupId,
+                    offsets.Index().Where(one => answers[one.Index].ErrorCode == ErrorCode.None)
+                        .Select(one => (one.Item.Partition, replaced[one.Index].Value, one.Item.Offset.Value)),
+                    hasEpoch: offsets.Exists(static offset => offset.LeaderEpoch.Value >= 0));
+            }
+
             context.Complete(response);
         });
     }
