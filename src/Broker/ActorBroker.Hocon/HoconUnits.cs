@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ActorBroker.Hocon;
 
 /// <summary>Durations and sizes with units.</summary>
-public static class HoconUnits
+public static partial class HoconUnits
 {
     /// <summary>A duration; without a unit in milliseconds.</summary>
     public static bool TryDuration(ReadOnlySpan<char> text, out TimeSpan duration)

@@ -3,6 +3,28 @@ namespace ActorBroker.Hocon.Tests;
 public sealed class HoconUnitsTests
 {
     [Theory]
+    [InlineData("retention.ms", "3d", "259200000")]
+    [InlineData("retention.ms", "3 h 20 min", "12000000")]
+    [InlineData("retention.ms", "7", "7")]
+    [InlineData("retention.ms", "-1", "-1")]
+    [InlineData("log.retention.hours", "2d", "48")]
+    [InlineData("segment.bytes", "1.5GiB", "1610612736")]
+    [InlineData("producer_byte_rate", "10 MB/s", "10000000")]
+    [InlineData("producer_byte_rate", "1e6", "1e6")]
+    [InlineData("share.auto.offset.reset", "by_duration:1h", "by_duration:PT1H")]
+    [InlineData("ssl.key.password", "3d", "3d")]
+    public void A_setting_gets_the_unit_in_its_name(string name, string value, string plain) =>
+        Assert.Equal(plain, HoconUnits.ToPlainNumber(name, value));
+
+    [Theory]
+    [InlineData("retention.ms", "3GB")]
+    [InlineData("retention.ms", "99999999999999d")]
+    [InlineData("retention.bytes", "3d")]
+    [InlineData("log.retention.hours", "30m")]
+    public void A_unit_that_does_not_fit_is_rejected(string name, string value) =>
+        Assert.Throws<FormatException>(() => HoconUnits.ToPlainNumber(name, value));
+
+    [Theory]
     [InlineData("10", 10)]
     [InlineData("10ms", 10)]
     [InlineData("1.5 s", 1_500)]

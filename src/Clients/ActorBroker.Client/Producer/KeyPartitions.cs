@@ -1,6 +1,4 @@
-using ActorBroker.Client;
-
-namespace ActorBroker.Streams;
+namespace ActorBroker.Client;
 
 /// <summary>Maps keys to partitions. Unlike a producer, it also hashes an empty key, because state is found by key.</summary>
 internal static class KeyPartitions
