@@ -127,6 +127,7 @@ internal static class CommandLine
         "api-versions" => ApiVersionsCommand.Build(context),
         "users" => UsersCommand.Build(context),
         "acls" => AclsCommand.Build(context),
+        "audit" => AuditCommand.Build(context),
         "quotas" => QuotasCommand.Build(context),
         "tokens" => TokensCommand.Build(context),
         "certificates" => CertificatesCommand.Build(context),

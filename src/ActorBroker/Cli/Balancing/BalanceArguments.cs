@@ -14,7 +14,7 @@ internal sealed class BalanceArguments(string actions)
         "--max-moves", "The maximum number of replicas to copy to one broker concurrently. Default: 4.");
 
     public Option<long?> Throttle { get; } = CommonOptions.LongNumber(
-        "--throttle", "bytes/s", "The maximum rate at which each broker sends and receives copies, until the command ends.");
+        "--throttle", "bytes/s", "The maximum rate at which each broker sends and receives copies, until the command ends.").AsSize();
 
     public Option<bool> AllowFewerRacks { get; } = CommonOptions.Flag(
         "--allow-fewer-racks", "Let a moved or added replica share a rack if no other rack can accept it.");

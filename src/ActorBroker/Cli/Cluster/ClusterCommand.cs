@@ -25,7 +25,7 @@ internal sealed class ClusterCommand(CommandContext context)
         "--in-sync", "Check that this node is up and all of its replicas are in sync, and fail otherwise.");
 
     private readonly Option<int?> waitMs = CommonOptions.Number(
-        "--wait-ms", "With --in-sync: the maximum time to wait, in milliseconds. Default: 0.");
+        "--wait-ms", "With --in-sync: the maximum time to wait, in milliseconds. Default: 0.").AsDuration();
 
     private readonly Option<bool> clusterId = CommonOptions.Flag("--cluster-id", "Show only the cluster id.");
     private readonly Option<bool> endpoints = CommonOptions.Flag("--list-endpoints", "Show only the broker endpoints.");

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorBroker.Cli.Options;
+using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Declarations;
 
@@ -111,6 +112,8 @@ internal sealed class ApplyCommand(CommandContext context)
         var succeeded = plan.Errors is [];
         if (succeeded && !isDryRun)
         {
+            var isSure = arguments.GetValue(yes) || path == DeclarationSource.StandardInput;
+            await context.ConfirmLossAsync(isSure, () => PreviewRetentionAsync(plan, target, cancellation), cancellation);
             await ConfirmAsync(plan, path == DeclarationSource.StandardInput, arguments.GetValue(yes), cancellation);
             succeeded = plan.Changes.Exists(static change => change.Kind is "acl" or "user")
                 ? await new StoppedObjects(context, target.Admin).WarnAsync(() => plan.RunAsync(cancellation), cancellation)
@@ -119,6 +122,22 @@ internal sealed class ApplyCommand(CommandContext context)
 
         report.Write();
         return succeeded ? ExitCode.Ok : ExitCode.Failed;
+    }
+
+    /// <summary>Describes the new settings that delete records. The prompt for deletions covers removed settings.</summary>
+    private async Task<List<string>> PreviewRetentionAsync(ApplyPlan plan, DeclarationTarget target, CancellationToken cancellation)
+    {
+        context.EndProgress();
+        var preview = new RetentionPreview(target.Admin, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), cancellation);
+        List<string> lines = [];
+        foreach (var change in plan.Changes.Where(static change => change is { Kind: "topic", Action: PlannedAction.Update }))
+        {
+            var settings = change.Fields.Where(static field => field.To is not null)
+                .Select(static field => new ConfigChange(field.Name, ConfigOperation.Set, field.To));
+            lines.AddRange(await preview.DescribeAsync(ConfigResource.Topic(change.Name), [.. settings]));
+        }
+
+        return lines;
     }
 
     private async Task ConfirmAsync(ApplyPlan plan, bool inputIsFile, bool isSure, CancellationToken cancellation)

@@ -34,6 +34,19 @@ internal sealed class DeclarationFields
 
     public YamlValue? this[string key] => fields.GetValueOrDefault(key);
 
+    /// <summary>Returns a setting's value as the cluster reports it, so that <c>3d</c> does not differ from <c>259200000</c>.</summary>
+    public static string WithoutUnit(string name, string value, int line)
+    {
+        try
+        {
+            return Hocon.HoconUnits.ToPlainNumber(name, value);
+        }
+        catch (FormatException error)
+        {
+            throw new DeclarationException(line, error.Message);
+        }
+    }
+
     public static string Suggest(string name, IReadOnlyCollection<string> known) =>
         name.Contains('\u00A0') ? "Replace the non-breaking spaces with plain ones."
         : name.Length <= 100 && NearestName.Find(name, known) is { } nearest ? $"Did you mean {nearest}?"

@@ -54,8 +54,9 @@ internal sealed class DeclarationParser(DeclarationSource source, List<Declarati
     private static string TopicSetting(string name, string value, int line) => TopicConfigs.Find(name) is not { } definition
         ? throw new DeclarationException(
             line, $"unknown topic setting {name}. {DeclarationFields.Suggest(name, [.. TopicConfigs.All.Select(static one => one.Name)])}")
-        : definition.Problem(value) is { } problem ? throw new DeclarationException(line, problem)
-        : value;
+        : DeclarationFields.WithoutUnit(name, value, line) is var plain && definition.Problem(plain) is { } problem
+            ? throw new DeclarationException(line, problem)
+            : plain;
 
     private static SchemaReference Reference(YamlValue value)
     {

@@ -41,10 +41,11 @@ internal sealed record DeclaredQuota(int Line, IReadOnlyList<QuotaSubject> Subje
     private static double Read(string name, string text, int line)
     {
         var keys = QuotaKey.OfClients.Concat(QuotaKey.Limits).Concat(QuotaKey.OfAddresses).ToDictionary(static key => key.Name);
-        var isNumber = double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number);
+        var isNumber = double.TryParse(
+            DeclarationFields.WithoutUnit(name, text, line), NumberStyles.Float, CultureInfo.InvariantCulture, out var number);
         var problem = !keys.TryGetValue(name, out var key) ? $"unknown quota {name}. {DeclarationFields.Suggest(name, keys.Keys)}"
             : isNumber ? key.ProblemOf(number)
-            : $"{name} must be a number without a unit.";
+            : $"{name} must be a number.";
         return problem is null ? number : throw new DeclarationException(line, problem);
     }
 }

@@ -33,9 +33,9 @@ internal sealed class DumpLogCommand(CommandContext context)
     private readonly Option<bool> verifyIndex = CommonOptions.Flag(
         "--verify-index-only", "Only verify offset indexes against the batches in the matching .log file.");
     private readonly Option<int?> maxMessageSize = CommonOptions.Number(
-        "--max-message-size", "The maximum batch size to read, in bytes. Default: 5242880.");
+        "--max-message-size", "The maximum batch size to read, in bytes. Default: 5242880.").AsSize();
     private readonly Option<long?> maxBytes = CommonOptions.LongNumber(
-        "--max-bytes", "bytes", "The maximum number of bytes to read from each .log file.");
+        "--max-bytes", "bytes", "The maximum number of bytes to read from each .log file.").AsSize();
 
     public static Command Build(CommandContext context)
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Protocol;
 
@@ -12,7 +13,7 @@ internal sealed class ApplicationReset(CommandContext context, KafkaAdmin admin,
 
     private readonly OffsetMoves moves = new(admin);
 
-    public async Task<int> RunAsync(string id, string[] namedTopics, bool json, CancellationToken cancellation)
+    public async Task<int> RunAsync(string id, string[] namedTopics, bool json, bool isSure, CancellationToken cancellation)
     {
         Option[] unsupported = [options.FromFile, options.Export, options.AllTopics];
         if (Array.Find(unsupported, option => arguments.GetResult(option) is { Implicit: false }) is { } given)
@@ -39,6 +40,12 @@ internal sealed class ApplicationReset(CommandContext context, KafkaAdmin admin,
         var plan = await moves.PlanAsync(group, [.. partitions.Where(row => !internalTopics.Contains(row.Topic))], target, cancellation);
         if (execute)
         {
+            await context.ConfirmLossAsync(isSure, async () => internalTopics is [] ? [] :
+            [
+                $"This deletes the application's state in {string.Join(", ", internalTopics)}.",
+                .. await new DeletionPreview(admin, cancellation).OfTopicsAsync(internalTopics),
+            ], cancellation);
+
             // Every input's metadata holds the task's stream time. If any survived, the replayed records would be dropped as late.
             var offsets = plan.ToDictionary(static move => move.Partition, static move => move.To);
             var remaining = existing.Except(internalTopics).ToHashSet();

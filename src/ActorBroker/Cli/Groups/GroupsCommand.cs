@@ -58,7 +58,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
     private readonly NodeDirectories node = new();
     private readonly OffsetResetOptions reset = new();
     private readonly Option<long?> timeout = CommonOptions.LongNumber(
-        "--timeout", "ms", "The timeout for each operation, including retries. Default: 30000.");
+        "--timeout", "ms", "The timeout for each operation, including retries. Default: 30000.").AsDuration();
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     public static Command Build(CommandContext context) => Build(
@@ -120,7 +120,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         {
             return arguments.GetRequiredValue(groups) is [var id] && !arguments.GetValue(allGroups)
                 ? await new ApplicationReset(context, admin, reset, arguments)
-                    .RunAsync(id, arguments.GetRequiredValue(internalTopics), arguments.GetValue(json), cancellation)
+                    .RunAsync(
+                        id, arguments.GetRequiredValue(internalTopics), arguments.GetValue(json), arguments.GetValue(yes), cancellation)
                 : throw CommandException.Usage("--reset-application needs exactly one --group.");
         }
 
@@ -132,7 +133,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
         if (action == resetOffsets)
         {
-            return await new OffsetReset(context, admin, reset, arguments).RunAsync(ids, arguments.GetValue(json), cancellation);
+            return await new OffsetReset(context, admin, reset, arguments)
+                .RunAsync(ids, arguments.GetValue(json), arguments.GetValue(yes), cancellation);
         }
 
         if (action == describe)
@@ -406,7 +408,9 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
     private async Task<int> DeleteAsync(KafkaAdmin admin, string[] ids, bool isSure, CancellationToken cancellation)
     {
-        await context.ConfirmAsync($"Delete {string.Join(", ", ids)}, including all committed offsets?", isSure, cancellation);
+        await context.ConfirmDeletionAsync(
+            $"Delete {string.Join(", ", ids)}, including all committed offsets?", isSure,
+            () => new DeletionPreview(admin, cancellation).OfGroupsAsync(ids), cancellation);
         var results = await admin.DeleteGroupsAsync(ids, cancellation);
         foreach (var failed in results.Where(result => !result.Succeeded))
         {
@@ -431,8 +435,11 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             throw CommandException.Usage("--delete-offsets needs one --group and --topic.");
         }
 
-        await context.ConfirmAsync(
-            $"Delete the offsets of group {ids[0]} for {string.Join(", ", topics)}?", arguments.GetValue(yes), cancellation);
+        await context.ConfirmDeletionAsync(
+            $"Delete the offsets of group {ids[0]} for {string.Join(", ", topics)}?", arguments.GetValue(yes),
+            async () => await new DeletionPreview(admin, cancellation)
+                .OfGroupAsync(ids[0], (await OffsetReset.PartitionsAsync(admin, topics, cancellation)).Contains),
+            cancellation);
         if ((await admin.DescribeGroupsAsync(ids, cancellation)).Single().Type == ShareType)
         {
             var forgotten = await admin.ShareGroups.DeleteOffsetsAsync(ids[0], topics, cancellation);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Xml;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Hocon;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
 
@@ -29,7 +30,7 @@ internal sealed class OffsetResetOptions
     public readonly Option<string?> ToDatetime = CommonOptions.Text(
         "--to-datetime", "YYYY-MM-DDTHH:mm:SS.sss", "Reset to the first record at or after this time.");
     public readonly Option<string?> ByDuration = CommonOptions.Text(
-        "--by-duration", "PnDTnHnMnS", "Reset to the first record that is no older than this duration.");
+        "--by-duration", "duration", "Reset to the first record that is no older than this duration, such as 1h, 30m or PT1H.");
     public readonly Option<string?> FromFile = CommonOptions.Text(
         "--from-file", "file", "Reset to the offsets in a CSV file: [group,]topic,partition,offset.");
 
@@ -67,7 +68,7 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
         return execute;
     }
 
-    public async Task<int> RunAsync(IReadOnlyList<string> groups, bool json, CancellationToken cancellation)
+    public async Task<int> RunAsync(IReadOnlyList<string> groups, bool json, bool isSure, CancellationToken cancellation)
     {
         var execute = ShouldExecute();
         context.Warn(file?.CheckGroups(groups));
@@ -85,6 +86,7 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
 
         if (execute)
         {
+            await context.ConfirmLossAsync(isSure, () => FindSkippedAsync(planned, cancellation), cancellation);
             await CommitAsync(planned, cancellation);
         }
 
@@ -167,10 +169,32 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
     {
         if (arguments.GetValue(options.ByDuration) is { } duration)
         {
-            return (DateTimeOffset.UtcNow - XmlConvert.ToTimeSpan(duration)).ToUnixTimeMilliseconds();
+            return HoconUnits.TryAge(duration, out var age) ? TimeInput.Ago(age)
+                : duration.TrimStart() is ['P', ..] or ['-', 'P', ..] ? TimeInput.Ago(XmlConvert.ToTimeSpan(duration))
+                : throw CommandException.Usage($"--by-duration: expected a duration such as 1h, 30m or PT1H, found \"{duration}\".");
         }
 
         return DateTimeOffset.Parse(arguments.GetValue(options.ToDatetime)!, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal).ToUnixTimeMilliseconds();
+    }
+
+    private async Task<List<string>> FindSkippedAsync(
+        List<(GroupDescription Group, TopicPartition Partition, long Offset)> planned, CancellationToken cancellation)
+    {
+        List<string> lines = [];
+        foreach (var group in planned.GroupBy(static one => one.Group))
+        {
+            var targets = group.ToDictionary(static one => one.Partition, static one => one.Offset);
+            var current = await moves.PlanAsync(group.Key, targets.Keys, OffsetTarget.Current, cancellation);
+            var skipped = current.Where(static move => move.From is not null).Select(move => targets[move.Partition] - move.To)
+                .Where(static count => count > 0).ToList();
+            if (skipped is not [])
+            {
+                lines.Add($"Group {group.Key.GroupId} will skip up to {DeletionPreview.Count(skipped.Sum(), "unread record")} in "
+                    + $"{DeletionPreview.Count(skipped.Count, "partition")}.");
+            }
+        }
+
+        return lines;
     }
 
     private async Task CommitAsync(List<(GroupDescription Group, TopicPartition Partition, long Offset)> planned, CancellationToken cancellation)

@@ -28,7 +28,7 @@ internal sealed class LinksCommand
     private readonly Option<long?> fromOffset = CommonOptions.LongNumber(
         "--from-offset", "offset", "With --verify: the offset to start at. Default: the first that both clusters retain.");
     private readonly Option<long?> timeout = CommonOptions.LongNumber(
-        "--timeout-ms", "ms", $"How long to wait. Default: {DefaultSwitchTimeoutMs} for a switch, and no limit for --wait.");
+        "--timeout-ms", "ms", $"How long to wait. Default: {DefaultSwitchTimeoutMs} for a switch, and no limit for --wait.").AsDuration();
     private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Validate the change and show its effect, without applying it.");
     private readonly Option<bool> yes = new("--yes", "--force")
     {

@@ -21,7 +21,7 @@ internal sealed class EndToEndLatencyCommand(CommandContext context)
     private readonly Option<long?> records = CommonOptions.LongNumber("--num-records", "n", "The number of records to produce.");
     private readonly Option<string?> acks = CommonOptions.Word(
         "--producer-acks", "The acknowledgements required for each record. Default: all.", "1", "all");
-    private readonly Option<int?> size = CommonOptions.Number("--record-size", "The size of each record, in bytes.");
+    private readonly Option<int?> size = CommonOptions.Number("--record-size", "The size of each record, in bytes.").AsSize();
 
     public static Command Build(CommandContext context)
     {

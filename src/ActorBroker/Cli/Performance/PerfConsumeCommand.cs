@@ -23,11 +23,11 @@ internal sealed class PerfConsumeCommand(CommandContext context)
     private readonly Option<bool> fromLatest = CommonOptions.Flag(
         "--from-latest", "Start at the latest offset instead of the earliest if the group has no committed offset.");
     private readonly Option<int?> fetchSize = CommonOptions.Number(
-        "--fetch-size", "The maximum bytes to fetch per partition in one request. Default: 1048576.");
+        "--fetch-size", "The maximum bytes to fetch per partition in one request. Default: 1048576.").AsSize();
     private readonly Option<long?> timeout = CommonOptions.LongNumber(
-        "--timeout", "ms", "Exit if no record arrives within this time. Default: 10000.");
+        "--timeout", "ms", "Exit if no record arrives within this time. Default: 10000.").AsDuration();
     private readonly Option<int?> interval = CommonOptions.Number(
-        "--reporting-interval", "With --show-detailed-stats: the interval between reports, in milliseconds. Default: 5000.");
+        "--reporting-interval", "With --show-detailed-stats: the interval between reports, in milliseconds. Default: 5000.").AsDuration();
     private readonly Option<bool> detailed = CommonOptions.Flag(
         "--show-detailed-stats", "Print statistics for each reporting interval instead of a final summary.");
     private readonly Option<bool> hideHeader = CommonOptions.Flag("--hide-header", "Omit the header line.");

@@ -14,7 +14,7 @@ internal sealed class PerfProduceCommand(CommandContext context)
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic.");
     private readonly Option<long?> records = CommonOptions.LongNumber("--num-records", "n", "The number of records to produce.");
     private readonly Option<int?> size = CommonOptions.Number(
-        "--record-size", "The size of each record, in bytes. Records contain random letters.");
+        "--record-size", "The size of each record, in bytes. Records contain random letters.").AsSize();
     private readonly Option<string?> payloads = CommonOptions.Text(
         "--payload-file", "file", "A file of payloads to choose from at random, instead of --record-size.");
     private readonly Option<string?> delimiter = CommonOptions.Text(
@@ -34,11 +34,11 @@ internal sealed class PerfProduceCommand(CommandContext context)
     private readonly Option<long?> warmup = CommonOptions.LongNumber(
         "--warmup-records", "n", "The number of initial records to exclude from the results.");
     private readonly Option<int?> interval = CommonOptions.Number(
-        "--reporting-interval", "The interval between reports, in milliseconds. Default: 5000.");
+        "--reporting-interval", "The interval between reports, in milliseconds. Default: 5000.").AsDuration();
     private readonly Option<string?> transactionalId = CommonOptions.Text(
         "--transactional-id", "id", "Produce in transactions, with this transactional id.");
     private readonly Option<long?> transactionMs = CommonOptions.LongNumber(
-        "--transaction-duration-ms", "ms", "The duration of each transaction. Default: 3000.");
+        "--transaction-duration-ms", "ms", "The duration of each transaction. Default: 3000.").AsDuration();
 
     public static Command Build(CommandContext context)
     {

@@ -20,9 +20,9 @@ internal sealed class VerifyConsumerCommand(CommandContext context)
     private readonly Option<long?> maxMessages = CommonOptions.LongNumber(
         "--max-messages", "n", "Exit after this many records. Default: -1 (unlimited).");
     private readonly Option<int?> sessionTimeout = CommonOptions.Number(
-        "--session-timeout", "The session timeout, in milliseconds. Default: 30000.");
+        "--session-timeout", "The session timeout, in milliseconds. Default: 30000.").AsDuration();
     private readonly Option<int?> closeTimeout = CommonOptions.Number(
-        "--close-timeout", "The maximum time to commit and leave the group on exit, in milliseconds. Default: 30000.");
+        "--close-timeout", "The maximum time to commit and leave the group on exit, in milliseconds. Default: 30000.").AsDuration();
     private readonly Option<bool> verbose = CommonOptions.Flag("--verbose", "Print each record as well.");
     private readonly Option<bool> autoCommit = CommonOptions.Flag(
         "--enable-autocommit", "Commit offsets periodically instead of after each batch.");

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Cli.Options;
 using static ActorBroker.Cli.Queues.ManagementClient;
 
 namespace ActorBroker.Cli.Queues;
@@ -90,7 +91,12 @@ internal sealed partial class QueuesCommand
 
     private async Task DeleteVirtualHostAsync(QueuesCall call)
     {
-        await ConfirmAsync(call, $"Delete virtual host {call.Required(vhost)} with all its queues and messages?");
+        var question = $"Delete virtual host {call.Required(vhost)} with all its queues and messages?";
+        await context.ConfirmDeletionAsync(question, call.Parsed.GetValue(yes), async () =>
+        {
+            var queues = await call.GetAsync<JsonArray>(call.Scoped("queues"));
+            return [$"This deletes {queues.Count} queue(s) with {queues.Sum(static one => (long?)one?["messages"])} message(s)."];
+        }, call.Cancellation);
         await call.SendAsync(HttpMethod.Delete, call.Scoped("vhosts"));
         call.Report(call.VirtualHost, $"Deleted virtual host {call.VirtualHost}.");
     }

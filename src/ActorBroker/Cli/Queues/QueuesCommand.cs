@@ -190,7 +190,13 @@ internal sealed partial class QueuesCommand
     private async Task PurgeAsync(QueuesCall call)
     {
         var part = call.Parsed.GetValue(subqueue);
-        await ConfirmAsync(call, $"Delete all {part?.Replace('-', ' ') ?? "ready messages"} of queue {call.Required(queue)}?");
+        var noun = part?.Replace('-', ' ') ?? "ready messages";
+        await context.ConfirmDeletionAsync($"Delete all {noun} of queue {call.Required(queue)}?", call.Parsed.GetValue(yes), async () =>
+        {
+            var found = await call.GetAsync<JsonObject>(QueuePath(call));
+            var total = part is null ? found["messages_ready"] : found["service_bus"]?["counts"]?[part.Replace('-', '_')];
+            return total is null ? [] : [$"The number of {noun} is {total}."];
+        }, call.Cancellation);
         var response = await call.SendAsync(HttpMethod.Delete, $"{QueuePath(call)}/contents{(part is null ? "" : $"?subqueue={part}")}");
         var purged = long.TryParse(response.Headers.GetValueOrDefault("X-Message-Count"), out var number) ? number : (long?)null;
         call.Print.Lines(new { Name = call.Required(queue), Purged = purged },

@@ -32,9 +32,10 @@ internal sealed class ReassignCommand(CommandContext context)
         "file",
         "With --execute, --verify and --cancel: the reassignment plan, in the format that --generate prints.");
     private readonly Option<long?> throttle = CommonOptions.LongNumber(
-        "--throttle", "bytes/s", "With --execute: the maximum rate at which each broker sends and receives reassigned data.");
+        "--throttle", "bytes/s", "With --execute: the maximum rate at which each broker sends and receives reassigned data.").AsSize();
     private readonly Option<long?> directoryThrottle = CommonOptions.LongNumber(
-        "--replica-alter-log-dirs-throttle", "bytes/s", "With --execute: the maximum rate of moves between a broker's log directories.");
+        "--replica-alter-log-dirs-throttle", "bytes/s", "With --execute: the maximum rate of moves between a broker's log directories.")
+        .AsSize();
     private readonly Option<bool> additional = CommonOptions.Flag(
         "--additional", "With --execute: start even if other reassignments are in progress.");
     private readonly Option<bool> preserve = CommonOptions.Flag(

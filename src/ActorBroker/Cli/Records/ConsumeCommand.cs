@@ -24,7 +24,8 @@ internal sealed class ConsumeCommand(CommandContext context)
     private readonly Option<string?> offset = CommonOptions.Text(
         "--offset", "offset|earliest|latest", "With --partition: the offset to start from. Default: latest.");
     private readonly Option<long?> maxMessages = CommonOptions.LongNumber("--max-messages", "n", "Exit after this many records.");
-    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout-ms", "ms", "Exit if no record arrives within this time.");
+    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout-ms", "ms", "Exit if no record arrives within this time.")
+        .AsDuration();
     private readonly Option<string?> isolation = CommonOptions.Text(
         "--isolation-level", "level", "read_committed or read_uncommitted. Default: read_uncommitted.");
     private readonly Option<string[]> properties = CommonOptions.Texts(
@@ -38,6 +39,7 @@ internal sealed class ConsumeCommand(CommandContext context)
     private readonly Option<string?> keyDeserializer = ConsoleDeserializer.KeyOption();
     private readonly Option<string?> valueDeserializer = ConsoleDeserializer.ValueOption();
     private readonly RangeOptions ranges = new();
+    private readonly SearchOptions searches = new();
     private readonly SchemaOptions schemas = new(isProducer: false);
     private readonly Option<bool> skipOnError = CommonOptions.Flag(
         "--skip-message-on-error", "Report and skip a record that cannot be decoded, instead of exiting.");
@@ -50,7 +52,7 @@ internal sealed class ConsumeCommand(CommandContext context)
         [
             self.topic, self.include, self.group, self.fromBeginning, .. self.ranges.All, self.partition, self.offset, self.maxMessages,
             self.timeout, self.isolation, self.properties, self.formatterConfig, self.formatter, self.keyDeserializer,
-            self.valueDeserializer, self.skipOnError, self.json,
+            self.valueDeserializer, .. self.searches.All, self.skipOnError, self.json,
         ];
         Array.ForEach(options, command.Add);
         command.Add(self.access);
@@ -82,7 +84,13 @@ internal sealed class ConsumeCommand(CommandContext context)
             throw CommandException.Usage("--partition and --group cannot be used together: a group assigns partitions automatically.");
         }
 
-        var range = ranges.Read(arguments, group, fromBeginning, offset);
+        var search = searches.Read(context, arguments);
+        if (search is not null && arguments.GetValue(group) is not null)
+        {
+            throw CommandException.Usage("a search cannot be used with --group, which would commit the records that it skips.");
+        }
+
+        var range = ranges.Read(arguments, isSearch: search is not null, group, fromBeginning, offset);
         var commits = OffsetCommitFormat.Find(arguments.GetValue(formatter), arguments.GetValue(json));
         FormatterOption.Check(commits is null ? arguments.GetValue(formatter) : null);
         var printing = ConsoleProperties.Read(arguments, formatterConfig, properties, RecordFormat.Properties)
@@ -98,7 +106,7 @@ internal sealed class ConsumeCommand(CommandContext context)
 
         // All records of a new topic were written after the command started.
         await using var consumer = new KafkaConsumer(isNew ? Options(arguments, range, isNew) : options);
-        var reader = await StartAsync(consumer, arguments, range, cancellation);
+        var reader = await StartAsync(consumer, arguments, range, search, cancellation);
         var printer = new RecordPrinter(context, arguments.GetValue(json) ? null : format)
         {
             MaxRecords = arguments.GetValue(maxMessages),
@@ -106,6 +114,7 @@ internal sealed class ConsumeCommand(CommandContext context)
             Decoder = decoder,
             Commits = commits,
             Range = reader,
+            Search = search,
             Skip = arguments.GetValue(skipOnError) ? static _ => Task.CompletedTask : null,
             Unread = record =>
             {
@@ -114,7 +123,9 @@ internal sealed class ConsumeCommand(CommandContext context)
             },
         };
         await printer.RunAsync(consumer, cancellation);
+        search?.Finish();
         return reader is { IsIncomplete: true }
+            || (search is not null && range is { Follows: false } && cancellation.IsCancellationRequested)
             ? throw new CommandException("stopped before the end, so the output is incomplete.")
             : ExitCode.Ok;
     }
@@ -132,16 +143,19 @@ internal sealed class ConsumeCommand(CommandContext context)
         .Consumer();
 
     private async Task<ConsumeRangeReader?> StartAsync(
-        KafkaConsumer consumer, ParseResult arguments, ConsumeRange? range, CancellationToken cancellation)
+        KafkaConsumer consumer, ParseResult arguments, ConsumeRange? range, RecordSearch? search, CancellationToken cancellation)
     {
         var topics = arguments.GetValue(topic) is { } one ? [one] : await MatchingAsync(arguments, cancellation);
         var isMember = arguments.GetValue(group) is not null;
+        var only = arguments.GetValue(partition) ?? (search is not null && topics is [var single]
+            ? await search.LocateAsync(access.Settings(arguments).Admin(), single, cancellation)
+            : null);
         var partitions = isMember && range is null ? []
-            : arguments.GetValue(partition) is { } number ? [new(topics[0], number)]
+            : only is { } number ? [new(topics[0], number)]
             : await PartitionsOfAsync(consumer, topics, cancellation);
-        var reader = range is null
-            ? null
-            : new ConsumeRangeReader(consumer, range, await consumer.EndOffsetsAsync(partitions, cancellation), isMember);
+        var ends = range is null ? null : await consumer.EndOffsetsAsync(partitions, cancellation);
+        var reader = range is null ? null : new ConsumeRangeReader(consumer, range, ends!, isMember);
+        search?.Start(await consumer.BeginningOffsetsAsync(partitions, cancellation), ends!);
         if (isMember)
         {
             await consumer.SubscribeAsync(topics, reader?.Bounded, cancellation);

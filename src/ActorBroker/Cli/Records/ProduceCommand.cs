@@ -50,19 +50,19 @@ internal sealed class ProduceCommand(CommandContext context)
         Description = "The batch size, in bytes. Default: 16384, or up to 262144 for the rows of a file.", HelpName = "n",
     };
     private readonly Option<long?> linger = CommonOptions.LongNumber(
-        "--timeout", "ms", "The maximum time that a batch waits for more records. Default: 1000, or 0 for interactive input.");
+        "--timeout", "ms", "The maximum time that a batch waits for more records. Default: 1000, or 0 for interactive input.").AsDuration();
     private readonly Option<long?> maxBlock = CommonOptions.LongNumber(
-        "--max-block-ms", "ms", "The maximum time to wait for buffer space or metadata. Default: 60000.");
+        "--max-block-ms", "ms", "The maximum time to wait for buffer space or metadata. Default: 60000.").AsDuration();
     private readonly Option<int?> requestTimeout = CommonOptions.Number(
-        "--request-timeout-ms", "The request timeout, in milliseconds. Default: 30000.");
+        "--request-timeout-ms", "The request timeout, in milliseconds. Default: 30000.").AsDuration();
     private readonly Option<long?> maxMemory = CommonOptions.LongNumber(
-        "--max-memory-bytes", "bytes", "The maximum memory for records awaiting delivery. Default: 33554432.");
+        "--max-memory-bytes", "bytes", "The maximum memory for records awaiting delivery. Default: 33554432.").AsSize();
     private readonly Option<int?> retryPause = CommonOptions.Number(
-        "--retry-backoff-ms", "The backoff before the first retry, in milliseconds. Default: 100.");
+        "--retry-backoff-ms", "The backoff before the first retry, in milliseconds. Default: 100.").AsDuration();
     private readonly Option<int?> metadataAge = CommonOptions.Number(
-        "--metadata-expiry-ms", "The metadata refresh interval, in milliseconds. Default: 300000.");
+        "--metadata-expiry-ms", "The metadata refresh interval, in milliseconds. Default: 300000.").AsDuration();
     private readonly Option<int?> socketBuffer = CommonOptions.Number(
-        "--socket-buffer-size", "The socket send buffer size, in bytes. Default: 131072.");
+        "--socket-buffer-size", "The socket send buffer size, in bytes. Default: 131072.").AsSize();
     private readonly Option<string?> readerConfig = CommonOptions.Text(
         "--reader-config", "file", "A file of reader properties. --reader-property takes precedence.");
     private readonly Option<bool> sync = CommonOptions.Flag("--sync", "Wait for each record to be delivered before reading the next line.");

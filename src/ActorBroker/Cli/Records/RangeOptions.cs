@@ -1,8 +1,5 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.RegularExpressions;
 using ActorBroker.Cli.Options;
-using ActorBroker.Hocon;
 
 namespace ActorBroker.Cli.Records;
 
@@ -13,8 +10,6 @@ internal sealed record ConsumeRange(int? Last, long? SinceMs, bool Follows);
 /// <summary>The options that select a <see cref="ConsumeRange"/>.</summary>
 internal sealed class RangeOptions
 {
-    private static readonly string[] TimeFormats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
-
     private readonly Option<bool> toEnd = new("--to-end", "-e")
     {
         Description = "Print the records that exist now, and exit. Starts at the beginning, at --offset or at the group's offsets.",
@@ -30,13 +25,15 @@ internal sealed class RangeOptions
         "--since", "time", "Print the records since a time, and exit: an age such as 15m, 2h or 7d, a time such as 2030-01-31T12:00 "
         + "(UTC unless it has an offset), or a Unix time in seconds or milliseconds.");
 
-    private readonly Option<bool> follow = CommonOptions.Flag("--follow", "With --last or --since: wait for new records at the end.");
+    private readonly Option<bool> follow = CommonOptions.Flag(
+        "--follow", "With --last, --since or a search: wait for new records at the end.");
 
     public Option[] All => [toEnd, last, since, follow];
 
     /// <summary>Returns null if no range is selected.</summary>
+    /// <param name="isSearch">Whether the range is the whole topic by default.</param>
     /// <param name="otherStarts">The command's other options that choose where to start.</param>
-    public ConsumeRange? Read(ParseResult arguments, params Option[] otherStarts)
+    public ConsumeRange? Read(ParseResult arguments, bool isSearch, params Option[] otherStarts)
     {
         var start = Array.Find<Option>([last, since], IsGiven);
         if (start is not null && Array.Find(otherStarts, IsGiven) is { } other)
@@ -54,33 +51,11 @@ internal sealed class RangeOptions
             throw CommandException.Usage("--last must not be negative.");
         }
 
-        return start is null && !arguments.GetValue(toEnd)
+        return start is null && !arguments.GetValue(toEnd) && !isSearch
             ? null
-            : new(arguments.GetValue(last), arguments.GetValue(since) is { } time ? ParseTime(time) : null, arguments.GetValue(follow));
+            : new(arguments.GetValue(last), arguments.GetValue(since) is { } time ? TimeInput.Parse(time, since.Name) : null,
+                arguments.GetValue(follow));
 
         bool IsGiven(Option option) => arguments.GetResult(option) is { Implicit: false };
-    }
-
-    /// <summary>Returns Unix milliseconds. A negative value would be one of the protocol's special timestamps.</summary>
-    private static long ParseTime(string text)
-    {
-        if (text.Length is 10 or 13 && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
-        {
-            return text.Length == 10 ? number * 1000 : number;
-        }
-
-        if (DateTimeOffset.TryParseExact(
-            text.Replace(' ', 'T'), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
-        {
-            return Math.Max(0, time.ToUnixTimeMilliseconds());
-        }
-
-        var ageMs = Regex.Split(text, "(?<=[a-z])(?=[0-9])").Sum(static part =>
-            part is [>= '0' and <= '9', .., >= 'a' and <= 'z'] && HoconUnits.TryDuration(part, out var age)
-                ? age.TotalMilliseconds
-                : double.NaN);
-        return double.IsFinite(ageMs)
-            ? Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - (long)ageMs)
-            : throw CommandException.Usage($"--since: expected an age such as 15m or a time such as 2030-01-31T12:00Z, found \"{text}\".");
     }
 }

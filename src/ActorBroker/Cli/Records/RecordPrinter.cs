@@ -6,6 +6,13 @@ namespace ActorBroker.Cli.Records;
 /// <param name="format">Null for JSON.</param>
 internal sealed class RecordPrinter(CommandContext context, RecordFormat? format)
 {
+    private enum Outcome
+    {
+        Printed,
+        Unmatched,
+        Undecodable,
+    }
+
     /// <summary>Null for no end.</summary>
     public long? MaxRecords { get; init; }
 
@@ -17,6 +24,9 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
 
     /// <summary>Gets the reader that selects the records; null for all that the consumer returns.</summary>
     public ConsumeRangeReader? Range { get; init; }
+
+    /// <summary>Gets the search that selects the records to print; null for all.</summary>
+    public RecordSearch? Search { get; init; }
 
     /// <summary>Gets the format for records of <c>__consumer_offsets</c>, which takes precedence; null for none.</summary>
     public OffsetCommitFormat? Commits { get; init; }
@@ -37,8 +47,13 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
         {
             while (count < (MaxRecords ?? long.MaxValue) && await NextAsync(consumer, cancellation) is { } record)
             {
-                count++;
-                var finish = await TryPrintAsync(record, cancellation) ? AfterEach : Skip;
+                var outcome = await TryPrintAsync(record, cancellation);
+                if (outcome == Outcome.Printed || Search is null)
+                {
+                    count++;
+                }
+
+                var finish = outcome == Outcome.Undecodable ? Skip : AfterEach;
                 await (finish?.Invoke(record) ?? Task.CompletedTask);
             }
 
@@ -69,17 +84,23 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
             Range?.ReadAsync(timeout, cancellation) ?? consumer.ConsumeAsync(timeout, cancellation);
     }
 
-    private async ValueTask<bool> TryPrintAsync(ConsumeResult record, CancellationToken cancellation)
+    private async ValueTask<Outcome> TryPrintAsync(ConsumeResult record, CancellationToken cancellation)
     {
         try
         {
-            Print(Decoder is null || Commits is not null ? record : await Decoder.DecodeAsync(record, cancellation));
-            return true;
+            var decoded = Decoder is null || Commits is not null ? record : await Decoder.DecodeAsync(record, cancellation);
+            if (Search?.Matches(decoded) == false)
+            {
+                return Outcome.Unmatched;
+            }
+
+            Print(decoded);
+            return Outcome.Printed;
         }
         catch (FormatException error) when (Skip is not null)
         {
             context.Warn(error.Message);
-            return false;
+            return Outcome.Undecodable;
         }
         catch (Exception error) when (error is FormatException or CommandException or OperationCanceledException)
         {

@@ -13,7 +13,8 @@ internal sealed class ShareConsumeCommand(CommandContext context)
     private readonly Option<string?> topic = CommonOptions.Text("--topic", "topic", "The topic.");
     private readonly Option<string?> group = CommonOptions.Text("--group", "group", "The share group. Default: console-share-consumer.");
     private readonly Option<long?> maxMessages = CommonOptions.LongNumber("--max-messages", "n", "Exit after this many records.");
-    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout-ms", "ms", "Exit if no record arrives within this time.");
+    private readonly Option<long?> timeout = CommonOptions.LongNumber("--timeout-ms", "ms", "Exit if no record arrives within this time.")
+        .AsDuration();
     private readonly Option<bool> release = CommonOptions.Flag("--release", "Release each record so that it can be delivered again.");
     private readonly Option<bool> reject = CommonOptions.Flag("--reject", "Reject each record so that it is not delivered again.");
     private readonly Option<string[]> properties = CommonOptions.Texts(

@@ -122,28 +122,26 @@ internal sealed class AclArguments
         var rights = new List<(AclResource, AclOperation)>();
         if (arguments.GetValue(producer))
         {
-            Give(AclResourceType.Topic, "--producer needs --topic.", AclOperation.Write, AclOperation.Describe, AclOperation.Create);
-            Give(AclResourceType.TransactionalId, null, AclOperation.Write, AclOperation.Describe);
+            Require(AclResourceType.Topic, "--producer needs --topic.");
+            rights.AddRange(AclRoles.OfProducer(resources));
             rights.AddRange(arguments.GetValue(idempotent) ? [(AclResource.Cluster, AclOperation.IdempotentWrite)] : []);
         }
 
         if (arguments.GetValue(consumer))
         {
-            Give(AclResourceType.Topic, "--consumer needs --topic.", AclOperation.Read, AclOperation.Describe);
-            Give(AclResourceType.Group, "--consumer needs --group.", AclOperation.Read);
+            Require(AclResourceType.Topic, "--consumer needs --topic.");
+            Require(AclResourceType.Group, "--consumer needs --group.");
+            rights.AddRange(AclRoles.OfConsumer(resources));
         }
 
         return [.. rights.Distinct()];
 
-        void Give(AclResourceType type, string? lacking, params AclOperation[] needed)
+        void Require(AclResourceType type, string error)
         {
-            var those = resources.Where(resource => resource.Type == type).ToArray();
-            if (those.Length == 0 && lacking is not null)
+            if (!resources.Exists(resource => resource.Type == type))
             {
-                throw CommandException.Usage(lacking);
+                throw CommandException.Usage(error);
             }
-
-            rights.AddRange(from resource in those from operation in needed select (resource, operation));
         }
     }
 

@@ -20,11 +20,13 @@ internal sealed class TokensCommand(CommandContext context)
         "--renewer-principal", "User:name", "With --create: another principal that may renew the token.");
     private readonly Option<string?> hmac = CommonOptions.Text("--hmac", "base64", "With --renew and --expire: the token's HMAC.");
     private readonly Option<long?> maxLifetime = CommonOptions.LongNumber(
-        "--max-life-time-period", "ms", "With --create: the token's maximum lifetime. Default: the broker's limit.");
+        "--max-life-time-period", "ms", "With --create: the token's maximum lifetime. Default: the broker's limit.").AsDuration();
     private readonly Option<long?> renewPeriod = CommonOptions.LongNumber(
-        "--renew-time-period", "ms", "With --renew: the time from now until the token expires. Default: the broker's renewal period.");
+        "--renew-time-period", "ms", "With --renew: the time from now until the token expires. Default: the broker's renewal period.")
+        .AsDuration();
     private readonly Option<long?> expiryPeriod = CommonOptions.LongNumber(
-        "--expiry-time-period", "ms", "With --expire: the time from now until the token expires. Default: expire immediately.");
+        "--expiry-time-period", "ms", "With --expire: the time from now until the token expires. Default: expire immediately.")
+        .AsDuration();
     private readonly Option<bool> showHmac = CommonOptions.Flag("--show-hmac", "With --describe: include the secret HMACs.");
 
     public static Command Build(CommandContext context)

@@ -34,6 +34,7 @@ internal sealed class UsersCommand(CommandContext context)
         "--iterations",
         "The SCRAM iteration count. Higher values slow down both password guessing and client authentication. Default: "
         + $"{ScramCredential.LeastIterations}. Maximum: {ScramCredential.MostIterations}.");
+    private readonly UserGrantOptions grants = new();
     private readonly Option<bool> yes = CommonOptions.Yes();
     private readonly Option<string?> passwordFile = CommonOptions.Text("--password-file", "file", "A file whose first line is the password.");
 
@@ -45,6 +46,7 @@ internal sealed class UsersCommand(CommandContext context)
             self.list, self.add, self.overwrite, self.changePassword, self.remove, self.user, self.mechanism, self.iterations,
             self.passwordFile, self.yes, self.access, self.json,
         };
+        Array.ForEach(self.grants.All, command.Add);
         command.SetAction(self.RunAsync);
         return command;
     }
@@ -58,6 +60,11 @@ internal sealed class UsersCommand(CommandContext context)
             throw CommandException.Usage("--overwrite requires --add.");
         }
 
+        if (action != add && Array.Find(grants.All, option => arguments.GetResult(option) is { Implicit: false }) is { } grant)
+        {
+            throw CommandException.Usage($"{grant.Name} requires --add. For an existing user, run actorbroker acls add.");
+        }
+
         if (action == list)
         {
             await using var reader = access.Admin(arguments);
@@ -66,7 +73,14 @@ internal sealed class UsersCommand(CommandContext context)
         }
 
         var name = CommonOptions.Required(arguments, user);
+        var acls = grants.Read(arguments, name);
         await using var admin = access.Admin(arguments);
+        if (acls is [var first, ..])
+        {
+            // Without an authorizer or the permission for ACLs, this fails before the user exists.
+            await admin.Acls.DescribeAsync(AclFilter.Of(first), cancellation);
+        }
+
         var known = (await admin.Users.DescribeAsync([name], cancellation)).SingleOrDefault()?.Credentials ?? [];
         if (arguments.GetValue(overwrite) && known.Any(one => chosen is null || one.Mechanism == chosen))
         {
@@ -91,9 +105,13 @@ internal sealed class UsersCommand(CommandContext context)
             await admin.Users.SetPasswordAsync(name, password, one, arguments.GetValue(iterations) ?? before, cancellation);
         }
 
-        context.Done(
-            action == add ? $"Added user {name} for {Names(meant)}." : $"Changed the password of {name} for {Names(meant)}.",
-            new { User = name });
+        foreach (var result in acls is [] ? [] : await admin.Acls.CreateAsync(acls, cancellation))
+        {
+            result.ThrowIfFailed();
+        }
+
+        var done = action == add ? $"Added user {name} for {Names(meant)}." : $"Changed the password of {name} for {Names(meant)}.";
+        context.Done(acls is [] ? done : $"{done} Granted {acls.Length} permissions.", new { User = name });
         return ExitCode.Ok;
     }
 

@@ -89,9 +89,10 @@ internal sealed class ClientMetricsCommand(CommandContext context)
 
     private async Task AlterAsync(KafkaAdmin admin, string subscription, ParseResult arguments, CancellationToken cancellation)
     {
+        var intervalMs = arguments.GetValue(interval) is { } text ? UnitOptions.SettingValue("interval.ms", text) : null;
         ConfigChange[] changes =
         [
-            .. new[] { ("interval.ms", arguments.GetValue(interval)), ("match", arguments.GetValue(match)), ("metrics", arguments.GetValue(metrics)) }
+            .. new[] { ("interval.ms", intervalMs), ("match", arguments.GetValue(match)), ("metrics", arguments.GetValue(metrics)) }
                 .Where(static one => one.Item2 is not null)
                 .Select(static one => one.Item2!.Length == 0 ? new ConfigChange(one.Item1, ConfigOperation.Delete) : new ConfigChange(one.Item1, ConfigOperation.Set, one.Item2)),
         ];

@@ -20,12 +20,14 @@ internal sealed class ConfigsCommand(CommandContext context)
         "--lines", "With --describe: print one line per setting with all its sources, in the format of kafka-configs.");
     private readonly ConfigEntityOptions entities = new();
     private readonly Option<string?> addConfig = CommonOptions.Text(
-        "--add-config", "k=v,k=[v,v]", "With --alter: the settings to apply. Enclose values that contain commas in square brackets.");
+        "--add-config", "k=v,k=[v,v]", "With --alter: the settings to apply. Durations and sizes may have units, such as 3d or 10GiB. "
+        + "Enclose values that contain commas in square brackets.");
     private readonly Option<string?> addConfigFile = CommonOptions.Text(
         "--add-config-file", "file", "With --alter: a properties file with the settings to apply.");
     private readonly Option<string?> deleteConfig = CommonOptions.Text(
         "--delete-config", "k,k", "With --alter: the settings to reset to their defaults.");
 
+    private readonly Option<bool> yes = CommonOptions.Yes();
     private readonly NodeDirectories node = new();
 
     private SettingsDiff Diff => field ??= new(context, node);
@@ -39,7 +41,8 @@ internal sealed class ConfigsCommand(CommandContext context)
         var self = new ConfigsCommand(context);
         var command = new Command("configs", "Show and change the settings of topics, brokers, groups, users, clients and IP addresses.")
         {
-            self.describe, self.alter, self.all, self.lines, self.addConfig, self.addConfigFile, self.deleteConfig, self.access, self.json,
+            self.describe, self.alter, self.all, self.lines, self.addConfig, self.addConfigFile, self.deleteConfig, self.yes, self.access,
+            self.json,
         };
         self.Diff.AddTo(command);
         self.Show.AddTo(command);
@@ -160,7 +163,8 @@ internal sealed class ConfigsCommand(CommandContext context)
 
     private async Task AlterAsync(KafkaAdmin admin, ParseResult arguments, ConfigResourceType type, string name, CancellationToken cancellation)
     {
-        var changes = Added(arguments).Select(static config => new ConfigChange(config.Key, ConfigOperation.Set, config.Value))
+        var changes = Added(arguments)
+            .Select(static config => new ConfigChange(config.Key, ConfigOperation.Set, UnitOptions.SettingValue(config.Key, config.Value)))
             .Concat(Deleted(arguments).Select(static key => new ConfigChange(key, ConfigOperation.Delete))).ToArray();
         if (changes.Length == 0)
         {
@@ -168,6 +172,8 @@ internal sealed class ConfigsCommand(CommandContext context)
         }
 
         var resource = new ConfigResource(type, name);
+        var preview = new RetentionPreview(admin, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), cancellation);
+        await context.ConfirmLossAsync(arguments.GetValue(yes), () => preview.DescribeAsync(resource, changes), cancellation);
         var result = await admin.AlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>> { [resource] = changes }, cancellation: cancellation);
         result.Single().ThrowIfFailed();
         foreach (var change in changes.Where(static change => change.Operation == ConfigOperation.Set))

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Hocon;
 
 namespace ActorBroker.Cli.Settings;
 
@@ -131,7 +132,8 @@ internal sealed class QuotasCommand(CommandContext context)
     private static QuotaChange Change(string text)
     {
         var (key, value) = CommonOptions.Assignment(text, "--set");
-        return double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && number > 0 && double.IsFinite(number)
+        return double.TryParse(HoconUnits.ToPlainNumber(key, value), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            && number > 0 && double.IsFinite(number)
             ? new QuotaChange(Known(key, "--set"), number)
             : throw CommandException.Usage(
                 $"--set: {key} must be a number greater than 0, found \"{value}\". Use --remove to remove a quota.");

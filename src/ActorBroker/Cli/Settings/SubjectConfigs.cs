@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorBroker.Cli.Options;
 using ActorBroker.Client;
+using ActorBroker.Hocon;
 using ActorBroker.Model.Security;
 
 namespace ActorBroker.Cli.Settings;
@@ -92,8 +93,10 @@ internal sealed class SubjectConfigs(CommandContext context, KafkaAdmin admin, C
         ? name
         : throw CommandException.Usage($"{mechanism} can only be changed for a single named user.");
 
-    private static double Number(KeyValuePair<string, string> quota) => double.TryParse(quota.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-        ? number : throw CommandException.Usage($"{quota.Key}: expected a number, found \"{quota.Value}\".");
+    private static double Number(KeyValuePair<string, string> quota) =>
+        double.TryParse(HoconUnits.ToPlainNumber(quota.Key, quota.Value), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : throw CommandException.Usage($"{quota.Key}: expected a number, found \"{quota.Value}\".");
 
     private static string NameOf(ScramMechanism mechanism) => Mechanisms.First(known => known.Value == mechanism).Key;
 

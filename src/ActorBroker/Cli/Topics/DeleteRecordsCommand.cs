@@ -32,8 +32,11 @@ internal sealed class DeleteRecordsCommand(CommandContext context)
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var offsets = PartitionsFile.Read(CommonOptions.Required(arguments, file), static partition => partition["offset"].Int64());
-        await context.ConfirmAsync($"Delete records of {string.Join(", ", offsets.Select(static one => one.Value < 0 ? $"{one.Key}" : $"{one.Key} below {one.Value}"))}?", arguments.GetValue(yes), cancellation);
         await using var admin = access.Admin(arguments);
+        var parts = offsets.Select(static one => one.Value < 0 ? $"{one.Key}" : $"{one.Key} below {one.Value}");
+        await context.ConfirmDeletionAsync(
+            $"Delete records of {string.Join(", ", parts)}?", arguments.GetValue(yes),
+            () => new DeletionPreview(admin, cancellation).OfRecordsAsync(offsets), cancellation);
         var asJson = arguments.GetValue(json);
         if (!asJson)
         {

@@ -7,6 +7,7 @@ using ActorBroker.Cli.Options;
 using ActorBroker.Client;
 using ActorBroker.Diagnosis;
 using ActorBroker.Model;
+using ActorBroker.Model.Inventories;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Cli.Topics;
@@ -112,7 +113,7 @@ internal sealed class TopicsCommand(CommandContext context)
         {
             ReplicaAssignments = assigned,
             Configs = arguments.GetRequiredValue(configs).Select(config => CommonOptions.Assignment(config, "--config"))
-                .ToDictionary(config => config.Key, config => (string?)config.Value),
+                .ToDictionary(config => config.Key, config => (string?)UnitOptions.SettingValue(config.Key, config.Value)),
         };
         var result = (await admin.CreateTopicsAsync([wanted], cancellation: cancellation)).Single();
         if (result.Error == ErrorCode.TopicAlreadyExists && arguments.GetValue(ifNotExists))
@@ -148,7 +149,8 @@ internal sealed class TopicsCommand(CommandContext context)
             SourceId = arguments.GetValue(topicId),
             ReplicationFactor = arguments.GetValue(replicationFactor) is { } factor ? short.CreateSaturating(factor) : null,
             Configs = arguments.GetRequiredValue(configs).Select(static config => CommonOptions.Assignment(config, "--config"))
-                .Reverse().DistinctBy(static config => config.Key).ToDictionary(),
+                .Reverse().DistinctBy(static config => config.Key)
+                .ToDictionary(static config => config.Key, static config => UnitOptions.SettingValue(config.Key, config.Value)),
             DryRun = arguments.GetValue(dryRun),
         };
         return new TopicRestoreAction(context, arguments.GetValue(json)).RunAsync(admin, wanted, cancellation);
@@ -317,7 +319,9 @@ internal sealed class TopicsCommand(CommandContext context)
             return;
         }
 
-        await context.ConfirmAsync($"Delete {string.Join(", ", names)}, including all records?", arguments.GetValue(yes), cancellation);
+        await context.ConfirmDeletionAsync(
+            $"Delete {string.Join(", ", names)}, including all records?", arguments.GetValue(yes),
+            () => new DeletionPreview(admin, cancellation).OfTopicsAsync(names), cancellation);
         var results = await admin.DeleteTopicsAsync(names, cancellation);
         foreach (var result in results.Where(static result => result.Error == ErrorCode.None))
         {
@@ -361,6 +365,12 @@ internal sealed class TopicsCommand(CommandContext context)
         if (arguments.GetValue(topicId) is { } id)
         {
             return [.. all.Where(one => new TopicId(one.TopicId).ToString() == id)];
+        }
+
+        // The default audit topic appears with the first change. Scripts that list or delete all their topics do not expect it.
+        if ((arguments.GetValue(list) || arguments.GetValue(delete)) && arguments.GetValue(topic) != Inventory.DefaultAuditTopic)
+        {
+            all = [.. all.Where(static one => one is not { IsInternal: true, Name: Inventory.DefaultAuditTopic })];
         }
 
         if (arguments.GetValue(topic) is not { } pattern)

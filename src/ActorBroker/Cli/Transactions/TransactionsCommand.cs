@@ -32,7 +32,7 @@ internal sealed class TransactionsCommand(CommandContext context)
         DefaultValueFactory = _ => [],
     };
     private readonly Option<long?> duration = CommonOptions.LongNumber(
-        "--duration-filter", "ms", "With --list: only transactions that have been open for longer than this.");
+        "--duration-filter", "ms", "With --list: only transactions that have been open for longer than this.").AsDuration();
     private readonly Option<string?> pattern = CommonOptions.Text(
         "--transactional-id-pattern", "regex", "With --list: only transactional ids that fully match this pattern.");
     private readonly Option<string?> transactionalId = CommonOptions.Text("--transactional-id", "id", "With --describe: the transactional id.");

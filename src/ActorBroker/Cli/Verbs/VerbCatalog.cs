@@ -35,7 +35,7 @@ internal static class VerbCatalog
             new("describe billing --members", "group...", $"all-groups members offsets state why verbose topology {Node}"),
             new("delete billing shipping", "group...", "all-groups yes"),
             new("delete-offsets billing -t orders", "group", "topic yes"),
-            new("reset-offsets billing -t orders --to-earliest --execute", "group...", $"all-groups export {Reset}"),
+            new("reset-offsets billing -t orders --to-earliest --execute", "group...", $"all-groups export yes {Reset}"),
         ],
         "streams-groups" =>
         [
@@ -73,7 +73,7 @@ internal static class VerbCatalog
         "configs" =>
         [
             new("describe -t orders --all", Options: $"all lines {Entities}"),
-            new("alter -t orders --add-config retention.ms=86400000", Options: $"add-config add-config-file delete-config {Entities}"),
+            new("alter -t orders --add-config retention.ms=3d", Options: $"add-config add-config-file delete-config yes {Entities}"),
             new("diff", Options: Node),
             new("show 2 --key failure-detector", "node", $"all key {Node}"),
             new("check tuning.conf --strict", "config...", $"strict set {Node}"),
@@ -97,7 +97,8 @@ internal static class VerbCatalog
         "users" =>
         [
             new("list", "user"),
-            new("add alice", "user", "overwrite mechanism iterations password-file"),
+            new("add alice --produce-to orders", "user",
+                "overwrite mechanism iterations password-file produce-to consume-from group transactional-id"),
             new("change-password alice", "user", "mechanism iterations password-file"),
             new("remove alice bob", "user...", "mechanism yes"),
         ],
@@ -111,7 +112,7 @@ internal static class VerbCatalog
         "quotas" =>
         [
             new("list --user alice", Options: Clients) { Description = "Show the quotas." },
-            new("set producer_byte_rate=1048576 --user alice", "set...", Clients),
+            new("set producer_byte_rate=1MiB --user alice", "set...", Clients),
             new("remove producer_byte_rate --user alice", "remove...", Clients),
             new("usage --user alice"),
         ],
