@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { begin, loginNeeded, request, session } from "./api/client";
 import { asProblem, forget } from "./api/hooks";
 import type { Problem, Session } from "./api/types";
+import { Finder } from "./find/Finder";
 import { go, parts, path } from "./router";
 import { Dialog, Failure, Notes, Page, Skeleton } from "./ui/parts";
 import { theme, turnTheme } from "./ui/theme";
@@ -66,6 +67,7 @@ function Side({ menu, now }: { menu: readonly View[]; now: View | undefined }): 
         <div class={`side ${open ? "open" : ""}`}>
             <a class="brand" href="/"><img src="/icon.svg" alt="" />ActorBroker</a>
             <button type="button" class="menu-button small" aria-expanded={open} onClick={() => setOpen(!open)}>Menu</button>
+            <Finder menu={menu} />
             <nav aria-label="Views">
                 {[...new Set(menu.map((view) => view.heading))].map((heading) => (
                     <div key={heading ?? ""} role="group" aria-label={heading}>
@@ -102,6 +104,7 @@ const Unknown = (): JSX.Element => (
 const Help = ({ menu, onClose }: { menu: readonly View[]; onClose: () => void }): JSX.Element => (
     <Dialog title="Keyboard shortcuts" onClose={onClose}>
         <dl class="shortcuts">
+            <dt><kbd>Ctrl</kbd> <kbd>K</kbd></dt><dd>Find anything</dd>
             <dt><kbd>/</kbd></dt><dd>Search this page</dd>
             {menu.map((view) => [<dt key={view.key}><kbd>g</kbd> <kbd>{view.key}</kbd></dt>, <dd>{view.name}</dd>])}
             <dt><kbd>?</kbd></dt><dd>Show shortcuts</dd>

@@ -136,3 +136,47 @@ it("pages a long list of groups, and returns to the first page for a new search"
     expect(asked).toContain("GET /api/v1/groups?sort=-lag&offset=1000&limit=1000");
     expect(asked.at(-1)).toBe("GET /api/v1/groups?search=bill&sort=-lag&offset=0&limit=1000");
 });
+
+it("resets to a timestamp only when it has one", async () => {
+    await open("/groups/billing");
+    fireEvent.click(await screen.findByRole("button", { name: "Reset offsets" }));
+    const reset = await screen.findByRole<HTMLButtonElement>("button", { name: "Reset", hidden: true });
+    await waitFor(() => expect(reset.disabled).toBe(false));
+
+    fireEvent.change(screen.getByLabelText("Reset to"), { target: { value: "time" } });
+
+    await screen.findByText("Enter a time to see the new offsets.");
+    expect(reset.disabled).toBe(true);
+});
+
+it("continues a search by itself until it is canceled", async () => {
+    const others = fetch;
+    const searches: { url: string; signal: AbortSignal }[] = [];
+    vi.stubGlobal("fetch", async (url: string, given: RequestInit) => {
+        if (!url.includes("/messages?")) {
+            return others(url, given);
+        }
+
+        searches.push({ url, signal: given.signal! });
+        const page = { records: [], scanned: 100, scannedBytes: 1024, remaining: 1000 - 100 * searches.length, stopped: "budget" };
+        return searches.length <= 2 ? Response.json({ ...page, more: `cursor:${searches.length}` }) : new Promise(() => undefined);
+    });
+    await open("/topics/orders/messages?filter=needle");
+
+    await screen.findByText(/200 of about 1,000 records/);
+    fireEvent.click(screen.getByRole("button", { name: "Cancel" }));
+
+    await screen.findByRole("button", { name: "Continue the search" });
+    expect(searches[2]!.url).toContain("from=cursor%3A2");
+    expect(searches[2]!.signal.aborted).toBe(true);
+});
+
+it("opens the best match of the search box", async () => {
+    await open("/");
+    const box = screen.getByLabelText("Find anything");
+
+    fireEvent.input(box, { target: { value: "payments" } });
+    fireEvent.keyDown(box, { key: "Enter" });
+
+    await waitFor(() => expect(location.pathname).toBe("/topics/payments"));
+});

@@ -8,6 +8,7 @@ import { Cluster, root } from "./cluster.mjs";
 import { Shop } from "./data.mjs";
 import { demo } from "./demo.mjs";
 import { flow } from "./flow.mjs";
+import { jobs } from "./jobs.mjs";
 import { links } from "./links.mjs";
 import { logins } from "./logins.mjs";
 import { connectors } from "./connectors.mjs";
@@ -192,6 +193,7 @@ const browser = await launch();
 const flowOnItsOwnNode = () => part("the flow diagram", () => flow({ browser, work, check, eventually }));
 const theDevices = () => part("MQTT clients are inspected and removed", () => mqtt({ browser, work, check, eventually }));
 const theQueues = () => part("queues are inspected, replayed and purged", () => queues({ browser, work, check, eventually }));
+const theJobs = () => part("the everyday jobs", () => jobs({ browser, work, check, eventually, get }));
 const theDemo = (picturePath) => part("the demo", () => demo({ browser, check, picturePath }));
 
 async function everything() {
@@ -214,6 +216,7 @@ async function everything() {
     await flowOnItsOwnNode();
     await theQueues();
     await theDevices();
+    await theJobs();
     await theDemo(short ? null : join(pictures, "demo.png"));
     if (!short) {
         await part("logins", () => logins({ browser, work, check, eventually, get, picture }));
@@ -248,6 +251,7 @@ try {
         "--flow": flowOnItsOwnNode,
         "--queues": theQueues,
         "--mqtt": theDevices,
+        "--jobs": theJobs,
         "--demo": () => theDemo(join(pictures, "demo.png")),
         "--logins": () => part("logins", () => logins({ browser, work, check, eventually, get, picture: () => {} })),
     };

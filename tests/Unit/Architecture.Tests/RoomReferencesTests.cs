@@ -103,7 +103,7 @@ public sealed class RoomReferencesTests
             "Client.Serdes", "Model", "Records", "Platform"],
         ["Console"] =
             ["Columns", "DataFiles", "Platform", "Services.Runtime", "Network", "Http", "Balancing", "Metadata", "Schemas", "Client",
-            "Client.Serdes", "Diagnosis", "Model", "Records", "Protocol"],
+            "Client.Serdes", "Diagnosis", "Hocon", "Model", "Records", "Protocol"],
         ["Diagnosis"] = ["Platform", "Client", "Model", "Protocol"],
         ["Balancing"] = ["Client", "Metadata", "Model", "Protocol"],
         ["Configuration"] = ["Platform", "Hocon", "Model"],

@@ -69,6 +69,40 @@ export function useApi<T>(path: string | null, everyMs?: number, get?: (path: st
     return { data: current.data, problem: current.problem, reload };
 }
 
+/** Returns a value once it has not changed for a moment, so that typing does not send a request for each letter. */
+export function useSettled<T>(value: T, delayMs = 250): T {
+    const [settled, setSettled] = useState(value);
+    useEffect(() => {
+        const timer = window.setTimeout(() => setSettled(value), delayMs);
+        return () => window.clearTimeout(timer);
+    }, [value, delayMs]);
+    return settled;
+}
+
+/** The outcome of a dry run. Both fields are null while it is pending. */
+export interface Preview<T> { data: T | null; problem: Problem | null }
+
+/** Runs a dry run: a POST, or a GET without a body. It never returns the result of an earlier input. A null path runs nothing. */
+export function usePreview<T>(path: string | null, body?: object): Preview<T> {
+    const input = JSON.stringify([path, body]);
+    const [result, setResult] = useState<Preview<T> & { input: string } | null>(null);
+    useEffect(() => {
+        if (path === null) {
+            return;
+        }
+
+        const abort = new AbortController();
+        const timer = setTimeout(() => void request<T>(body ? "POST" : "GET", path, body, abort.signal).then(
+            (data) => setResult({ input, data, problem: null }),
+            (error: unknown) => abort.signal.aborted || setResult({ input, data: null, problem: asProblem(error) })), 200);
+        return () => {
+            clearTimeout(timer);
+            abort.abort();
+        };
+    }, [input]);
+    return result?.input === input ? result : { data: null, problem: null };
+}
+
 /** Something that changes the cluster: whether it runs, and why it failed. */
 export function useAction(): { busy: boolean; problem: Problem | null; run: (work: () => Promise<void>) => Promise<void>; clear: () => void } {
     const [busy, setBusy] = useState(false);

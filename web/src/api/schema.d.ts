@@ -112,6 +112,9 @@ export interface components {
             /** Format: int64 */
             bytesPerSecond?: number;
         };
+        ChangePreview: {
+            consequences: string[];
+        };
         ClientFigures: {
             instanceId: string;
             clientId: string;
@@ -280,6 +283,13 @@ export interface components {
         GlobalStoreDescription: {
             source: components["schemas"]["TopologyNode"];
             processor: components["schemas"]["TopologyNode"];
+        };
+        GrantBody: {
+            principal: string;
+            produceTo?: null | string[];
+            consumeFrom?: null | string[];
+            groups?: null | string[];
+            transactionalIds?: null | string[];
         };
         GroupDetails: {
             /** Format: int32 */
@@ -450,6 +460,10 @@ export interface components {
             scannedBytes: number;
             more: null | string;
             stopped: string;
+            /** Format: int64 */
+            remaining?: number;
+            /** Format: int32 */
+            keyPartition?: null | number;
         };
         MirrorPartitionDescription: {
             /** Format: int32 */
@@ -618,6 +632,9 @@ export interface components {
                 [key: string]: number;
             };
             reset?: null | string[];
+            setWithUnits?: null | {
+                [key: string]: string;
+            };
         };
         NewTopicBody: {
             name: string;

@@ -6,6 +6,7 @@ export type Schemas = components["schemas"];
 
 export type Acl = Schemas["AclRow"];
 export type Audit = Schemas["AuditRow"];
+export type ChangePreview = Schemas["ChangePreview"];
 export type Client = Schemas["ClientFigures"];
 export type Config = Schemas["ConfigRow"];
 export type FlowEdge = Schemas["FlowEdge"];

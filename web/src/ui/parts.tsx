@@ -1,10 +1,10 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
-import type { Loaded } from "../api/hooks";
-import { useAction } from "../api/hooks";
-import type { Problem } from "../api/types";
-import { go } from "../router";
+import { has } from "../api/client";
+import { type Loaded, type Preview, useAction, usePreview } from "../api/hooks";
+import type { ChangePreview, Problem } from "../api/types";
+import { go, route } from "../router";
 
 /** What went wrong in the server's words, and what to do. */
 export function Failure({ problem, retry }: { problem: Problem; retry?: () => void }): JSX.Element {
@@ -148,8 +148,24 @@ export function ActionDialog({ title, act, ready = true, danger, wide, work, don
     );
 }
 
-/** Deletes what cannot come back, once its name was typed. */
-export function DeleteDialog({ kind, name, loses, work, then, onClose }: { kind: string; name: string; loses: ComponentChildren; work: () => Promise<void>; then: string; onClose: () => void }): JSX.Element {
+/** Shows what a change would destroy, as the node has counted it. */
+export function Consequences({ of: { data, problem } }: { of: Preview<ChangePreview> }): JSX.Element {
+    return (
+        <div class="consequences" role="status">
+            {problem ? <p class="is-warning">{problem.message}</p>
+                : data === null ? <p class="muted">Checking what this deletes…</p>
+                : data.consequences.map((sentence) => <p key={sentence} class="is-critical">{sentence}</p>)}
+        </div>
+    );
+}
+
+/** Deletes what cannot come back, once its name was typed. For a group, it also shows the position that the group loses. */
+export function DeleteDialog({ kind, name, loses, work, then, onClose, children }: {
+    kind: string; name: string; loses: ComponentChildren; work: () => Promise<void>; then: string; onClose: () => void;
+    children?: ComponentChildren;
+}): JSX.Element {
+    const previews = kind === "group" && has("GET", "/groups/{group}/deletion-preview");
+    const preview = usePreview<ChangePreview>(previews ? route("groups", name, "deletion-preview") : null);
     const [typed, setTyped] = useState("");
     const all = async () => {
         await work();
@@ -158,6 +174,8 @@ export function DeleteDialog({ kind, name, loses, work, then, onClose }: { kind:
     return (
         <ActionDialog title={`Delete ${kind} ${name}`} act="Delete" danger ready={typed === name} work={all} done={`Deleted ${kind} ${name}`} onClose={onClose}>
             <p>{loses}</p>
+            {previews && <Consequences of={preview} />}
+            {children}
             <Field label={`Type its name to confirm: ${name}`}><input value={typed} autocomplete="off" spellcheck={false} onInput={(event) => setTyped(event.currentTarget.value)} /></Field>
         </ActionDialog>
     );

@@ -6,6 +6,7 @@ import type { Acl, Why } from "../api/types";
 import { Pager, usePage } from "../ui/paging";
 import { ActionDialog, Copy, Failure, Field, Section, Show, Tag } from "../ui/parts";
 import { type Column, Search, Table } from "../ui/Table";
+import { GrantDialog } from "./Grants";
 
 const resources = ["TOPIC", "GROUP", "CLUSTER", "TRANSACTIONAL_ID", "DELEGATION_TOKEN", "USER"];
 const operations = ["READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE", "CLUSTER_ACTION", "DESCRIBE_CONFIGS", "ALTER_CONFIGS", "IDEMPOTENT_WRITE", "ALL"];
@@ -16,7 +17,7 @@ const where = (acl: Acl): string => `${word(acl.resourceType)} ${acl.patternType
 /** The rules as a table, and which of them decides. */
 export function Acls(): JSX.Element {
     const loaded = usePage<Acl>("/acls", "principal");
-    const [dialog, setDialog] = useState<"add" | Acl | null>(null);
+    const [dialog, setDialog] = useState<"add" | "grant" | Acl | null>(null);
     const close = () => {
         setDialog(null);
         loaded.reload();
@@ -36,12 +37,15 @@ export function Acls(): JSX.Element {
                 <div class="tools">
                     <Search label="Search rules" of="rule" total={loaded.data?.total ?? 0} found={loaded.data?.found ?? 0} />
                     <Pager of={loaded.data} />
-                    {has("POST", "/acls") && <button type="button" class="primary" onClick={() => setDialog("add")}>Add a rule</button>}
+                    {has("POST", "/acls") && <button type="button" onClick={() => setDialog("add")}>Add a rule</button>}
+                    {has("POST", "/acls/grant")
+                        && <button type="button" class="primary" onClick={() => setDialog("grant")}>Grant access</button>}
                 </div>
                 <Show of={loaded}>{({ rows, total }) => <Table label="ACLs" rows={rows} columns={columns} rowKey={rule} sort="principal" empty={total > 0 ? <p>No matching rules.</p> : <><p><strong>No ACLs yet.</strong></p><p>Without an authorizer, all users have full access. With an authorizer, only super users have access by default.</p></>} />}</Show>
             </Section>
             {dialog === "add" && <Add onClose={close} />}
-            {dialog !== null && dialog !== "add" && (
+            {dialog === "grant" && <GrantDialog user="" onClose={close} />}
+            {dialog !== null && typeof dialog === "object" && (
                 <ActionDialog title="Delete rule" act="Delete" danger onClose={close} done="Rule deleted" work={() => request("DELETE", "/acls", dialog)}>
                     <p>This rule {dialog.permission === "ALLOW" ? "grants" : "denies"} {dialog.principal} the {word(dialog.operation)} permission on {where(dialog)}. After you delete it, the remaining rules apply.</p>
                 </ActionDialog>

@@ -80,7 +80,7 @@ function Filter({ now, ask }: { now: string; ask: (filter: string) => void }): J
         <div class="field filter">
             <span>{wrong.problem ? <span class="is-critical" role="alert">{wrong.problem}</span> : text !== now ? "Filter: press Enter to apply" : "Filter"}</span>
             <Editor label="Filter" language="filter" text={text} onChange={setText} onEnter={() => ask(text.trim())} wrongAt={wrong.problem ? wrong.position : null}
-                placeholder="Search text, or value.customer.id == 17" />
+                placeholder={'Search text, key == "a-17" or value.customer.id == 17'} />
         </div>
     );
 }

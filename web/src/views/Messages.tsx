@@ -1,12 +1,13 @@
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { has, query, request } from "../api/client";
-import { asProblem, type StreamState, useEvents } from "../api/hooks";
-import type { Message, Messages as Answer, Problem } from "../api/types";
+import { has, query } from "../api/client";
+import { type StreamState, useEvents } from "../api/hooks";
+import type { Message, Problem } from "../api/types";
 import { route, setParams, useParam } from "../router";
 import { bytes, count, plural, time, visible } from "../ui/format";
 import { Failure, Skeleton } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
+import { type Pages, usePages } from "./messagePages";
 import { type Question, Toolbar } from "./MessageTools";
 import { Produce } from "./Produce";
 import { Record } from "./Record";
@@ -23,31 +24,36 @@ export function Messages({ topic, partitions }: { topic: string; partitions: num
     const [filter] = useParam("filter");
     const [format] = useParam("as", "auto");
     const [live] = useParam("live");
+    const [everywhere] = useParam("everywhere");
     const [picked, setPicked] = useParam("record");
     const [produces, setProduces] = useState(false);
     const question: Question = { from, partition, limit, filter, format, live: live !== "" };
     const path = `${route("topics", topic)}/messages`;
-    const asked = query({ from, partition, limit, filter, key: format, value: format });
-        const tail = useTail(question.live ? `${route("topics", topic)}/tail${query({ partition, filter, key: format, value: format })}` : null);
+    const asked = query({ from, partition, limit, filter, key: format, value: format,
+        locate: (filter !== "" && everywhere === "") || null });
+    const tail = useTail(question.live ? `${route("topics", topic)}/tail${query({ partition, filter, key: format, value: format })}` : null);
     const pages = usePages(path, asked, from === "end", question.live && tail.state !== "refused"); // a page of records says why a stream is refused
     const records = question.live ? tail.records : pages.records;
+    const isSearching = pages.busy && filter !== "" && !question.live;
     const shown = useMemo(() => records?.find((record) => id(record) === picked) ?? null, [records, picked]);
 
     return (
         <>
-            <Toolbar question={question} partitions={partitions} ask={(changes) => setParams({ ...changes, record: null })} reload={pages.reload}
+            <Toolbar question={question} partitions={partitions} ask={(changes) => setParams({ ...changes, record: null, everywhere: null })} reload={pages.reload}
                 produce={has("POST", "/topics/{topic}/messages") ? () => setProduces(true) : null}>
                 <TransferActions topic={topic} question={question} records={records ?? []} changed={pages.reload} />
             </Toolbar>
             {question.live && <Following tail={tail} />}
             {question.live && tail.problem && <Failure problem={tail.problem} />}
             {pages.problem && <Failure problem={pages.problem} retry={pages.reload} />}
+            {isSearching && <Searching pages={pages} />}
             <div class={`messages ${shown ? "split" : ""}`}>
                 <div>
-                    {records === null ? !pages.problem && <Skeleton />
+                    {records === null ? !pages.problem && (pages.isCanceled ? <p class="muted">The search was canceled.</p> : <Skeleton />)
                         : <Table label="Records" rows={records} columns={shown ? columns.filter((column) => column.id !== "size") : columns} rowKey={id} picked={picked} onPick={(record) => setPicked(id(record) === picked ? "" : id(record))}
                             empty={question.live ? <p>Waiting for the next record…</p> : <Nothing question={question} more={pages.more !== null} />} />}
-                    {!question.live && records !== null && <Reached pages={pages} backwards={from === "end"} />}
+                    {!question.live && !isSearching && records !== null
+                        && <Reached pages={pages} backwards={from === "end"} isSearch={filter !== ""} />}
                 </div>
                 {shown && <Record topic={topic} record={shown} changed={pages.reload} onClose={() => setPicked("")} />}
             </div>
@@ -70,55 +76,6 @@ const columns: Column<Message>[] = [
     { id: "value", head: "Value", cell: (record) => <button type="button" class="link mono">{beginning(record.value)}</button> },
     { id: "size", head: "Size", width: 5.5, from: "medium", number: true, cell: (record) => bytes((record.value?.bytes ?? 0) + (record.key?.bytes ?? 0)) },
 ];
-
-interface Pages { records: Message[] | null; more: string | null; stopped: Answer["stopped"]; scanned: number; scannedBytes: number; problem: Problem | null; busy: boolean; reload: () => void; next: () => void }
-
-/** The records that a question found so far; `next` goes on where the node stopped. An answer has the oldest first, and `backwards` the newest. */
-function usePages(path: string, asked: string, backwards: boolean, off: boolean): Pages {
-    const empty = { records: null, more: null, stopped: "end" as const, scanned: 0, scannedBytes: 0, problem: null };
-    const [state, setState] = useState<Omit<Pages, "reload" | "next" | "busy">>(empty);
-    const [busy, setBusy] = useState(false);
-    const [turn, setTurn] = useState(0);
-    const abort = useRef(new AbortController());
-
-    const get = async (search: string, before: Message[]) => {
-        const { signal } = abort.current;
-        setBusy(true);
-        try {
-            const answer = await request<Answer>("GET", path + search, undefined, signal);
-            const found = backwards ? answer.records.reverse() : answer.records;
-            setState((state) => ({
-                records: [...before, ...found], more: answer.more, stopped: answer.stopped, problem: null,
-                scanned: answer.scanned + (before.length > 0 ? state.scanned : 0), scannedBytes: answer.scannedBytes + (before.length > 0 ? state.scannedBytes : 0),
-            }));
-        } catch (error) {
-            if (!signal.aborted) {
-                setState((state) => ({ ...state, problem: asProblem(error) }));
-            }
-        } finally {
-            if (!signal.aborted) {
-                setBusy(false);
-            }
-        }
-    };
-
-    useEffect(() => {
-        abort.current = new AbortController();
-        setState((state) => ({ ...empty, records: turn > 0 ? state.records : null }));
-        if (!off) {
-            void get(asked, []);
-        }
-
-        return () => abort.current.abort();
-    }, [path, asked, off, turn]);
-
-    const next = () => {
-        const search = new URLSearchParams(asked);
-        search.set("from", state.more ?? "");
-        void get(`?${search}`, state.records ?? []);
-    };
-    return { ...state, busy, reload: () => setTurn((turn) => turn + 1), next };
-}
 
 interface Tail { records: Message[]; seen: number; dropped: { records: number; bytes: number }; state: StreamState | null; problem: Problem | null; paused: boolean; pause: () => void }
 
@@ -169,13 +126,30 @@ const Nothing = ({ question, more }: { question: Question; more: boolean }): JSX
     <p>{more ? "No matching records so far." : question.filter !== "" ? "No records match the filter." : question.from === "end" || question.from === "beginning" ? "No records yet." : "No records after this position."}</p>
 );
 
-function Reached({ pages, backwards }: { pages: Pages; backwards: boolean }): JSX.Element {
+/** The progress of a search, and the button that cancels it. */
+function Searching({ pages }: { pages: Pages }): JSX.Element {
+    const total = pages.scanned + pages.remaining;
+    return (
+        <p class="reached muted figures" role="status">
+            {total > 0 ? <progress aria-label="Search progress" max={total} value={pages.scanned} />
+                : <progress aria-label="Search progress" />}
+            Searching…{total > 0 && ` ${count(pages.scanned)} of about ${plural(total, "record")} (${bytes(pages.scannedBytes)})`}
+            {" "}<button type="button" class="small" onClick={pages.cancel}>Cancel</button>
+        </p>
+    );
+}
+
+function Reached({ pages, backwards, isSearch }: { pages: Pages; backwards: boolean; isSearch: boolean }): JSX.Element {
     const found = pages.records?.length ?? 0;
+    const widen = () => setParams({ everywhere: "yes" });
+    const next = pages.busy ? "Loading…" : isSearch ? "Continue the search" : backwards ? "Load older" : "Load newer";
     return (
         <p class="reached muted figures" role="status">
             {plural(found, "record")}{pages.scanned > found && ` of ${count(pages.scanned)} scanned (${bytes(pages.scannedBytes)})`}
-            {pages.stopped === "budget" && ". The scan limit for one request was reached"}.
-            {pages.more !== null && <> <button type="button" class="small" disabled={pages.busy} onClick={pages.next}>{pages.busy ? "Loading…" : backwards ? "Load older" : "Load newer"}</button></>}
+            {pages.keyPartition !== null && ` in partition ${pages.keyPartition}, to which the key hashes`}.
+            {pages.more !== null && <> <button type="button" class="small" disabled={pages.busy} onClick={pages.next}>{next}</button></>}
+            {pages.keyPartition !== null
+                && <> <button type="button" class="small" onClick={widen}>Search all partitions</button></>}
         </p>
     );
 }

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useSettled } from "../api/hooks";
 import { useParam } from "../router";
 import { count, plural, visible } from "../ui/format";
 
@@ -8,13 +8,7 @@ export const brief = (text: string, length = 200): string => visible(text.length
 
 /** Returns the search text once the user has paused, because each search is sent to all brokers. */
 export function useSearch(): string {
-    const [text] = useParam("q");
-    const [settled, setSettled] = useState(text);
-    useEffect(() => {
-        const timer = window.setTimeout(() => setSettled(text), 250);
-        return () => window.clearTimeout(timer);
-    }, [text]);
-    return settled;
+    return useSettled(useParam("q")[0]);
 }
 
 /** A search field for a list that the server filters and limits. */

@@ -37,6 +37,7 @@ export function QueuePage({ vhost, name }: Named): JSX.Element {
     };
     const queue = loaded.data;
     const entity = queue?.service_bus;
+    const held = entity?.counts?.total ?? queue?.messages;
     const purged = {
         "": { noun: "ready message", count: queue?.messages_ready },
         "dead-letters": { noun: "dead letter", count: entity?.counts?.dead_letters },
@@ -85,7 +86,8 @@ export function QueuePage({ vhost, name }: Named): JSX.Element {
                 <DeleteDialog kind={entity?.kind ?? "queue"} name={name} work={() => request("DELETE", path).then(forget)} then="/queues"
                     onClose={close} loses={entity?.kind === "topic"
                         ? "Its subscriptions and their messages are permanently deleted."
-                        : "Its messages and bindings are permanently deleted, and its consumers are canceled."} />
+                        : `Its ${held === undefined ? "messages" : plural(held, "message")} and its bindings are permanently deleted, `
+                            + "and its consumers are canceled."} />
             )}
         </Page>
     );

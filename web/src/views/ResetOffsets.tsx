@@ -1,8 +1,8 @@
 import type { JSX } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
-import { changePartitions, request } from "../api/client";
-import { asProblem } from "../api/hooks";
-import type { Group, Problem, ResetRow } from "../api/types";
+import { useMemo, useState } from "preact/hooks";
+import { changePartitions } from "../api/client";
+import { usePreview } from "../api/hooks";
+import type { Group, ResetRow } from "../api/types";
 import { route } from "../router";
 import { count, plural } from "../ui/format";
 import { ActionDialog, Failure, Field, Skeleton } from "../ui/parts";
@@ -50,7 +50,7 @@ export function ResetOffsets({ group, partition: initial, onClose }: Props): JSX
         const to = targetOf(kind, text, unit);
         return to && { to, ...(topic === "" ? {} : { topics: { [topic]: partition === "" ? null : [Number(partition)] } }) };
     }, [topic, partition, kind, text, unit]);
-    const { rows, problem } = usePreview(path, body);
+    const { data: rows, problem } = usePreview<ResetRow[]>(body && path, { ...body, dryRun: true });
     const moved = (rows ?? []).filter((row) => row.error === null && (row.moves !== 0 || row.from === null));
     const total = (sign: number) => moved.reduce((sum, row) => sum + Math.max(0, sign * row.moves), 0);
     const [skipped, repeated] = [total(1), total(-1)];
@@ -119,26 +119,6 @@ export function ResetOffsets({ group, partition: initial, onClose }: Props): JSX
                 )}
         </ActionDialog>
     );
-}
-
-/** Runs the reset as a dry run. The result of an earlier input is never returned. */
-function usePreview(path: string, body: object | null): { rows: ResetRow[] | null; problem: Problem | null } {
-    const [result, setResult] = useState<{ body: object; rows: ResetRow[] | null; problem: Problem | null } | null>(null);
-    useEffect(() => {
-        if (body === null) {
-            return;
-        }
-
-        const abort = new AbortController();
-        const timer = setTimeout(() => void request<ResetRow[]>("POST", path, { ...body, dryRun: true }, abort.signal).then(
-            (rows) => setResult({ body, rows, problem: null }),
-            (error: unknown) => abort.signal.aborted || setResult({ body, rows: null, problem: asProblem(error) })), 200);
-        return () => {
-            clearTimeout(timer);
-            abort.abort();
-        };
-    }, [path, body]);
-    return result?.body === body ? result : { rows: null, problem: null };
 }
 
 const columns: Column<ResetRow>[] = [

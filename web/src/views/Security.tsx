@@ -1,14 +1,16 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { has, request, session } from "../api/client";
-import { useApi } from "../api/hooks";
+import { asProblem, useApi } from "../api/hooks";
 import type { Quota, SecurityFeatures, Token, User } from "../api/types";
 import { parts, route, useParam } from "../router";
 import { bytes, count, duration, time } from "../ui/format";
 import { Pager, usePage } from "../ui/paging";
 import { ActionDialog, DeleteDialog, Field, Page, Show, Tabs } from "../ui/parts";
 import { type Column, matcher, Search, Table } from "../ui/Table";
+import { unitHint } from "../ui/units";
 import { Acls } from "./Acls";
+import { findGap, grant, GrantDialog, GrantFields, isEmpty, noGrants } from "./Grants";
 import { AclsOff, AuthenticationOff, TokensOff } from "./SecurityOff";
 
 /** Who may log in, who may do what, and how much. */
@@ -19,10 +21,12 @@ export function Security(): JSX.Element {
     const now = parts.value[1] ?? tabs[0]?.id ?? "";
     const features = useApi<SecurityFeatures>("/security");
     const authenticates = session.value?.loginRequired === true;
+    const mayGrant = features.data !== null && features.data.authorizer !== false && has("POST", "/acls/grant");
     return (
         <Page title="Security">
             <Tabs label="Security sections" now={now} tabs={tabs} />
-            {now === "users" ? <>{!authenticates && <AuthenticationOff />}<Users /></> : now === "quotas" ? <Quotas /> : (
+            {now === "users" ? <>{!authenticates && <AuthenticationOff />}<Users mayGrant={mayGrant} /></>
+                : now === "quotas" ? <Quotas /> : (
                 <Show of={features}>{({ authorizer, delegationTokens }) => (now === "tokens"
                     ? (authenticates && delegationTokens !== false ? <Tokens /> : <TokensOff authenticates={authenticates} />)
                     : (authorizer !== false ? <Acls /> : <AclsOff authenticates={authenticates} />)
@@ -32,9 +36,9 @@ export function Security(): JSX.Element {
     );
 }
 
-function Users(): JSX.Element {
+function Users({ mayGrant }: { mayGrant: boolean }): JSX.Element {
     const loaded = usePage<User>("/users", "name");
-    const [dialog, setDialog] = useState<{ act: "put" | "delete"; user: string } | null>(null);
+    const [dialog, setDialog] = useState<{ act: "put" | "grant" | "delete"; user: string } | null>(null);
     const close = () => {
         setDialog(null);
         loaded.reload();
@@ -43,6 +47,8 @@ function Users(): JSX.Element {
     const columns: Column<User>[] = [
         { id: "name", head: "User", value: (user) => user.name, cell: (user) => user.name, title: (user) => user.name },
         { id: "mechanisms", head: "Mechanisms", cell: (user) => user.mechanisms.map((one) => `${one.mechanism} (${count(one.iterations)} iterations)`).join(", "), title: (user) => user.mechanisms.map((one) => one.mechanism).join(", ") },
+        ...(mayGrant ? [{ id: "grant", head: "", width: 8.4, from: "medium" as const, cell: (user: User) =>
+            <button type="button" class="small" onClick={() => setDialog({ act: "grant", user: user.name })}>Grant access</button> }] : []),
         ...(mayPut ? [{ id: "password", head: "", width: 9.2, from: "medium" as const, cell: (user: User) => <button type="button" class="small" onClick={() => setDialog({ act: "put", user: user.name })}>New password</button> }] : []),
         ...(has("DELETE", "/users/{name}") ? [{ id: "delete", head: "", width: 6, cell: (user: User) => <button type="button" class="small" onClick={() => setDialog({ act: "delete", user: user.name })}>Delete</button> }] : []),
     ];
@@ -55,22 +61,35 @@ function Users(): JSX.Element {
             </div>
             <Show of={loaded}>{({ rows, total }) => <Table label="Users" rows={rows} columns={columns} rowKey={(user) => user.name} sort="name"
                 empty={total > 0 ? <p>No matching users.</p> : <><p><strong>There are no users yet.</strong></p><p>Users added here can authenticate on listeners that enable SCRAM.</p></>} />}</Show>
-            {dialog?.act === "put" && <PutUser known={dialog.user} onClose={close} />}
+            {dialog?.act === "put" && <PutUser known={dialog.user} mayGrant={mayGrant} onClose={close} />}
+            {dialog?.act === "grant" && <GrantDialog user={dialog.user} onClose={close} />}
             {dialog?.act === "delete" && <DeleteDialog kind="user" name={dialog.user} then="/security/users" onClose={close} loses="The user will no longer be able to authenticate. Existing connections stay open." work={() => request("DELETE", route("users", dialog.user))} />}
         </>
     );
 }
 
 /** Adds a user, or gives one that is known another password. */
-function PutUser({ known, onClose }: { known: string; onClose: () => void }): JSX.Element {
+function PutUser({ known, mayGrant, onClose }: { known: string; mayGrant: boolean; onClose: () => void }): JSX.Element {
     const [name, setName] = useState(known);
     const [password, setPassword] = useState("");
     const [mechanism, setMechanism] = useState("SCRAM-SHA-512");
+    const [grants, setGrants] = useState(noGrants);
+    const save = async () => {
+        await request("PUT", route("users", name), { password, mechanism });
+        if (!isEmpty(grants)) {
+            await grant(`User:${name}`, grants).catch((error: unknown) => {
+                throw new Error(`The user was saved, but without permissions: ${asProblem(error).message}`);
+            });
+        }
+    };
     return (
-        <ActionDialog title={known === "" ? "Add a user" : `New password for ${known}`} act="Save" ready={name !== "" && password !== ""} onClose={onClose} done={`Saved the password for ${name}`} work={() => request("PUT", route("users", name), { password, mechanism })}>
+        <ActionDialog title={known === "" ? "Add a user" : `New password for ${known}`} act="Save" onClose={onClose} work={save}
+            ready={name !== "" && password !== "" && findGap(grants) === null}
+            done={`Saved the password${isEmpty(grants) ? "" : " and permissions"} for ${name}`}>
             {known === "" && <Field label="User"><input value={name} autofocus autocomplete="off" onInput={(event) => setName(event.currentTarget.value)} /></Field>}
             <Field label="Password"><input type="password" value={password} autofocus={known !== ""} autocomplete="new-password" onInput={(event) => setPassword(event.currentTarget.value)} /></Field>
             <Field label="Mechanism"><select value={mechanism} onChange={(event) => setMechanism(event.currentTarget.value)}><option>SCRAM-SHA-512</option><option>SCRAM-SHA-256</option></select></Field>
+            {known === "" && mayGrant && <GrantFields grants={grants} onChange={setGrants} />}
         </ActionDialog>
     );
 }
@@ -144,7 +163,7 @@ function SetQuota({ onClose }: { onClose: () => void }): JSX.Element {
     const [value, setValue] = useState("");
     return (
         <ActionDialog title="Set a quota" act="Set" ready={value !== ""} onClose={onClose} done="Quota saved"
-            work={() => request("PUT", "/quotas", { entity: { [kind]: name === "" ? null : name }, set: { [limit]: Number(value) }, reset: [] })}>
+            work={() => request("PUT", "/quotas", { entity: { [kind]: name === "" ? null : name }, setWithUnits: { [limit]: value } })}>
             <div class="row">
                 <Field label="Entity"><select value={kind} onChange={(event) => { const next = event.currentTarget.value as typeof kind; setKind(next); setLimit(next === "ip" ? "connection_creation_rate" : "producer_byte_rate"); }}>
                     <option value="user">user</option><option value="clientId">client ID</option><option value="ip">IP address</option>
@@ -156,8 +175,9 @@ function SetQuota({ onClose }: { onClose: () => void }): JSX.Element {
                     {Object.entries(limits).filter(([one]) => (one === "connection_creation_rate") === (kind === "ip")).map(([one, [head]]) => <option key={one} value={one}>{head}</option>)}
                     {kind === "user" && Object.entries(userLimits).map(([one, [head]]) => <option key={one} value={one}>{head}</option>)}
                 </select></Field>
-                <Field label={limit.endsWith("byte_rate") ? "Bytes per second" : limit === "request_percentage" ? "Percent of one CPU" : userLimits[limit]?.[2] ?? "Per second"}>
-                    <input type="number" min={0} step="any" value={value} onInput={(event) => setValue(event.currentTarget.value)} />
+                <Field label={limit.endsWith("byte_rate") ? "Bytes per second" : limit === "request_percentage" ? "Percent of one CPU" : userLimits[limit]?.[2] ?? "Per second"}
+                    hint={unitHint(limit)}>
+                    <input autocomplete="off" value={value} onInput={(event) => setValue(event.currentTarget.value)} />
                 </Field>
             </div>
         </ActionDialog>

@@ -1,22 +1,22 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { changePartitions, has, query, request, session } from "../api/client";
-import { useApi } from "../api/hooks";
+import { useApi, usePreview } from "../api/hooks";
 import { useMirrors } from "../api/links";
-import type { History, Partition, Producer, Topic as Answer } from "../api/types";
+import type { ChangePreview, History, Partition, Producer, Topic as Answer } from "../api/types";
 import { go, parts, route } from "../router";
 import { Chart } from "../ui/Chart";
 import { ago, bytes, count, none, plural, time } from "../ui/format";
-import { ActionDialog, DeleteDialog, Facts, Field, Page, Section, Show, Tabs, Tag } from "../ui/parts";
+import { ActionDialog, Consequences, DeleteDialog, Facts, Field, Page, Section, Show, Tabs, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
-import { Configs } from "./Configs";
+import { Configs, SettingDialog } from "./Configs";
 import { Messages } from "./Messages";
 import { TopicClients, TopicConnections } from "./TopicClients";
 
 /** A topic: its partitions, records, settings, and who writes and reads it. */
 export function Topic({ name }: { name: string }): JSX.Element {
     const loaded = useApi<Answer>(route("topics", name), 5000);
-    const [dialog, setDialog] = useState<"partitions" | "records" | "delete" | null>(null);
+    const [dialog, setDialog] = useState<"partitions" | "records" | "retention" | "delete" | null>(null);
     const now = parts.value[2] ?? "partitions";
     const topic = loaded.data;
     const mirror = useMirrors()?.find((one) => one.topic === name);
@@ -32,6 +32,8 @@ export function Topic({ name }: { name: string }): JSX.Element {
             {session.value?.sql && <a class="button" href={`/queries${query({ topic: name })}`}>Query in SQL</a>}
             {!mirror && !topic.protected && has("POST", "/topics/{topic}/partitions")
                 && <button type="button" onClick={() => setDialog("partitions")}>Add partitions</button>}
+            {!mirror && !topic.protected && has("PATCH", "/configs")
+                && <button type="button" onClick={() => setDialog("retention")}>Change retention</button>}
             {has("POST", "/balancing") && (
                 <button type="button" onClick={() => go(`/balancing/replication-factor${query({ topic: name })}`)}>Replication factor</button>
             )}
@@ -53,14 +55,17 @@ export function Topic({ name }: { name: string }): JSX.Element {
             {topic?.owner && <p><Tag>{topic.protected ? "protected" : "owned"}</Tag> This topic stores {topic.owner}.</p>}
             <Tabs label="Topic sections" tabs={tabs} now={now} />
             {now === "messages" ? <Messages topic={name} partitions={topic?.partitions.length ?? null} />
-                : now === "configs" ? <Configs type="topic" name={name} />
+                : now === "configs" ? <Configs key={dialog === "retention"} type="topic" name={name} />
                 : now === "producers" ? <Producers topic={name} />
                 : <Show of={loaded}>{(data) => (now === "groups" ? <Readers topic={data} /> : <Partitions topic={data} />)}</Show>}
             {topic && dialog === "partitions" && <AddPartitions topic={topic} onClose={close} />}
             {topic && dialog === "records" && <DeleteRecords topic={topic} onClose={close} />}
+            {dialog === "retention" && <SettingDialog type="topic" name={name} setting="retention.ms" onClose={close} />}
             {dialog === "delete" && (
                 <DeleteDialog kind="topic" name={name} then="/topics" onClose={() => setDialog(null)} work={() => request("DELETE", route("topics", name))}
-                    loses={`This permanently deletes the topic and all its records${topic ? ` (${bytes(size(topic))})` : ""}.`} />
+                    loses={`This permanently deletes the topic and all its records${topic ? ` (${bytes(size(topic))})` : ""}.`}>
+                    <DeletedRecords topic={name} beforeOffsets={{}} />
+                </DeleteDialog>
             )}
         </Page>
     );
@@ -184,7 +189,13 @@ function DeleteRecords({ topic, onClose }: { topic: Answer; onClose: () => void 
                 </Field>
                 <Field label="Before offset" hint="Leave empty to delete all records"><input type="number" min={0} value={before} onInput={(event) => setBefore(event.currentTarget.value)} /></Field>
             </div>
-            <Section title="Summary"><p>This deletes up to {plural(goes, "record")} from {plural(of.length, "partition")}. It cannot be undone.</p></Section>
+            <p>This deletes records from {plural(of.length, "partition")}. It cannot be undone.</p>
+            <DeletedRecords topic={topic.name} beforeOffsets={offsets} />
         </ActionDialog>
     );
+}
+
+/** Counts the records before some offsets, or all, and names the groups that have not read them. */
+function DeletedRecords({ topic, beforeOffsets }: { topic: string; beforeOffsets: Record<string, number> }): JSX.Element {
+    return <Consequences of={usePreview<ChangePreview>(route("topics", topic, "deletion-preview"), { beforeOffsets })} />;
 }

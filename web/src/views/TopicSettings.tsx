@@ -38,7 +38,7 @@ export function TopicSettings({ settings, example, onChange }: Props): JSX.Eleme
                 <div key={index} class="setting">
                     <input aria-label={`Setting ${index + 1} name`} placeholder="name" list={list} required={value !== ""} value={name}
                         onInput={(event) => update(index, { name: event.currentTarget.value })} />
-                    <input aria-label={`Setting ${index + 1} value`} placeholder="value" value={value}
+                    <input aria-label={`Setting ${index + 1} value`} placeholder="value, such as 3d or 10GiB" value={value}
                         onInput={(event) => update(index, { value: event.currentTarget.value })} />
                     <button type="button" aria-label={`Remove setting ${index + 1}`}
                         onClick={() => onChange(settings.filter((_, at) => at !== index))}>×</button>

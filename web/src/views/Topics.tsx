@@ -31,6 +31,8 @@ function List(): JSX.Element {
         const matches = matcher(search);
         return all.filter((topic) => matches(topic.name) && (only === "" || topic.problems.length > 0));
     }, [all, search, only]);
+    const hasIssues = useMemo(() => rows.some((topic) => topic.problems.length > 0), [rows]);
+    const shown = useMemo(() => columns.filter(({ id }) => id !== "problems" || hasIssues), [hasIssues]);
     const create = has("POST", "/topics") && <button type="button" class="primary" onClick={() => setCreates(true)}>Create a topic</button>;
     return (
         <Page title="Topics" actions={create}>
@@ -41,7 +43,7 @@ function List(): JSX.Element {
             </div>
             <Show of={loaded}>
                 {() => (
-                    <Table label="Topics" rows={rows} columns={columns} rowKey={(topic) => topic.name} sort="name"
+                    <Table label="Topics" rows={rows} columns={shown} rowKey={(topic) => topic.name} sort="name"
                         empty={all.length > 0 ? <p>No matching topics.</p> : <><p><strong>There are no topics yet.</strong></p><p>Create a topic here, or produce a record if automatic topic creation is enabled.</p>{create}</>} />
                 )}
             </Show>

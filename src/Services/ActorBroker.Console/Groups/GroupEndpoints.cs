@@ -31,6 +31,10 @@ internal static class GroupEndpoints
         routes.Get("/groups/{group}/tasks", "The subtopologies and tasks of a streams group, with their owners and lag.",
             static () => GroupJson.Default.StreamsGroupTasks, TasksAsync);
         routes.Change("DELETE", "/groups/{group}", "Deletes an empty group and its offsets.", static () => GroupJson.Default.DeletedGroup, DeleteAsync);
+        routes.Get("/groups/{group}/deletion-preview", "Describes what a group would lose if it were deleted.",
+            static () => PreviewJson.Default.ChangePreview, static async request => new ChangePreview(
+                await new DeletionPreview(request.User.Admin, request.Cancellation)
+                    .OfGroupAsync(request.Route("group")).ConfigureAwait(false)));
         routes.Ask("/groups/{group}/reset", "Resets the offsets of an empty group. Set dryRun to preview the result.",
             static () => GroupJson.Default.ResetBody, static () => GroupJson.Default.IReadOnlyListResetRow, ResetAsync);
     }

@@ -1,3 +1,4 @@
+using System.Text;
 using ActorBroker.Client;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Messages.Filters;
@@ -24,8 +25,9 @@ internal sealed class MessageEndpoints(RecordRegistries registries)
     public static void Map(RouteTable routes, RecordRegistries registries)
     {
         var self = new MessageEndpoints(registries);
-        routes.Get("/topics/{topic}/messages" + Query,
-            "Returns a page of records. Set from to beginning, end, offset:N, time:UNIX_MS or the cursor of a previous response.",
+        routes.Get("/topics/{topic}/messages" + Query + "&locate",
+            "Returns a page of records. Set from to beginning, end, offset:N, time:UNIX_MS or the cursor of a previous response. "
+            + "With locate=true, a filter for one key reads only that key's partition.",
             static () => MessageJson.Default.MessagePage, self.ReadAsync);
         routes.Raw("/topics/{topic}/messages/{partition}/{offset}/value", "Downloads the complete value of a record.", self.DownloadAsync);
         routes.Events("/topics/{topic}/tail" + Query,
@@ -43,7 +45,18 @@ internal sealed class MessageEndpoints(RecordRegistries registries)
     {
         var query = QueryOf(request);
         using var turn = await reading.EnterAsync(request.Services.Time, request.Cancellation).ConfigureAwait(false);
-        return await ReaderOf(request).ReadAsync(query, request.Cancellation).ConfigureAwait(false);
+        var reader = ReaderOf(request);
+        int? located = null;
+        if (request.QueryFlag("locate") && query is { Partition: null, Filter.Key: { } key })
+        {
+            await reader.FindAsync(query.Topic, request.Cancellation).ConfigureAwait(false);
+            located = await KeyLocator.FindAsync(request.User.Client(), query.Topic, Encoding.UTF8.GetBytes(key), request.Cancellation)
+                .ConfigureAwait(false);
+        }
+
+        var page = await reader.ReadAsync(query with { Partition = located ?? query.Partition }, request.Cancellation)
+            .ConfigureAwait(false);
+        return page with { KeyPartition = located };
     }
 
     private async Task FollowAsync(ConsoleRequest request, EventStream events)

@@ -8,6 +8,12 @@ namespace ActorBroker.WebConsole.Security;
 /// <param name="Command">What would allow it; null when it is allowed.</param>
 public sealed record Why(bool Allowed, string Sentence, AclRow? Rule, string? Command);
 
+/// <summary>The permissions of an application. A name that ends with <c>*</c> is a prefix.</summary>
+internal sealed record GrantBody(
+    string Principal, IReadOnlyList<string>? ProduceTo = null, IReadOnlyList<string>? ConsumeFrom = null,
+    IReadOnlyList<string>? Groups = null,
+    IReadOnlyList<string>? TransactionalIds = null);
+
 /// <summary>Who may do what.</summary>
 internal static class AclEndpoints
 {
@@ -26,6 +32,8 @@ internal static class AclEndpoints
             }));
         routes.Change("POST", "/acls", "Creates an ACL if it does not already exist.", static () => SecurityJson.Default.AclRow,
             static () => SecurityJson.Default.AclRow, AddAsync);
+        routes.Change("POST", "/acls/grant", "Creates all ACLs that a producer or a consumer needs. A name that ends with * is a prefix.",
+            static () => SecurityJson.Default.GrantBody, static () => SecurityJson.Default.IReadOnlyListAclRow, GrantAsync);
         routes.Change("DELETE", "/acls", "Deletes an ACL.", static () => SecurityJson.Default.AclRow, static () => SecurityJson.Default.AclRow, RemoveAsync);
         routes.Get("/acls/why?principal&host&operation&resourceType&resourceName",
             "Checks whether a principal is authorized for an operation, and returns the deciding ACL.",
@@ -44,6 +52,17 @@ internal static class AclEndpoints
         }
 
         return row;
+    }
+
+    private static async Task<IReadOnlyList<AclRow>> GrantAsync(ConsoleRequest request, GrantBody grant)
+    {
+        var acls = Parse(grant);
+        foreach (var result in await request.User.Admin.Acls.CreateAsync(acls, request.Cancellation).ConfigureAwait(false))
+        {
+            result.ThrowIfFailed();
+        }
+
+        return Array.ConvertAll(acls, Of);
     }
 
     private static async Task<AclRow> RemoveAsync(ConsoleRequest request, AclRow row)
@@ -74,13 +93,32 @@ internal static class AclEndpoints
     private static AclRow Of(AclBinding acl) => new(
         AclRow.NameOf(acl.Resource.Type), acl.Resource.Name, AclRow.NameOf(acl.Resource.Pattern), acl.Principal, acl.Host, AclRow.NameOf(acl.Operation), AclRow.NameOf(acl.Permission));
 
-    private static AclBinding Parse(AclRow row)
+    private static void CheckPrincipal(string? principal)
     {
-        if (string.IsNullOrEmpty(row.Principal) || !row.Principal.Contains(':', StringComparison.Ordinal))
+        if (string.IsNullOrEmpty(principal) || !principal.Contains(':', StringComparison.Ordinal))
         {
             throw ProblemException.BadInput("The principal must have the form User:alice.");
         }
+    }
 
+    private static AclBinding[] Parse(GrantBody grant)
+    {
+        CheckPrincipal(grant.Principal);
+        try
+        {
+            var acls = AclRoles.Grant(
+                grant.Principal, grant.ProduceTo ?? [], grant.ConsumeFrom ?? [], grant.Groups ?? [], grant.TransactionalIds ?? []);
+            return acls is [] ? throw ProblemException.BadInput("Specify a topic in 'produceTo' or 'consumeFrom'.") : acls;
+        }
+        catch (ArgumentException error)
+        {
+            throw ProblemException.BadInput(error.Message);
+        }
+    }
+
+    private static AclBinding Parse(AclRow row)
+    {
+        CheckPrincipal(row.Principal);
         var type = Value<AclResourceType>(row.ResourceType, "resource type");
         var resource = type == AclResourceType.Cluster ? AclResource.Cluster : new AclResource(type, row.ResourceName, Value<AclPatternType>(row.PatternType ?? "LITERAL", "pattern type"));
         return new AclBinding(resource, row.Principal, Value<AclOperation>(row.Operation, "operation"), string.IsNullOrEmpty(row.Host) ? "*" : row.Host, Value<AclPermission>(row.Permission ?? "ALLOW", "permission"));

@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.WebConsole.Http;
 
@@ -10,7 +11,11 @@ public sealed record QuotaRow(IReadOnlyDictionary<string, string?> Entity, IRead
 /// <summary>New quotas of somebody.</summary>
 /// <param name="Set">By Kafka's names, as <c>producer_byte_rate</c>.</param>
 /// <param name="Reset">Names of those to remove.</param>
-public sealed record NewQuotas(IReadOnlyDictionary<string, string?> Entity, IReadOnlyDictionary<string, double>? Set = null, IReadOnlyList<string>? Reset = null);
+public sealed record NewQuotas(IReadOnlyDictionary<string, string?> Entity, IReadOnlyDictionary<string, double>? Set = null, IReadOnlyList<string>? Reset = null)
+{
+    /// <summary>Gets further quotas to set, as text that may have a unit, such as <c>10MB/s</c>.</summary>
+    public IReadOnlyDictionary<string, string>? SetWithUnits { get; init; }
+}
 
 /// <summary>Quotas of users, clients and addresses.</summary>
 internal static class QuotaEndpoints
@@ -38,6 +43,7 @@ internal static class QuotaEndpoints
 
         QuotaSubject[] subjects = [.. edit.Entity.Select(static one => new QuotaSubject(Types[one.Key], one.Value))];
         QuotaChange[] changes = [.. (edit.Set ?? new Dictionary<string, double>()).Select(static one => new QuotaChange(one.Key, one.Value)), .. (edit.Reset ?? []).Select(static name => new QuotaChange(name, null))];
+        changes = [.. changes, .. edit.SetWithUnits?.Select(static one => Parse(one.Key, one.Value)) ?? []];
         if (changes.Length == 0)
         {
             throw ProblemException.BadInput("Specify at least one quota in 'set' or 'reset'.");
@@ -48,6 +54,12 @@ internal static class QuotaEndpoints
         var now = await quotas.DescribeAsync(subjects, strict: true, request.Cancellation).ConfigureAwait(false);
         return now.Select(Of).FirstOrDefault() ?? new QuotaRow(edit.Entity, new Dictionary<string, double>());
     }
+
+    private static QuotaChange Parse(string name, string text) =>
+        double.TryParse(UnitInput.Read(name, text), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            && double.IsFinite(number)
+            ? new(name, number)
+            : throw ProblemException.BadInput($"{name}: expected a number, found \"{text}\".");
 
     private static QuotaRow Of(QuotaDescription quota) =>
         new(quota.Subjects.ToDictionary(static subject => Types.First(type => type.Value == subject.Type).Key, static subject => subject.Name), quota.Values);

@@ -7,6 +7,7 @@ namespace ActorBroker.WebConsole.Security;
 [JsonSerializable(typeof(IReadOnlyList<User>))]
 [JsonSerializable(typeof(NewPassword))]
 [JsonSerializable(typeof(IReadOnlyList<AclRow>))]
+[JsonSerializable(typeof(GrantBody))]
 [JsonSerializable(typeof(Why))]
 [JsonSerializable(typeof(IReadOnlyList<QuotaRow>))]
 [JsonSerializable(typeof(NewQuotas))]

@@ -36,8 +36,11 @@ internal static class ConfigEndpoints
     {
         routes.Get(Template, "Lists the settings of a topic, broker, group, client-metrics or broker-logger. Use type=broker without a name for cluster defaults.", static () => ConfigJson.Default.IReadOnlyListConfigRow, request =>
             DescribeAsync(request, ResourceOf(request)));
-        routes.Change("PATCH", Template, "Changes settings. Returns 409 if a setting no longer has its value in ifUnchanged.",
+        routes.Change("PATCH", Template,
+            "Changes settings; durations and sizes may have units. Returns 409 if a setting no longer has its value in ifUnchanged.",
             static () => ConfigJson.Default.ConfigChanges, static () => ConfigJson.Default.IReadOnlyListConfigRow, ChangeAsync);
+        routes.Ask("/configs/preview?type&name", "Describes the records that a change of settings would delete.",
+            static () => ConfigJson.Default.ConfigChanges, static () => PreviewJson.Default.ChangePreview, PreviewAsync);
     }
 
     private static ConfigResource ResourceOf(ConsoleRequest request)
@@ -71,14 +74,24 @@ internal static class ConfigEndpoints
             [.. entry.Synonyms.Select(one => new ConfigPlace(one.Name, entry.IsSensitive ? null : one.Value, one.Source.KafkaName()))]))];
     }
 
+    private static ConfigChange[] ChangesOf(ConfigChanges body) =>
+    [
+        .. (body.Set ?? new Dictionary<string, string?>())
+            .Select(static one => new ConfigChange(one.Key, ConfigOperation.Set, UnitInput.Read(one.Key, one.Value))),
+        .. (body.Reset ?? []).Select(static name => new ConfigChange(name, ConfigOperation.Delete)),
+    ];
+
+    private static async Task<ChangePreview> PreviewAsync(ConsoleRequest request, ConfigChanges body)
+    {
+        var preview = new RetentionPreview(
+            request.User.Admin, request.Services.Time.GetUtcNow().ToUnixTimeMilliseconds(), request.Cancellation);
+        return new(await preview.DescribeAsync(ResourceOf(request), ChangesOf(body)).ConfigureAwait(false));
+    }
+
     private static async Task<IReadOnlyList<ConfigRow>> ChangeAsync(ConsoleRequest request, ConfigChanges body)
     {
         var resource = ResourceOf(request);
-        ConfigChange[] changes =
-        [
-            .. (body.Set ?? new Dictionary<string, string?>()).Select(static one => new ConfigChange(one.Key, ConfigOperation.Set, one.Value)),
-            .. (body.Reset ?? []).Select(static name => new ConfigChange(name, ConfigOperation.Delete)),
-        ];
+        var changes = ChangesOf(body);
         if (changes.Length == 0)
         {
             throw ProblemException.BadInput("Specify at least one setting in 'set' or 'reset'.", "{\"set\": {\"retention.ms\": \"60000\"}, \"reset\": [\"cleanup.policy\"]}");

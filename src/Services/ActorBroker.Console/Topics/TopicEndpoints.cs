@@ -34,6 +34,9 @@ internal static class TopicEndpoints
         routes.Change("POST", "/topics/{topic}/delete-records", "Deletes the records before the given offsets.",
             static () => TopicJson.Default.DeleteRecordsBody, static () => TopicJson.Default.IReadOnlyListRecordDeletion,
             DeleteRecordsAsync);
+        routes.Ask("/topics/{topic}/deletion-preview",
+            "Describes the records that delete-records would delete. An empty beforeOffsets stands for the whole topic.",
+            static () => TopicJson.Default.DeleteRecordsBody, static () => PreviewJson.Default.ChangePreview, PreviewDeletionAsync);
     }
 
     /// <exception cref="ProblemException">There is none, or the user may not see it.</exception>
@@ -54,7 +57,10 @@ internal static class TopicEndpoints
     private static async Task<CreatedTopicRow> CreateAsync(ConsoleRequest request, NewTopicBody body)
     {
         var validateOnly = request.QueryFlag("validateOnly");
-        var topic = new NewTopic(body.Name, body.Partitions ?? -1, body.ReplicationFactor ?? -1) { Configs = body.Configs ?? new Dictionary<string, string?>() };
+        var topic = new NewTopic(body.Name, body.Partitions ?? -1, body.ReplicationFactor ?? -1)
+        {
+            Configs = body.Configs?.ToDictionary(static one => one.Key, static one => UnitInput.Read(one.Key, one.Value)) ?? [],
+        };
         var result = (await request.User.Admin.CreateTopicsAsync([topic], validateOnly, request.Cancellation).ConfigureAwait(false)).Single();
         ProblemException.ThrowIf(result.Error, result.Message);
         if (!validateOnly)
@@ -131,6 +137,14 @@ internal static class TopicEndpoints
         }
 
         return places;
+    }
+
+    private static async Task<ChangePreview> PreviewDeletionAsync(ConsoleRequest request, DeleteRecordsBody body)
+    {
+        var topic = await FindAsync(request).ConfigureAwait(false);
+        var preview = new DeletionPreview(request.User.Admin, request.Cancellation);
+        var before = body.BeforeOffsets.ToDictionary(one => new TopicPartition(topic.Name, one.Key), static one => one.Value);
+        return new(await (before.Count == 0 ? preview.OfTopicsAsync([topic.Name]) : preview.OfRecordsAsync(before)).ConfigureAwait(false));
     }
 
     private static async Task<Done> DeleteAsync(ConsoleRequest request)

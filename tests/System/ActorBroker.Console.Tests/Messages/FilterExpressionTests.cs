@@ -9,6 +9,20 @@ public sealed class FilterExpressionTests
     private const string Order = """{"customer":{"id":17,"name":"Ann\u0041 B"},"paid":true,"note":null,"items":[{"sku":"a"},{"sku":"b","count":2.5}],"id":9007199254740993}""";
 
     [Theory]
+    [InlineData("value contains \"München\"", true)]
+    [InlineData("value matches \"Mü.chen\"", true)]
+    [InlineData("value contains \"a&b\"", true)]
+    [InlineData("MÜNCHEN", true)]
+    [InlineData("timed out", true)]
+    [InlineData("dlq.error", true)]
+    [InlineData("value contains \"münchen\"", false)]
+    [InlineData("value contains \"ä\"", false)]
+    public void A_search_covers_escaped_JSON_and_headers(string filter, bool matches) => Assert.Equal(
+        matches,
+        FilterExpression.Parse(filter).Takes(
+            SomeRecord.With("""{"city":"M\u00fcnchen","firm":"a\u0026b","path":"\\u00e4"}""", null, ("dlq.error", "Timed out"))));
+
+    [Theory]
     [InlineData("value.customer.id == 17")]
     [InlineData("value.customer.id != 18")]
     [InlineData("value.customer.name == \"AnnA B\"")]
@@ -80,8 +94,8 @@ public sealed class FilterExpressionTests
     [InlineData("\"porto\" and partition == 2", true)]
     [InlineData("not \"porto\"", false)]
     [InlineData("Ghent", false)]
-    [InlineData("traced", false)]
-    public void Plain_text_searches_keys_and_values(string filter, bool matches)
+    [InlineData("traced", true)]
+    public void Plain_text_searches_keys_values_and_headers(string filter, bool matches)
     {
         var record = SomeRecord.With(@"Porto ann@example.org Not Found O'Brien ZÜRICH M\u00E1laga", "order-17", ("h", "traced"));
 

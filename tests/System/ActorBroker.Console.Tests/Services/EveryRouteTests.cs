@@ -66,6 +66,8 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
     {
         ["GET /api/v1/configs"] = ("?type=topic&name=classified", null),
         ["PATCH /api/v1/configs"] = ("?type=topic&name=classified", """{"set":{"retention.ms":"1"}}"""),
+        ["POST /api/v1/configs/preview"] = ("?type=topic&name=classified", """{"set":{"retention.ms":"1"}}"""),
+        ["POST /api/v1/acls/grant"] = ("", """{"principal":"User:eve","produceTo":["classified"]}"""),
         ["GET /api/v1/history"] = ("?subject=topic/classified", null),
         ["PUT /api/v1/quotas"] = ("", """{"entity":{"user":"eve"},"set":{"producer_byte_rate":1}}"""),
         ["POST /api/v1/groups/{group}/reset"] = ("", """{"to":{"earliest":true}}"""),

@@ -20,6 +20,9 @@ public sealed class FilterExpression
 
     public bool IsEverything => condition is null;
 
+    /// <inheritdoc cref="Condition.Key"/>
+    internal string? Key => condition?.Key;
+
     /// <param name="filter">Null or blank for every record.</param>
     /// <exception cref="FilterException">It cannot be understood.</exception>
     public static FilterExpression Parse(string? filter)

@@ -43,6 +43,8 @@ internal sealed class Field(RecordField field, string header, JsonQuery? path) :
 {
     public RecordField Of { get; } = field;
 
+    public bool IsWholeKey => Of == RecordField.Key && path is null;
+
     /// <summary>Gets the name of the value's property, if the path has no other step.</summary>
     public string? Column { get; init; }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
+using ActorBroker.Client;
 
 namespace ActorBroker.WebConsole.Messages.Filters;
 
@@ -55,7 +56,8 @@ internal sealed class PatternCondition : Condition
         var characters = ArrayPool<char>.Shared.Rent(Encoding.UTF8.GetMaxCharCount(text.Length));
         try
         {
-            return pattern.IsMatch(characters.AsSpan(0, Encoding.UTF8.GetChars(text, characters)));
+            var decoded = characters.AsSpan(0, Encoding.UTF8.GetChars(text, characters));
+            return pattern.IsMatch(decoded) || (RecordJson.MayHaveEscapes(text) && pattern.IsMatch(TextSearch.Unescape(decoded)));
         }
         finally
         {

@@ -37,6 +37,10 @@ internal static class RecordJson
         return begin >= 0 && text[begin] is (byte)'{' or (byte)'[';
     }
 
+    /// <summary>Returns whether a text looks like JSON with escaped characters.</summary>
+    public static bool MayHaveEscapes(ReadOnlySpan<byte> text) =>
+        (text is [(byte)'"', ..] || MayBeStructure(WithoutPrefix(text))) && text.Contains((byte)'\\');
+
     public static ReadOnlySpan<byte> WithoutPrefix(ReadOnlySpan<byte> text) =>
         ConfluentFraming.ReadId(text) is not null && MayBeStructure(text[ConfluentFraming.IdPrefixBytes..])
             ? text[ConfluentFraming.IdPrefixBytes..]

@@ -19,4 +19,11 @@ public sealed record MessageHeader(string Key, Shown? Value);
 /// <param name="ScannedBytes">Their keys and values.</param>
 /// <param name="More">Where to go on, as <c>from=cursor:…</c>: to newer records, or to older ones where the last ones were asked for; null when there are none.</param>
 /// <param name="Stopped"><c>limit</c>, <c>end</c>, or <c>budget</c> when it took too long or too much was read.</param>
-public sealed record MessagePage(IReadOnlyList<Message> Records, long Scanned, long ScannedBytes, string? More, string Stopped);
+public sealed record MessagePage(IReadOnlyList<Message> Records, long Scanned, long ScannedBytes, string? More, string Stopped)
+{
+    /// <summary>Gets the number of offsets that later requests have yet to read.</summary>
+    public long Remaining { get; init; }
+
+    /// <summary>Gets the only partition that was read because the filter's key hashes to it; otherwise null.</summary>
+    public int? KeyPartition { get; init; }
+}
