@@ -104,7 +104,7 @@ internal sealed class WatchedCluster(Run run, bool isFast) : BrokerCluster(run, 
             "sasl.enabled.mechanisms=SCRAM-SHA-512", $"first-users={User}:{Password}", "authorizer.type=standard",
             "super.users=User:ANONYMOUS", "auto.create.topics.enable=false", $"connect.allowed-paths={run.Work}",
             "network.failing-client-window=6s", "cluster.health.recovery-time=3s", "cluster.flapping.pause=3s",
-            "cluster.flapping.max-pause=3s",
+            "cluster.flapping.max-pause=3s", "console.client-listener=PLAINTEXT",
         ];
     }
 }
