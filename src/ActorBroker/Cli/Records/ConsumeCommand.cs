@@ -123,7 +123,6 @@ internal sealed class ConsumeCommand(CommandContext context)
             },
         };
         await printer.RunAsync(consumer, cancellation);
-        search?.Finish();
         return reader is { IsIncomplete: true }
             || (search is not null && range is { Follows: false } && cancellation.IsCancellationRequested)
             ? throw new CommandException("stopped before the end, so the output is incomplete.")

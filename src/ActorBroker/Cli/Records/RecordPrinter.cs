@@ -66,6 +66,7 @@ internal sealed class RecordPrinter(CommandContext context, RecordFormat? format
         }
 
         await context.Out.FlushAsync(CancellationToken.None);
+        Search?.Finish();
         await context.Error.WriteLineAsync($"Processed a total of {count} messages", CancellationToken.None);
     }
 
