@@ -78,7 +78,10 @@ internal sealed class SelfReporter(BrokerOptions options, NodeEnvironment enviro
     public List<FailingClient> ListFailingClients() => Server?.Host.Failures.List() ?? [];
 
     public List<CertificateStatus> ListCertificates() =>
-        [.. tls is null ? [] : new[] { tls.Describe() }, .. Server?.Host.Certificates ?? [], .. environment.ListCertificates?.Invoke() ?? []];
+    [
+        .. tls is null ? [] : new[] { tls.Describe() }, .. Server?.Host.Certificates ?? [],
+        .. environment.ListCertificates?.Invoke() ?? [],
+    ];
 
     public List<AddressFault> ListAddressFaults() => Server is not var (broker, host) ? [] :
     [
@@ -86,7 +89,8 @@ internal sealed class SelfReporter(BrokerOptions options, NodeEnvironment enviro
         .. from listener in host.Listeners
            where options.Network.CheckAdvertised && !AdvertisedCheck.IsPublishedPort(listener)
            let address = new HostPort(listener.AdvertisedHost, listener.AdvertisedPort)
-           where broker.VisibleBrokers(listener.Name).Any(other => other.Id != broker.NodeId && new HostPort(other.Host, other.Port) == address)
+           where broker.VisibleBrokers(listener.Name)
+               .Any(other => other.Id != broker.NodeId && new HostPort(other.Host, other.Port) == address)
            select new AddressFault(listener.Name, $"{address}", null),
     ];
 
@@ -104,7 +108,7 @@ internal sealed class SelfReporter(BrokerOptions options, NodeEnvironment enviro
         // Only one count runs at a time, so a hung disk blocks one thread however many reports are requested.
         var counting = countingStrays is { IsCompleted: false } running ? running : countingStrays = Task.Run(CountStrays);
         var strays = Task.WaitAny([counting], DiskTimeout) == 0 && counting.IsCompletedSuccessfully ? counting.Result : null;
-        List<DirectoryStatus> open = [.. logs.Directories.Select((directory, index) => Describe(directory.State, strays?[index] ?? default))];
+        List<DirectoryStatus> open = [.. logs.Directories.Select((one, index) => Describe(one.State, strays?[index] ?? default))];
         var failed = options.Storage.DataDirs.Where(path => !open.Exists(directory => directory.Path == path));
         return [.. open, .. failed.Select(static path => new DirectoryStatus(path, "it failed to open", false, 0, 0, null, 0, 0))];
     }

@@ -13,7 +13,9 @@ internal static class ClientChecks
     {
         // Nothing is known about a client that has not authenticated, except its address. Its reason changes once it is throttled.
         var causes = nodes.SelectMany(static node => node.FailingClients)
-            .GroupBy(static one => one.Principal is null ? (one.Kind, one.Address, "", "") : (one.Kind, one.Principal, one.Subject, one.Code))
+            .GroupBy(static one => one.Principal is null
+                ? (one.Kind, one.Address, "", "")
+                : (one.Kind, one.Principal, one.Subject, one.Code))
             .Select(static same => same.ToList()).OrderBy(static same => same.Min(static one => one.QuietMs)).ToList();
         var findings = causes.Take(MaxFindings).Select(Describe);
         return causes.Count <= MaxFindings ? findings : findings.Append(Finding.Warning(
@@ -36,7 +38,9 @@ internal static class ClientChecks
                 $"Correct the name in the client, or run actorbroker topics create {Quote(first.Subject)}"),
             ClientFailureKind.Denied => (
                 $"is denied {first.Code} on {first.Subject}: {first.Message}",
-                first.Command is { } command ? $"If it should have that permission, run {command}" : "Check the client's user and its ACLs"),
+                first.Command is { } command
+                    ? $"If it should have that permission, run {command}"
+                    : "Check the client's user and its ACLs"),
             ClientFailureKind.Authentication => (
                 $"fails to authenticate on {first.Subject}: {reasons}", "Correct the client's credentials and SASL mechanism"),
             ClientFailureKind.Tls => (
@@ -46,7 +50,8 @@ internal static class ClientChecks
                 $"cannot connect to {first.Subject}: {reasons}", "Have the client reuse or close its connections, or raise the limit"),
             _ => ($"is disconnected from {first.Subject}: {reasons}", "Check the client's port, security.protocol and version"),
         };
-        var count = $"{failures.Sum(static failure => failure.Count)} failure(s), the last {failures.Min(static one => one.QuietMs) / 1_000} s ago";
+        var count = $"{failures.Sum(static failure => failure.Count)} failure(s), "
+            + $"the last {failures.Min(static one => one.QuietMs) / 1_000} s ago";
         return Finding.Warning($"{client} {what} ({count})", advice) with
         {
             Topic = first.Kind == ClientFailureKind.Produce ? first.Subject : null,

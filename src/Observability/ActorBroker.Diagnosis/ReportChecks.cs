@@ -50,7 +50,8 @@ internal static class ReportChecks
         {
             yield return Finding.Warning(
                 $"node {node} belongs to the cluster but did not report its state",
-                $"Start it, or upgrade it if it runs release 1.0.0. If it is gone permanently, run actorbroker cluster unregister {node}") with
+                "Start it, or upgrade it if it runs release 1.0.0. If it is gone permanently, run "
+                + $"actorbroker cluster unregister {node}") with
             {
                 Outage = new(OutageKind.Unreported, node),
             };
@@ -104,7 +105,8 @@ internal static class ReportChecks
         select Finding.Warning(
             fault.Error is null
                 ? $"several brokers advertise {fault.Address} for listener {fault.Listener}, including {brokers}"
-                : $"listener {fault.Listener} of {brokers} advertises {fault.Address}, which is unreachable from the broker ({fault.Error})",
+                : $"listener {fault.Listener} of {brokers} advertises {fault.Address}, which is unreachable from the broker "
+                    + $"({fault.Error})",
             "Set advertised.listeners on each broker to its own address, as clients reach it. If that is so already, set "
             + "network.check-advertised to false") with
         {

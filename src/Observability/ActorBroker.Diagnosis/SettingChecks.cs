@@ -39,6 +39,7 @@ internal static class SettingChecks
                    $"{label} is {Show(setting)}{(setting?.Place is { } place ? $" ({place})" : "")} instead of "
                    + Show(values[0].First().Setting));
 
-        string Show(SharedSetting? setting) => (setting?.Value ?? known.Default) is { Length: > 0 } value and not "null" ? value : "not set";
+        string Show(SharedSetting? setting) =>
+            (setting?.Value ?? known.Default) is { Length: > 0 } value and not "null" ? value : "not set";
     }
 }

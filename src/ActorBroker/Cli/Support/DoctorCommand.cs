@@ -61,7 +61,7 @@ internal sealed class DoctorCommand(CommandContext context)
         catch (Exception error) when (error is KafkaException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             var reason = error is KafkaException ? error.Message.TrimEnd('.') : "no response in time";
-            found.AddRange(ReportChecks.Of((await local)?.Report is { } own ? [own] : []));
+            found.AddRange(ReportChecks.Of(found is [] && (await local)?.Report is { } own ? [own] : []));
             found.Add(Finding.Problem(
                 $"failed to query the cluster at {settings.BootstrapServers}: {reason}",
                 "Start its nodes, or specify other brokers with --bootstrap-server. Nodes that run but do not serve log what they wait "
@@ -151,8 +151,13 @@ internal sealed class DoctorCommand(CommandContext context)
         var settings = access.Settings(arguments);
         using var contact = await ClusterContact.OpenAsync(settings, cancellation);
         var (admin, cluster, reports) = (contact.Admin, contact.Cluster, contact.Reports.With((await local)?.Report));
+
+        // These need no further request, so they are reported even if the cluster stops responding.
+        found.AddRange([.. contact.Refused, .. ReportChecks.OfMissing(reports, cluster.Brokers).Where(IsNew)]);
+        found.AddRange(ReportChecks.Of(reports.Nodes));
         if (await FindLostMajorityAsync(admin, cancellation) is { } lostMajority)
         {
+            found.Clear();
             found.Add(lostMajority);
             found.Add(Finding.Warning(
                 "the remaining checks were skipped, because nodes without metadata do not respond",
@@ -181,11 +186,7 @@ internal sealed class DoctorCommand(CommandContext context)
         }
 
         var report = await checking;
-
-        // A connection attempt gives the precise reason, so it replaces the finding about the same broker's missing response.
-        var rest = report.Findings.Where(finding => finding.Outage is not { Kind: OutageKind.Address, Nodes: [var node] }
-            || !contact.Refused.Any(other => other.Outage!.Nodes.Contains(node)));
-        found.AddRange([.. contact.Refused, .. checkup.Immediate(report), .. rest, .. report.Describe(report.Skipped)]);
+        found.AddRange([.. checkup.Immediate(report), .. report.Findings.Where(IsNew), .. report.Describe(report.Skipped)]);
         if (settings.Admin().Security?.Tls is not null)
         {
             // Kafka and release 1.0.0 do not report their certificates.
@@ -194,6 +195,10 @@ internal sealed class DoctorCommand(CommandContext context)
         }
 
         found.AddRange(worker is null ? [] : await ConnectChecks.OfWorkerAsync(worker, settings.Admin(), cancellation));
+
+        // A connection attempt gives the precise reason, so it replaces the finding about the same broker's missing response.
+        bool IsNew(Finding finding) => finding.Outage is not { Kind: OutageKind.Address, Nodes: [var node] }
+            || !contact.Refused.Any(other => other.Outage!.Nodes.Contains(node));
     }
 
     /// <summary>The requests use other connections than the checks, which would delay them.</summary>

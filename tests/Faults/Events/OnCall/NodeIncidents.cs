@@ -42,7 +42,7 @@ internal static class NodeIncidents
 
     [Event("link-is-cut")]
     public static Task CutLinkAsync(Run run, WatchedCluster cluster) =>
-        new Incident("two nodes cannot reach each other", "PartitionsLackReplicas", "^node [12] and node [12] cannot reach", "firewalls")
+        new Incident("a link between two nodes is cut", "PartitionsLackReplicas", "^node [12] and node [12] cannot reach", "firewalls")
             .RunAsync(run, () => cluster.Network.Cut(1, [2]), () => cluster.Network.Heal(1, [2]));
 
     [Event("link-port-is-blocked")]

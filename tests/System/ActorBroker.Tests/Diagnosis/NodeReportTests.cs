@@ -58,14 +58,20 @@ public sealed class NodeReportTests : IDisposable
         node.Start();
         await node.AwaitAnswer();
         await CommandRun.Of("topics", "create", "syslog", "--config", "cleanup.policy=compact", "-b", $"{node.Address}");
-        await using var producer = new KafkaProducer(
-            new ProducerOptions { BootstrapServers = $"{node.Address}", ClientId = "shipper", Acks = Acks.None, EnableIdempotence = false });
+        await using var producer = new KafkaProducer(new ProducerOptions
+        {
+            BootstrapServers = $"{node.Address}",
+            ClientId = "shipper",
+            Acks = Acks.None,
+            EnableIdempotence = false,
+        });
 
         await producer.ProduceAsync(new ProducerRecord("syslog", null, "a line"));
 
         await node.Says("client shipper at 127.0.0.1", "syslog", "InvalidRecord");
         Assert.Contains(
-            await FindAsync($"{node.Address}"), static finding => finding.StartsWith("client shipper at 127.0.0.1 sends records that topic syslog"));
+            await FindAsync($"{node.Address}"),
+            static finding => finding.StartsWith("client shipper at 127.0.0.1 sends records that topic syslog"));
     }
 
     [Fact]
@@ -73,8 +79,12 @@ public sealed class NodeReportTests : IDisposable
     {
         await using var kafka = await TestKafka.StartAsync(static options => options.User("admin", "a").User("app", "b").Topic("payroll")
             .Acl(new AclBinding(new AclResource(AclResourceType.Topic, "payroll"), "User:app", AclOperation.Describe)));
-        await using var producer = new KafkaProducer(
-            new ProducerOptions { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("app"), EnableIdempotence = false });
+        await using var producer = new KafkaProducer(new ProducerOptions
+        {
+            BootstrapServers = kafka.BootstrapServers,
+            Security = kafka.SecurityOf("app"),
+            EnableIdempotence = false,
+        });
         for (var attempt = 0; attempt < 3; attempt++)
         {
             await Assert.ThrowsAnyAsync<KafkaException>(async () => await producer.ProduceAsync(new ProducerRecord("payroll", null, "x")));
@@ -101,10 +111,12 @@ public sealed class NodeReportTests : IDisposable
             $"cluster.tls.truststore.location={Path.Combine(folder.FullName, "ca.pem")}");
         await node.AwaitAnswer();
 
-        Assert.Contains(await FindAsync($"{node.Address}"), static finding => finding.Contains("cluster.tls on node 1") && finding.Contains("expires"));
+        Assert.Contains(
+            await FindAsync($"{node.Address}"), static finding => finding.Contains("cluster.tls on node 1") && finding.Contains("expires"));
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         Assert.Contains(
-            """actorbroker_certificate_expiry_seconds{use="cluster.tls"} """, await http.GetStringAsync(new Uri($"http://{metrics}/metrics")));
+            """actorbroker_certificate_expiry_seconds{use="cluster.tls"} """,
+            await http.GetStringAsync(new Uri($"http://{metrics}/metrics")));
 
         await File.WriteAllTextAsync(file, "-----BEGIN");
         await Eventually.Holds(async () => (await FindAsync($"{node.Address}")).Exists(static one => one.Contains("cannot be loaded")));
@@ -126,7 +138,8 @@ public sealed class NodeReportTests : IDisposable
         await CommandRun.Of("topics", "create", "orders", "--replica-assignment", "3", "-b", cluster.Bootstrap);
 
         var differing = Assert.Single(await FindAsync(cluster.Bootstrap), static finding => finding.Contains("differ"));
-        Assert.Matches(@"^the settings of node 2 differ from those of the other nodes: topics.defaults.retention.ms [^;]*\. Set the", differing);
+        Assert.Matches(
+            @"^the settings of node 2 differ from those of the other nodes: topics.defaults.retention.ms [^;]*\. Set the", differing);
 
         await cluster.StopAsync(3);
         var findings = await FindAsync(cluster.Bootstrap);
