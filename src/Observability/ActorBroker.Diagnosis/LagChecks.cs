@@ -30,8 +30,8 @@ internal static class LagChecks
         var causes = await Task.WhenAll(reports.Where(static group => group.Cause != LagCause.None).GroupBy(static group => group.Cause)
             .OrderBy(static same => same.Key == LagCause.NoMembers).Select(async same =>
             {
-                var members = await Task.WhenAll(same.Take(MaxFindingsPerCause).Select(group => FindMembersAsync(admin, group, cancellation)))
-                    .ConfigureAwait(false);
+                var lookups = same.Take(MaxFindingsPerCause).Select(group => FindMembersAsync(admin, group, cancellation));
+                var members = await Task.WhenAll(lookups).ConfigureAwait(false);
                 return Limit([.. same.Select((group, index) => LagFindings.OfCause(group, members.ElementAtOrDefault(index) ?? []))]);
             })).ConfigureAwait(false);
         return
@@ -65,7 +65,7 @@ internal static class LagChecks
             {
                 null => ([], await CheckOffsetsAsync(admin, broker, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false)),
                 { IsComplete: true } lag => (lag.Groups, null),
-                var lag => (lag.Groups, Unchecked($"some groups of broker {broker.NodeId}: their coordinator is loading or did not respond")),
+                var lag => (lag.Groups, Unchecked($"some groups of broker {broker.NodeId}: their coordinator is loading or busy")),
             };
         }
         catch (Exception error) when (error is KafkaException or OperationCanceledException)

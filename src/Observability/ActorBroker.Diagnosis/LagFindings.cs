@@ -38,7 +38,7 @@ internal static class LagFindings
             return null;
         }
 
-        var when = worst.ExpiresIn is { } time && time < worst.Age
+        var when = worst.ExpiresIn is { } time
             ? time < TimeSpan.FromSeconds(1) ? "at its next check" : $"in {Duration(time)}"
             : string.Create(CultureInfo.InvariantCulture, $"soon: {worst.RetentionUsed * 100:0} % of retention.bytes follow them");
         return Create(
@@ -86,7 +86,8 @@ internal static class LagFindings
                 group, $"group {name} is falling behind on the hot partition {partition.Partition}, and is {Distance(group)}",
                 $"More consumers will not help. Speed up {reader}, or spread the keys; actorbroker top shows the hot keys"),
             (LagCause.SlowMembers, { } partition) => Create(
-                group, $"group {name} reads more slowly than records arrive in {Places(partition, affected.Count)}, and is {Distance(group)}",
+                group,
+                $"group {name} reads more slowly than records arrive in {Places(partition, affected.Count)}, and is {Distance(group)}",
                 $"Add consumers or speed them up, starting with {reader}; {describe} shows all partitions"),
             _ => Create(group, $"group {name} is {Distance(group)}", $"Run {describe}"),
         };

@@ -6,7 +6,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Diagnosis;
 
-/// <summary>Adds up the brokers' reports of their traffic and disks. A broker that fails is named, and the others are still shown.</summary>
+/// <summary>Adds up the brokers' reports of their traffic and disks. A broker that fails is named in the omissions.</summary>
 /// <param name="limit">The rows of each ranking.</param>
 internal sealed class UsageReader(KafkaAdmin admin, int limit)
 {
@@ -28,7 +28,8 @@ internal sealed class UsageReader(KafkaAdmin admin, int limit)
         var failures = traffic.Select(static one => one.Failure).Concat(disks.Select(static one => one.Failure)).ToList();
         if (failures is [_, ..] && failures.TrueForAll(static failure => failure is { IsDenied: true }))
         {
-            throw new KafkaException(ErrorCode.ClusterAuthorizationFailed, "traffic needs DescribeConfigs on the cluster, and disks Describe");
+            throw new KafkaException(
+                ErrorCode.ClusterAuthorizationFailed, "traffic needs DescribeConfigs on the cluster, and disks Describe");
         }
 
         var reports = traffic.Select(static one => one.Value).OfType<NodeUsage>().ToList();
@@ -75,8 +76,8 @@ internal sealed class UsageReader(KafkaAdmin admin, int limit)
 
     private async Task<NodeUsage?> ReadTrafficAsync(int broker, CancellationToken cancellation)
     {
-        var described = (await admin.DescribeConfigsAsync([ConfigResource.Broker(broker)], [NodeUsage.EntryName], cancellation: cancellation)
-            .ConfigureAwait(false))[0];
+        var described = (await admin.DescribeConfigsAsync(
+            [ConfigResource.Broker(broker)], [NodeUsage.EntryName], cancellation: cancellation).ConfigureAwait(false))[0];
         var isDenied = described.Error == ErrorCode.ClusterAuthorizationFailed;
         KafkaException.ThrowIf(described.Error, isDenied ? "it needs DescribeConfigs on the cluster" : described.Message);
         return described.Entries is [{ Name: NodeUsage.EntryName, Value: { } json }] ? NodeUsage.Parse(json) : null;
@@ -90,7 +91,8 @@ internal sealed class UsageReader(KafkaAdmin admin, int limit)
                 same.First().IsWriter ? Rate(same.Sum(static client => client.RecordRate)) : null,
                 [.. same.AggregateBy(static client => client.Topic, 0.0, static (sum, client) => sum + client.ByteRate)
                     .OrderByDescending(static topic => topic.Value).Select(static topic => topic.Key)]))
-            .OrderByDescending(static client => client.ByteRate).ThenBy(static client => client.ClientId, StringComparer.Ordinal).Take(limit),
+            .OrderByDescending(static client => client.ByteRate).ThenBy(static client => client.ClientId, StringComparer.Ordinal)
+            .Take(limit),
     ];
 
     private List<TopicRates> RankTopics(List<NodeUsage> reports) =>

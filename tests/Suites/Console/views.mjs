@@ -23,5 +23,6 @@ export const views = [
     { name: "users", path: "/security/users", route: "/users", shows: "role=table[name='Users'] >> text=alice" },
     { name: "quotas", path: "/security/quotas", route: "/quotas", shows: "role=table[name='Quotas'] >> text=alice" },
     { name: "clients", path: "/clients?q=shop", route: "/clients", shows: "role=table[name='Clients'] >> text=shop", pick: "role=button[name='shop']", opens: "role=table[name='Metrics']" },
+    { name: "top", path: "/top", route: "/top", shows: "role=table[name='Largest topics'] >> text=orders" },
     { name: "audit", path: "/audit", route: "/audit", shows: "role=table[name='Audit']" },
 ];

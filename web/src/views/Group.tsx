@@ -41,8 +41,8 @@ export function Group({ name }: { name: string }): JSX.Element {
 }
 
 function Details({ group, reset }: { group: Answer; reset: (row: Row) => void }): JSX.Element {
-    const action: Column<Row> = { id: "reset", head: "Action", width: 5, from: "medium", cell: (one) => (
-        <button type="button" class="link" aria-label={`Reset ${one.topic} ${one.partition}`} onClick={() => reset(one)}>Reset</button>
+    const action: Column<Row> = { id: "reset", head: "Action", width: 5.5, from: "medium", cell: (one) => (
+        <button type="button" class="small" aria-label={`Reset ${one.topic} ${one.partition}`} onClick={() => reset(one)}>Reset</button>
     ) };
     const columns = has("POST", "/groups/{group}/reset") ? [...offsets, action] : offsets;
     const uncommitted = group.type === "share" ? 0 : group.offsets.filter((row) => row.committed === null).length;

@@ -31,7 +31,8 @@ function Rankings({ usage }: { usage: Usage }): JSX.Element {
                 empty="No client has produced in the last 15 minutes." />
             <Ranking title="Consumers" rows={usage.consumers} columns={clients} rowKey={clientKey}
                 empty="No client has consumed in the last 15 minutes." />
-            <Ranking title="Busiest topics" rows={usage.topics} columns={topics} rowKey={(one) => one.topic} empty="No topic has traffic." />
+            <Ranking title="Busiest topics" rows={usage.topics} columns={topics} rowKey={(one) => one.topic}
+                empty="No topic has traffic." />
             <Ranking title="Hot keys" aside="sampled from the busiest partitions" rows={usage.keys} columns={keys}
                 rowKey={(one) => `${usage.keys.indexOf(one)}`} empty="No key is frequent in the topics that you may read." />
             <Ranking title="Largest topics" aside="with all replicas" rows={usage.storage} columns={storage} rowKey={(one) => one.topic}
@@ -105,7 +106,8 @@ const disks: Column<Row<"disks">>[] = [
     { id: "path", head: "Directory", title: (one) => one.path, cell: (one) => one.path },
     { id: "largest", head: "Largest topic", from: "wide", cell: (one) => (one.largestTopic ? topicLink(one.largestTopic) : none) },
     { id: "used", head: "Volume", width: 8, from: "medium", cell: ({ totalBytes, freeBytes, path }) => (
-        totalBytes === null || freeBytes === null ? none : <Meter used={totalBytes - freeBytes} total={totalBytes} label={`Use of ${path}`} />
+        totalBytes === null || freeBytes === null ? none
+            : <Meter used={totalBytes - freeBytes} total={totalBytes} label={`Use of ${path}`} />
     ) },
     { id: "logs", head: "Logs", width: 7, from: "medium", number: true, cell: (one) => bytes(one.logBytes) },
     { id: "free", head: "Free", width: 7, number: true, cell: (one) => bytes(one.freeBytes) },

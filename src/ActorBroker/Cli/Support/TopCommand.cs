@@ -17,7 +17,8 @@ internal sealed class TopCommand(CommandContext context)
 
     private readonly ClusterAccess access = new();
     private readonly Option<bool> json = CommonOptions.Json();
-    private readonly Option<int?> limit = CommonOptions.Number("--limit", "The rows of each ranking. Default: 5 while refreshing, else 10.");
+    private readonly Option<int?> limit = CommonOptions.Number(
+        "--limit", "The rows of each ranking. Default: 5 while refreshing, else 10.");
     private readonly Option<bool> once = CommonOptions.Flag("--once", "Print one snapshot, as with --json or without a terminal.");
 
     public static Command Build(CommandContext context)

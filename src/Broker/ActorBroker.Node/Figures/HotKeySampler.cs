@@ -27,6 +27,8 @@ internal static class HotKeySampler
     /// <summary>A key that is seen less often says nothing about the partition.</summary>
     private const int MinOccurrences = 3;
 
+    private const double MinShare = 0.02;
+
     /// <param name="topics">The rates of the topics to sample.</param>
     public static List<HotKey> Sample(LocalPartitions partitions, IEnumerable<TopicFigures> topics)
     {
@@ -56,7 +58,7 @@ internal static class HotKeySampler
             records += CountSlice(partition, from, Math.Min(end, from + MaxSliceRecords), counts);
         }
 
-        return counts.Values.Where(static key => key.Count >= MinOccurrences).OrderByDescending(static key => key.Count)
+        return counts.Values.Where(key => key.Count >= Math.Max(MinOccurrences, MinShare * records)).OrderByDescending(static key => key.Count)
             .Take(MaxKeysPerPartition).Select(key => new HotKey(
                 partition.Id.Topic, partition.Id.Partition, key.Prefix, key.IsTruncated, (double)key.Count / records,
                 recordRate * key.Count / records));

@@ -43,6 +43,7 @@ internal sealed class NodeFigures : IAsyncDisposable
     private readonly TimeProvider historyClock;
     private readonly TrafficMeter traffic;
     private readonly LiveTraffic live;
+    private readonly RecentTopicRates recent;
     private readonly ClusterBacklogs backlogs;
     private readonly bool hasConsole;
     private readonly GroupReporter reporter;
@@ -73,6 +74,7 @@ internal sealed class NodeFigures : IAsyncDisposable
             new ImagePeers(cluster).AddressOf, AnswerAsync);
         traffic = new TrafficMeter(partitions, time);
         live = new LiveTraffic(partitions, time);
+        recent = new RecentTopicRates(partitions, time);
         source.Broker.TopicClients = options.Console.MaxTopicClients is > 0 and var max ? new TopicClientTable(max, time) : null;
         backlogs = new ClusterBacklogs(options.Node.Id, cluster, partitions, Peers.AskAsync, clocks.Policy);
         Lag = new LagMonitor(source.Groups, new PositionReader(cluster, source.Groups, source.Shares, options.Queues), backlogs, clocks);
@@ -103,7 +105,7 @@ internal sealed class NodeFigures : IAsyncDisposable
     /// <summary>Returns the value of <see cref="NodeUsage.EntryName"/>. It reads from the logs.</summary>
     public NodeUsage DescribeUsage(Visibility visible)
     {
-        var topics = live.Look(last.Topics).Where(topic => topic.BytesIn + topic.BytesOut > 0 && visible.Topic(topic.Topic)).ToList();
+        var topics = recent.Read().Where(topic => visible.Topic(topic.Topic)).ToList();
         var clients = source.Broker.TopicClients?.Read(null);
         var sampled = topics.Where(topic => !TopicName.IsInternal(topic.Topic) && visible.Records(topic.Topic));
         return new(
@@ -177,6 +179,7 @@ internal sealed class NodeFigures : IAsyncDisposable
         try
         {
             var (topics, node) = traffic.Look();
+            recent.Advance();
             SweepTopicClients();
 
             // A node that was removed gets no responses, and must not wait for them before it rejoins.

@@ -60,7 +60,7 @@ internal sealed class GroupLagTracker(long observedMs)
                 var expiresIn = hasLag && backlog.ExpiresAtMs is { } atMs ? Duration(atMs - nowMs) : (TimeSpan?)null;
                 var isStalled = nowMs - progress[position.Partition].StalledSinceMs >= limitMs;
                 var isLate = isStalled || trend.FindGrowthMs(sample, limitMs) is not null || catchUp > expiresIn;
-                var isOwn = !group.IsManaged && !position.IsMirrored;
+                var isOwn = !group.IsManaged && !position.IsMeantToWait;
                 return new()
                 {
                     Partition = position.Partition,
@@ -121,7 +121,13 @@ internal sealed class GroupLagTracker(long observedMs)
         Dictionary<TopicPartition, (LagCause, long)> causes = [];
         foreach (var (partition, backlog) in sample.Backlogs)
         {
-            if (progress[partition] is not { StalledSinceMs: { } stalledMs, Position: { IsMirrored: false } position } state)
+            if (progress[partition] is not { StalledSinceMs: { } stalledMs, Position: { IsMeantToWait: false } position } state)
+            {
+                continue;
+            }
+
+            // A leader of release 1.0.0 reports only its end, and one offset before that is usually a marker.
+            if (backlog is { IsExact: false, Records: 1, NextTimestampMs: < 0 })
             {
                 continue;
             }
@@ -142,7 +148,7 @@ internal sealed class GroupLagTracker(long observedMs)
             foreach (var (partition, backlog) in sample.Backlogs.Where(pair => hot is null || pair.Key == hot))
             {
                 if (backlog is { Records: > 0, BlockingProducer: null } && sample.AtMs - backlog.NextTimestampMs >= 3 * stallMs
-                    && !progress[partition].Position.IsMirrored)
+                    && !progress[partition].Position.IsMeantToWait)
                 {
                     causes[partition] = (hot is null ? LagCause.SlowMembers : LagCause.HotPartition, sample.AtMs - growthMs);
                 }

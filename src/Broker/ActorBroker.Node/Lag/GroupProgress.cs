@@ -32,6 +32,6 @@ internal sealed record Position(TopicPartition Partition, long Offset, bool IsSu
     /// <summary>Gets a number that changes whenever the group makes progress.</summary>
     public long Progress { get; init; } = Offset;
 
-    /// <summary>Gets whether the topic is a read-only mirror, whose groups have their members in another cluster.</summary>
-    public bool IsMirrored { get; init; }
+    /// <summary>Gets whether waiting records are normal: in a read-only mirror, or in a share group with delivery times.</summary>
+    public bool IsMeantToWait { get; init; }
 }

@@ -6,6 +6,7 @@ using ActorBroker.Coordinators;
 using ActorBroker.Coordinators.Sharing;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Configs;
 using ActorBroker.Model.Options;
 
 namespace ActorBroker.Node.Lag;
@@ -42,13 +43,15 @@ internal sealed class PositionReader(ClusterState cluster, GroupCoordinators gro
     private GroupProgress Create(string groupId, GroupState state, IEnumerable<Position> positions)
     {
         var image = cluster.Image;
+        var schedules = image.ConfigOf(ConfigResource.Group(groupId)).GetValueOrDefault(GroupConfigs.ShareDeliveryTimeHeader) is [_, ..];
         List<Position> valid = [];
         foreach (var position in positions)
         {
             if (position.Offset >= 0 && image.FindTopic(position.Partition.Topic) is { } topic
                 && !QueueServiceOptions.IsHubOrigin(groupId, topic.Name))
             {
-                valid.Add(image.FindMirror(topic.Id) is { IsReadOnly: true } ? position with { IsMirrored = true } : position);
+                var waits = schedules || image.FindMirror(topic.Id) is { IsReadOnly: true };
+                valid.Add(waits ? position with { IsMeantToWait = true } : position);
             }
         }
 

@@ -133,8 +133,8 @@ public sealed class GroupLagAdmin
             ResourceName = "",
             ConfigurationKeys = [LagEntry.Name, LagEntry.Format(query)],
         };
-        var response = await connection.SendAsync<DescribeConfigsResponse>(new DescribeConfigsRequest { Resources = [resource] }, cancellation)
-            .ConfigureAwait(false);
+        var request = new DescribeConfigsRequest { Resources = [resource] };
+        var response = await connection.SendAsync<DescribeConfigsResponse>(request, cancellation).ConfigureAwait(false);
 
         // Any other error comes from a broker that took the request for one about its settings.
         if (response.Results is [{ ErrorCode: ErrorCode.GroupAuthorizationFailed }])

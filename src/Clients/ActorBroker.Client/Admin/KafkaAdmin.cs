@@ -113,7 +113,8 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
         {
             if (brokers is null || brokers.Contains(node.NodeId))
             {
-                found.AddRange(await LogDirDescriber.DescribeAsync(connection, node.NodeId, partitions, cancellation).ConfigureAwait(false));
+                found.AddRange(
+                    await LogDirDescriber.DescribeAsync(connection, node.NodeId, partitions, cancellation).ConfigureAwait(false));
             }
         }
 

@@ -100,7 +100,7 @@ public sealed class PartitionLagReport
     /// <summary>Gets how much of the topic's retention the next record has used, by time or size. At 1 it can be deleted.</summary>
     public double RetentionUsed { get; init; }
 
-    /// <summary>Gets the time until <c>retention.ms</c> can delete the next record; null if it does not apply.</summary>
+    /// <summary>Gets the time until <c>retention.ms</c> can delete the next record; null unless that is the nearer limit.</summary>
     public TimeSpan? ExpiresIn { get; init; }
 
     /// <summary>Gets whether retention is about to delete unread records, and the group is not expected to read them in time.</summary>

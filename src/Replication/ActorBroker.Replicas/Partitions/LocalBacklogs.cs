@@ -107,7 +107,7 @@ internal sealed class LocalBacklogs(long nowMs)
         return backlog with
         {
             RetentionUsed = Math.Round(Math.Clamp(Math.Max(byTime, bySize), 0, 1), 3),
-            ExpiresAtMs = expires ? newestMs + config.RetentionMs : null,
+            ExpiresAtMs = expires && (bySize == 0 || byTime >= bySize) ? newestMs + config.RetentionMs : null,
         };
     }
 }

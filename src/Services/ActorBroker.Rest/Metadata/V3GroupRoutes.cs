@@ -145,14 +145,14 @@ internal static class V3GroupRoutes
         var committed = offsets
             .Where(item => item.Offset >= 0 && !QueueServiceOptions.IsHubOrigin(group.GroupId, item.Partition.Topic)).ToList();
         var ends = await request.OffsetsAsync(committed.Select(static item => item.Partition), OffsetSpec.Latest).ConfigureAwait(false);
+        var measured = (await request.Caller.Admin.Lag.TryDescribeAsync(group.GroupId, request.Cancellation).ConfigureAwait(false))
+            ?.Partitions.ToDictionary(static partition => partition.Partition);
         var lags = committed.Select(item => new MemberLag(
             item.Partition, item.Offset, ends[item.Partition],
+            measured?.GetValueOrDefault(item.Partition)?.Records ?? Math.Max(0, ends[item.Partition] - item.Offset),
             group.Members.FirstOrDefault(member => member.Assignment.Contains(item.Partition))));
         return [.. lags.OrderByDescending(static lag => lag.Records)];
     }
 
-    private sealed record MemberLag(TopicPartition Partition, long Committed, long End, GroupMember? Member)
-    {
-        public long Records => Math.Max(0, End - Committed);
-    }
+    private sealed record MemberLag(TopicPartition Partition, long Committed, long End, long Records, GroupMember? Member);
 }

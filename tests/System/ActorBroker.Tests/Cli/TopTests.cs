@@ -6,8 +6,7 @@ using ActorBroker.Tests.Lag;
 
 namespace ActorBroker.Tests.Cli;
 
-/// <summary>The rankings of <c>top</c>. Rates need a few real seconds, and a node with a console samples sooner.</summary>
-[Trait("Category", "Slow")]
+/// <summary>The rankings of <c>top</c>.</summary>
 public sealed class TopTests
 {
     [Fact]
@@ -16,16 +15,11 @@ public sealed class TopTests
         await using var kafka = await TestKafka.StartAsync(static options => options.Topic("orders").Topic("notes")
             .Config("console.masking", """["orders:key"]""").Http = true);
         using var console = new HttpClient { BaseAddress = kafka.Nodes[0].HttpAddress };
-        JsonNode top = null!, page = null!;
+        await ProduceAsync(kafka, "shop", "orders", 100);
+        await ProduceAsync(kafka, "diary\e[2J", "notes", 5);
 
-        await Eventually.Holds(async () =>
-        {
-            await ProduceAsync(kafka, "shop", "orders", 100);
-            await ProduceAsync(kafka, "diary\e[2J", "notes", 5);
-            top = JsonNode.Parse((await kafka.RunAsync("top", "--json")).Out)!;
-            page = JsonNode.Parse(await console.GetStringAsync("/api/v1/top?limit=1"))!;
-            return $"{top["keys"]}".Contains("orders") && $"{page["keys"]}".Contains("orders");
-        });
+        var top = JsonNode.Parse((await kafka.RunAsync("top", "--json")).Out)!;
+        var page = JsonNode.Parse(await console.GetStringAsync("/api/v1/top?limit=1"))!;
 
         Assert.Equal(["shop", "diary\e[2J"], top["producers"]!.AsArray().Select(static one => $"{one!["clientId"]}"));
         Assert.Equal(("orders", "orders"), ($"{top["topics"]![0]!["topic"]}", $"{top["storage"]![0]!["topic"]}"));
@@ -43,16 +37,15 @@ public sealed class TopTests
             .User("admin", "admin-secret").User("bob", "bob-secret")
             .Acl(new(new(AclResourceType.Cluster, "kafka-cluster"), "User:bob", AclOperation.DescribeConfigs))
             .Acl(new(new(AclResourceType.Topic, "orders"), "User:bob", AclOperation.Read))
-            .Acl(new(new(AclResourceType.Topic, "salaries"), "User:bob", AclOperation.Describe)).Http = true);
-        await using var bob = new KafkaAdmin(new ClientOptions { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("bob") });
+            .Acl(new(new(AclResourceType.Topic, "salaries"), "User:bob", AclOperation.Describe)));
+        await using var bob = new KafkaAdmin(
+            new ClientOptions { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("bob") });
+        string[] topics = ["orders", "salaries", "secrets"];
+        await Task.WhenAll(topics.Select(topic => ProduceAsync(kafka, topic, topic, 20, "admin")));
 
-        await Eventually.Holds(async () =>
-        {
-            await Task.WhenAll(((string[])["orders", "salaries", "secrets"]).Select(topic => ProduceAsync(kafka, topic, topic, 20, "admin")));
-            return (await new UsageReader(kafka.Admin, 10).ReadAsync(default)).Keys.Count == 3;
-        });
         var usage = await new UsageReader(bob, 10).ReadAsync(default);
 
+        Assert.Equal(3, (await new UsageReader(kafka.Admin, 10).ReadAsync(default)).Keys.Count);
         Assert.Equal("orders", Assert.Single(usage.Keys).Topic);
         Assert.Equal(["orders", "salaries"], usage.Topics.Select(static topic => topic.Topic).Order());
         Assert.Equal(["orders", "salaries"], usage.Producers.Select(static client => client.ClientId).Order());

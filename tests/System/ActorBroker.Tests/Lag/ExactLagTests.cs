@@ -30,7 +30,8 @@ public sealed class ExactLagTests
 
         var partition = Assert.Single((await kafka.Admin.Lag.DescribeAsync("readers")).Partitions);
         Assert.Equal((2L, 6L, true), (partition.Records!.Value, partition.NextOffset!.Value, partition.IsExact));
-        Assert.Matches(@"readers\s+ledger\s+0\s+2\s+12\s+2\s+-\s+-\s+-\n", (await kafka.RunAsync("groups", "--describe", "--group", "readers")).Out);
+        var table = await kafka.RunAsync("groups", "--describe", "--group", "readers");
+        Assert.Matches(@"readers\s+ledger\s+0\s+2\s+12\s+2\s+-\s+-\s+-\n", table.Out);
     }
 
     [Fact]
@@ -111,7 +112,8 @@ public sealed class ExactLagTests
             await kafka.CommitAsync("payroll", topic, 1);
         }
 
-        await using var bob = new KafkaAdmin(new ClientOptions { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("bob") });
+        await using var bob = new KafkaAdmin(
+            new ClientOptions { BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf("bob") });
 
         var report = Assert.Single(await bob.Lag.ListAsync());
         Assert.Equal(("billing", "orders", 2L), (report.GroupId, Assert.Single(report.Partitions).Partition.Topic, report.Records));

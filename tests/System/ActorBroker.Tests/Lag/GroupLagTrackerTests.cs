@@ -68,7 +68,8 @@ public sealed class GroupLagTrackerTests
     [Fact]
     public void A_rebalance_that_does_not_end_is_reported_without_any_lag()
     {
-        var reports = Run(50, static _ => [], GroupState.PreparingRebalance, static _ => [Rebalance(RebalanceCause.MemberJoined, 0, false)]);
+        var reports = Run(
+            50, static _ => [], GroupState.PreparingRebalance, static _ => [Rebalance(RebalanceCause.MemberJoined, 0, false)]);
 
         Assert.Equal((LagCause.None, LagCause.StuckRebalance), (reports[3].Cause, reports[^1].Cause));
     }

@@ -14,7 +14,8 @@ public sealed class LagFallbackTests : IAsyncLifetime
     {
         Environment = new()
         {
-            BeforeHandlers = static table => new([.. table.Handlers.Where(static one => one.ApiKey != ApiKey.DescribeConfigs), new NoEntries()]),
+            BeforeHandlers = static table =>
+                new([.. table.Handlers.Where(static one => one.ApiKey != ApiKey.DescribeConfigs), new NoEntries()]),
         },
     };
 
@@ -38,7 +39,8 @@ public sealed class LagFallbackTests : IAsyncLifetime
         Assert.Matches(@"STORED-TOPIC[^\0]*orders", top.Out);
     }
 
-    private sealed class NoEntries() : AsyncApiHandler<DescribeConfigsRequest>(DescribeConfigsRequest.MinVersion, DescribeConfigsRequest.MaxVersion)
+    private sealed class NoEntries()
+        : AsyncApiHandler<DescribeConfigsRequest>(DescribeConfigsRequest.MinVersion, DescribeConfigsRequest.MaxVersion)
     {
         public override IReadOnlyList<Need> Needs => [];
 

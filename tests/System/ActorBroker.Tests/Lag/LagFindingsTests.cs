@@ -99,6 +99,21 @@ public sealed class LagFindingsTests : IAsyncLifetime
         Assert.Contains("records of orders-0 that group billing has not read in 60 minutes", await kafka.CheckAsync());
     }
 
+    [Fact]
+    public async Task A_warning_comes_before_the_size_limit_overtakes_a_group()
+    {
+        await kafka.RunAsync("configs", "alter", "-t", "orders", "--add-config", "retention.bytes=4000000,segment.bytes=1048576");
+        await kafka.CommitAsync("billing", "orders", 0);
+        await using var producer = kafka.Producer();
+        for (var record = 0; record < 5; record++)
+        {
+            Assert.Empty(await kafka.CheckAsync());
+            await producer.ProduceAsync(new ProducerRecord("orders", null, new string('x', 800_000)));
+        }
+
+        Assert.Contains("group billing has not read soon: 80 % of retention.bytes follow them", await kafka.CheckAsync());
+    }
+
     private async Task DeleteRecordsAsync(long before) => Assert.Equal(
         Protocol.ErrorCode.None,
         (await kafka.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("orders", 0)] = before }))[0].Error);

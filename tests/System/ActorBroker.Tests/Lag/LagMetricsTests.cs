@@ -24,7 +24,8 @@ public sealed class LagMetricsTests : IAsyncLifetime
         await using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = node.Address });
         foreach (var (group, offset) in new Dictionary<string, int> { ["audit"] = 3, ["billing"] = 1 })
         {
-            await admin.AlterGroupOffsetsAsync(group, new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(offset) });
+            await admin.AlterGroupOffsetsAsync(
+                group, new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(offset) });
         }
 
         using var client = new HttpClient();
