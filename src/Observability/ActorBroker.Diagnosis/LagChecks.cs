@@ -74,8 +74,11 @@ internal static class LagChecks
             return ([], Unchecked($"the groups of broker {broker.NodeId}: {reason}"));
         }
 
-        Finding Unchecked(string what) => Finding.Warning($"failed to check {what}", "Fix any other findings, and check again")
-            with { Rank = FindingRank.Unchecked, Because = [broker.NodeId] };
+        Finding Unchecked(string what) => Finding.Warning($"failed to check {what}", "Fix any other findings, and check again") with
+        {
+            Rank = FindingRank.Unchecked,
+            Because = [broker.NodeId],
+        };
     }
 
     /// <summary>One look at the offsets cannot tell whether a group is stuck, so the finding only lists the candidates.</summary>
@@ -90,8 +93,10 @@ internal static class LagChecks
         return behind.MaxBy(static group => group.Records) is not { } worst ? null : Finding.Warning(
             $"failed to check the progress of {LagFindings.Count(behind.Count, "lagging group")}, because broker {broker.NodeId} does not "
             + $"measure lag. Group {worst.GroupId} is {LagFindings.Count(worst.Records, "offset")} behind",
-            $"Run {LagFindings.DescribeCommand(worst.GroupId)} twice, and compare the offsets")
-            with { Rank = FindingRank.Unchecked };
+            $"Run {LagFindings.DescribeCommand(worst.GroupId)} twice, and compare the offsets") with
+        {
+            Rank = FindingRank.Unchecked,
+        };
     }
 
     private static async Task<IReadOnlyList<GroupMember>> FindMembersAsync(

@@ -58,7 +58,8 @@ internal static class HotKeySampler
             records += CountSlice(partition, from, Math.Min(end, from + MaxSliceRecords), counts);
         }
 
-        return counts.Values.Where(key => key.Count >= Math.Max(MinOccurrences, MinShare * records)).OrderByDescending(static key => key.Count)
+        var minCount = Math.Max(MinOccurrences, MinShare * records);
+        return counts.Values.Where(key => key.Count >= minCount).OrderByDescending(static key => key.Count)
             .Take(MaxKeysPerPartition).Select(key => new HotKey(
                 partition.Id.Topic, partition.Id.Partition, key.Prefix, key.IsTruncated, (double)key.Count / records,
                 recordRate * key.Count / records));

@@ -58,7 +58,9 @@ public sealed class ExactLagTests
         await kafka.FillAsync("jobs", 5);
         await using var consumer = new KafkaShareConsumer(new ShareConsumerOptions
         {
-            BootstrapServers = kafka.BootstrapServers, GroupId = "workers", AcknowledgementMode = ShareAcknowledgementMode.Explicit,
+            BootstrapServers = kafka.BootstrapServers,
+            GroupId = "workers",
+            AcknowledgementMode = ShareAcknowledgementMode.Explicit,
         });
         await consumer.SubscribeAsync("jobs");
         for (var offset = 0; offset < 3; offset++)

@@ -13,7 +13,9 @@ internal static class LagCluster
     {
         public KafkaProducer Producer(string? transactionalId = null, string? user = null) => new(new ProducerOptions
         {
-            BootstrapServers = kafka.BootstrapServers, Security = kafka.SecurityOf(user), TransactionalId = transactionalId,
+            BootstrapServers = kafka.BootstrapServers,
+            Security = kafka.SecurityOf(user),
+            TransactionalId = transactionalId,
             TransactionTimeoutMs = 600_000,
         });
 
@@ -35,8 +37,12 @@ internal static class LagCluster
         {
             var consumer = new KafkaConsumer(new ConsumerOptions
             {
-                BootstrapServers = kafka.BootstrapServers, GroupId = group, ClientId = "worker", EnableAutoCommit = false,
-                GroupProtocol = protocol, SessionTimeoutMs = 600_000,
+                BootstrapServers = kafka.BootstrapServers,
+                GroupId = group,
+                ClientId = "worker",
+                EnableAutoCommit = false,
+                GroupProtocol = protocol,
+                SessionTimeoutMs = 600_000,
             });
             await consumer.SubscribeAsync(topic);
             await Eventually.Holds(async () =>
