@@ -126,14 +126,15 @@ export async function jobs({ browser, work, check, eventually, get: getFrom }) {
             await link(longName).evaluate(({ parentElement: cell }) => cell.scrollWidth <= cell.clientWidth));
 
         const topics = (await get("/topics")).length;
-        for (const [text, path] of [["bill", "/groups/billing"], ["mail.d", "/queues/queue/%2F/mail.dead"], ["shop", "/security/users"]]) {
+        for (const [text, heading] of [["bill", "billing"], ["mail.d", "mail.dead"], ["shop", "Security"]]) {
             await page.keyboard.press("Control+k");
             await type(text);
             await page.getByText("Use the arrow keys").waitFor();
             await inspect("finder");
             await page.keyboard.press("Control+k"); // The phone's layout has hidden the box.
             await page.keyboard.press("Enter");
-            await page.waitForURL(({ pathname }) => pathname === path);
+            await page.getByRole("heading", { name: heading, exact: true, level: 1 }).waitFor();
+            await page.locator("#content:focus").waitFor();
         }
 
         check("the search box finds objects, and starts no service", (await get("/topics")).length === topics);

@@ -1,8 +1,9 @@
 using System.Globalization;
 using ActorBroker.Model;
 using ActorBroker.Model.Budgets;
-using ActorBroker.Model.Configs;
 using ActorBroker.Protocol;
+using TopicConfigNames = ActorBroker.Model.Configs.TopicConfigNames;
+using TopicConfigs = ActorBroker.Model.Configs.TopicConfigs;
 
 namespace ActorBroker.Client;
 
