@@ -84,7 +84,7 @@ const text = (field: "operation" | "resource" | "reason") =>
 const columns: Column<Entry>[] = [
     { id: "time", head: "Time", width: 11.8, value: (entry) => entry.atMs, title: (entry) => ago(entry.atMs),
         cell: (entry) => <span class="figures">{time(entry.atMs)}</span> },
-    { id: "principal", head: "Principal", width: 11, value: (entry) => entry.principal, cell: (entry) => visible(entry.principal),
+    { id: "principal", head: "Principal", value: (entry) => entry.principal, cell: (entry) => visible(entry.principal),
         title: (entry) => `${entry.principal}, client ${entry.client} at ${entry.host.replace(/^\//, "")}` },
     { ...text("operation"), head: "Operation", width: 9, from: "medium" },
     { ...text("resource"), head: "Resource" },

@@ -122,7 +122,14 @@ public sealed class ThreeNodes : IAsyncLifetime, IAsyncDisposable
         {
             DataDir = DirectoryOf(id),
             Listeners = [$"127.0.0.1:{clients[id - 1]}"],
-            Sets = [$"node.id={id}", $"controller.quorum.voters={Voters}", "actorbroker.cluster.links.listener=127.0.0.1:0", "broker.session.timeout.ms=60000", "actorbroker.node.shutdown-timeout=10m", "group.initial.rebalance.delay.ms=0", .. Settings, .. SettingsOf(id)],
+
+            // The tests count replicas and moves, so the cluster must have only the topics that they create.
+            Sets =
+            [
+                $"node.id={id}", $"controller.quorum.voters={Voters}", "actorbroker.cluster.links.listener=127.0.0.1:0",
+                "broker.session.timeout.ms=60000", "actorbroker.node.shutdown-timeout=10m", "group.initial.rebalance.delay.ms=0",
+                "audit.default-topic=false", .. Settings, .. SettingsOf(id),
+            ],
         };
         var loaded = OptionsLoader.Load(sources);
         var options = loaded.Options;
