@@ -21,13 +21,19 @@ internal static class LagFindings
         }
 
         var count = lost.Sum(static partition => partition.DeletedRecords);
-        return Create(
-            group,
-            $"{Count(count, "record")} of {Places(worst, lost.Count)} {(count == 1 ? "was" : "were")} deleted before group "
-            + $"{group.GroupId} read {(count == 1 ? "it" : "them")}",
-            "Produce them again if they are needed, and raise the topic's retention. A stopped group continues after "
-            + $"actorbroker groups reset-offsets {Argument(group.GroupId)} -t {worst.Partition.Topic}:{worst.Partition.Partition} "
-            + "--to-earliest --execute");
+        var reset = $"A stopped group continues after actorbroker groups reset-offsets {Argument(group.GroupId)} "
+            + $"-t {worst.Partition.Topic}:{worst.Partition.Partition} --to-earliest --execute";
+        return lost.TrueForAll(static partition => partition.IsDeletionUncertain)
+            ? Create(
+                group,
+                $"up to {Count(count, "record")} of {Places(worst, lost.Count)} may have been deleted before group {group.GroupId} read "
+                + "them, unless those offsets were transaction markers and aborted records",
+                $"Check whether the application misses records. {reset}")
+            : Create(
+                group,
+                $"{Count(count, "record")} of {Places(worst, lost.Count)} {(count == 1 ? "was" : "were")} deleted before group "
+                + $"{group.GroupId} read {(count == 1 ? "it" : "them")}",
+                $"Produce them again if they are needed, and raise the topic's retention. {reset}");
     }
 
     public static Finding? OfRisk(GroupLagReport group)

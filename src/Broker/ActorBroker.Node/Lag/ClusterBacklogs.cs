@@ -13,6 +13,9 @@ internal sealed class ClusterBacklogs(
     /// <summary>Keeps a message below the cluster's frame size, also with long topic names.</summary>
     private const int MaxQueryBytes = 96 * 1024;
 
+    /// <inheritdoc cref="GroupProgress.MayHaveMarkers"/>
+    public bool MayHaveMarkers => cluster.Image.FindTopic(TopicName.TransactionState) is not null;
+
     /// <summary>Responds to another node, for the partitions that this node leads.</summary>
     public Backlog?[] ReadLed(IReadOnlyList<BacklogQuery> queries)
     {

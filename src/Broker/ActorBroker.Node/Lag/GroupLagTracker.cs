@@ -18,6 +18,9 @@ internal sealed class GroupLagTracker(long observedMs)
     /// <summary>As for the warning in the leader's log.</summary>
     private const long TransactionStallMs = 60_000;
 
+    /// <summary>A long outage also ends with a commit, and must not hide the next one for as long.</summary>
+    private const long MaxLearnedStallMs = 20 * 60_000;
+
     private const long RebalanceWindowMs = 5 * 60_000;
     private const int MinLoopRebalances = 4;
     private const double RiskyRetention = 0.75;
@@ -27,6 +30,9 @@ internal sealed class GroupLagTracker(long observedMs)
     private Dictionary<TopicPartition, PartitionProgress> progress = [];
     private long? unstableSinceMs;
 
+    /// <summary>How long records had waited when the group last moved. Flink, for example, commits only with its checkpoints.</summary>
+    private long commitIntervalMs;
+
     /// <param name="backlogs">In the order of the group's positions; null where unknown.</param>
     /// <param name="stallMs">Replaces the default time without progress after which a group gets a cause.</param>
     public GroupLagReport Observe(GroupProgress group, ReadOnlySpan<Backlog?> backlogs, long nowMs, long? stallMs = null)
@@ -34,10 +40,11 @@ internal sealed class GroupLagTracker(long observedMs)
         lock (gate)
         {
             var sample = Record(group, backlogs, nowMs);
-            var limitMs = stallMs ?? (group.GroupId.StartsWith("connect-", StringComparison.Ordinal) ? SinkStallMs : DefaultStallMs);
+            var defaultMs = stallMs ?? (group.GroupId.StartsWith("connect-", StringComparison.Ordinal) ? SinkStallMs : DefaultStallMs);
+            var limitMs = stallMs ?? Math.Clamp(2 * commitIntervalMs, defaultMs, MaxLearnedStallMs);
             var causes = group.IsManaged ? [] : FindPartitionCauses(sample, limitMs, stallMs ?? Math.Max(limitMs, TransactionStallMs));
             var recent = group.Rebalances.Where(rebalance => nowMs - rebalance.BeganMs <= RebalanceWindowMs).ToList();
-            var (cause, sinceMs) = FindRebalanceCause(group, recent, sample, limitMs) ?? MostUrgent(causes.Values);
+            var (cause, sinceMs) = FindRebalanceCause(group, recent, sample, defaultMs) ?? MostUrgent(causes.Values);
             var catchUp = trend.EstimateCatchUp(sample);
             return new()
             {
@@ -71,6 +78,7 @@ internal sealed class GroupLagTracker(long observedMs)
                     NextOffset = hasLag ? backlog.Next : null,
                     Age = hasLag && backlog.NextTimestampMs >= 0 ? Duration(nowMs - backlog.NextTimestampMs) : null,
                     DeletedRecords = isOwn ? progress[position.Partition].Deleted : 0,
+                    IsDeletionUncertain = isOwn && group.MayHaveMarkers && progress[position.Partition].IsUnseen,
                     RetentionUsed = hasLag ? backlog.RetentionUsed : 0,
                     ExpiresIn = expiresIn,
                     IsAtRisk = isOwn && hasLag && backlog.RetentionUsed >= RiskyRetention && (isLate || group.State == GroupState.Empty),
@@ -88,7 +96,7 @@ internal sealed class GroupLagTracker(long observedMs)
     {
         Dictionary<TopicPartition, Backlog> known = new(backlogs.Length);
         Dictionary<TopicPartition, PartitionProgress> next = new(backlogs.Length);
-        long records = 0, ageMs = 0;
+        long records = 0, ageMs = 0, waitedMs = -1;
         for (var index = 0; index < backlogs.Length; index++)
         {
             var position = group.Positions[index];
@@ -96,6 +104,11 @@ internal sealed class GroupLagTracker(long observedMs)
             if (backlogs[index] is { } backlog)
             {
                 next[position.Partition] = PartitionProgress.Of(before, position, backlog, observedMs, nowMs);
+                if (before is not null && before.Position.Progress != position.Progress)
+                {
+                    waitedMs = Math.Max(waitedMs, nowMs - (before.StalledSinceMs ?? nowMs));
+                }
+
                 var unread = Math.Max(0, backlog.Records - position.OtherFinished);
                 known[position.Partition] = position.OtherFinished == 0 ? backlog : backlog with { Records = unread, IsExact = false };
                 records += unread;
@@ -108,6 +121,7 @@ internal sealed class GroupLagTracker(long observedMs)
             }
         }
 
+        commitIntervalMs = waitedMs < 0 ? commitIntervalMs : waitedMs;
         progress = next;
         observedMs = nowMs;
         var sample = new LagSample(nowMs, records, ageMs, known);

@@ -16,6 +16,9 @@ internal sealed record GroupProgress(string GroupId, GroupState State, IReadOnly
 
     /// <summary>Gets whether the group belongs to a queue, a feed or an event hub, whose readers are not its members.</summary>
     public bool IsManaged { get; init; }
+
+    /// <summary>Gets whether the cluster has had transactions, so that an offset may have been a marker or an aborted record.</summary>
+    public bool MayHaveMarkers { get; init; }
 }
 
 /// <summary>A group's position in a partition.</summary>

@@ -16,7 +16,7 @@ internal sealed record SampledLag(GroupLagReport Report, long AtMs, bool IsManag
 
     public TimeSpan? Age { get; } = Report.Age;
 
-    public long DeletedRecords { get; } = Report.Partitions.Sum(static partition => partition.DeletedRecords);
+    public long DeletedRecords { get; } = Report.Partitions.Sum(static one => one.IsDeletionUncertain ? 0 : one.DeletedRecords);
 
     public int PartitionsAtRisk { get; } = Report.Partitions.Count(static partition => partition.IsAtRisk);
 
@@ -201,7 +201,7 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
         for (int index = 0, first = 0; index < read.Count; first += read[index++].Positions.Count)
         {
             // An idle group has stood still since its last commit. A query adds no tracker for it: the sample limits those.
-            var group = read[index];
+            var group = read[index] with { MayHaveMarkers = backlogs.MayHaveMarkers };
             var sinceMs = group.IsIdle ? createdMs : Volatile.Read(ref sampledMs);
             var tracker = isSample || group.State is not (GroupState.Empty or GroupState.Dead)
                 ? trackers.GetOrAdd(group.GroupId, static (_, sinceMs) => new(sinceMs), sinceMs)

@@ -14,6 +14,12 @@ internal sealed record PartitionProgress(
     /// <summary>A consumer jumps over deleted records by itself, so the loss is still reported for this long.</summary>
     private const long LossRetentionMs = 60 * 60 * 1000;
 
+    /// <summary>An older position is not new to the group, but only to this coordinator.</summary>
+    private const long MaxNewPositionAgeMs = 30_000;
+
+    /// <summary>Gets whether the deleted offsets were gone before they were first measured, so that their content is unknown.</summary>
+    public bool IsUnseen { get; init; }
+
     /// <param name="before">The previous result, if any.</param>
     /// <param name="previousMs">The time of the previous measurement. The present position cannot be known to be older.</param>
     public static PartitionProgress Of(PartitionProgress? before, Position position, Backlog backlog, long previousMs, long nowMs)
@@ -41,12 +47,20 @@ internal sealed record PartitionProgress(
 
         if (deleted > 0)
         {
-            return new(position, next, stalledSinceMs, subscriptionSinceMs, deleted, nowMs);
+            return new(position, next, stalledSinceMs, subscriptionSinceMs, deleted, nowMs)
+            {
+                IsUnseen = before is null
+                    ? position.WrittenMs < Math.Max(previousMs, nowMs - MaxNewPositionAgeMs)
+                    : before.IsUnseen && before.Deleted == deleted,
+            };
         }
 
         // A position that moves without members was reset by an operator, which acknowledges the loss.
         var isRemembered = before is { Deleted: > 0 } && nowMs - before.DeletedSeenMs < LossRetentionMs
             && (isUnmoved || position.IsSubscribed);
-        return new(position, next, stalledSinceMs, subscriptionSinceMs, isRemembered ? before!.Deleted : 0, before?.DeletedSeenMs ?? 0);
+        return new(position, next, stalledSinceMs, subscriptionSinceMs, isRemembered ? before!.Deleted : 0, before?.DeletedSeenMs ?? 0)
+        {
+            IsUnseen = isRemembered && before!.IsUnseen,
+        };
     }
 }

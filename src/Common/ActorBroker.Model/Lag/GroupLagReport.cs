@@ -97,6 +97,9 @@ public sealed class PartitionLagReport
     /// <summary>Gets the number of offsets that were deleted before the group read them.</summary>
     public long DeletedRecords { get; init; }
 
+    /// <summary>Gets whether <see cref="DeletedRecords"/> may consist of transaction markers and aborted records.</summary>
+    public bool IsDeletionUncertain { get; init; }
+
     /// <summary>Gets how much of the topic's retention the next record has used, by time or size. At 1 it can be deleted.</summary>
     public double RetentionUsed { get; init; }
 

@@ -15,6 +15,36 @@ public sealed class GroupLagTrackerTests
     public void A_group_that_commits_every_30_seconds_never_has_a_cause() =>
         Assert.All(Run(600, static second => [new(100, 100 * (second / 30 * 30))]), static lag => Assert.Equal(LagCause.None, lag.Cause));
 
+    [Theory]
+    [InlineData(60, GroupState.Stable)]
+    [InlineData(300, GroupState.Empty)]
+    public void A_group_that_commits_rarely_has_no_cause_once_it_has_committed(int seconds, GroupState state) => Assert.All(
+        Run(1_800, second => [new(100, 100 * (second / seconds * seconds))], state)[(seconds / 10)..],
+        static lag => Assert.Equal(LagCause.None, lag.Cause));
+
+    [Fact]
+    public void A_group_that_commits_rarely_is_stuck_after_twice_its_interval()
+    {
+        var reports = Run(200, static second => [new(100, second < 60 ? 0 : 6_000)]);
+
+        Assert.Equal((LagCause.None, LagCause.StuckMember), (reports[16].Cause, reports[^1].Cause));
+    }
+
+    [Theory]
+    [InlineData(true, 0, true)]
+    [InlineData(false, 0, false)]
+    [InlineData(true, 599_000, false)]
+    public void Offsets_that_were_deleted_before_a_coordinator_saw_them_may_be_markers(bool hasTransactions, long writtenMs, bool expected)
+    {
+        var group = new GroupProgress("done", GroupState.Empty, [new(new("orders", 0), 5, IsSubscribed: false, writtenMs)])
+        {
+            MayHaveMarkers = hasTransactions,
+        };
+
+        Assert.All([600_000L, 610_000], nowMs => Assert.Equal(
+            expected, tracker.Observe(group, [new(12, 12, 0, IsExact: true, 12)], nowMs).Partitions[0].IsDeletionUncertain));
+    }
+
     [Fact]
     public void A_group_that_reads_half_of_what_arrives_is_slow()
     {
