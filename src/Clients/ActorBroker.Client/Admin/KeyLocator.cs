@@ -29,10 +29,13 @@ internal static class KeyLocator
             var ends = await consumer.EndOffsetsAsync(partitions, cancellation).ConfigureAwait(false);
             var sampled = partitions.Where(one => starts[one] < ends[one]).Take(SampledPartitions).ToList();
             var hashes = KeyPartitions.Hashes.ToList();
-            var hasEvidence = false;
+            HashSet<TopicPartition> withKeys = [];
             var oldest = sampled.ToDictionary(static one => one, one => (starts[one], Math.Min(ends[one], starts[one] + SampledRecords)));
             var newest = sampled.ToDictionary(static one => one, one => (Math.Max(starts[one], ends[one] - SampledRecords), ends[one]));
             await TopicScan.ReadRangesAsync(consumer, oldest, Check, cancellation).ConfigureAwait(false);
+
+            // Without a key among its oldest records, a partition cannot show whether the topic has grown since.
+            var hasEvidence = sampled.Count > 0 && withKeys.Count == sampled.Count;
             await TopicScan.ReadRangesAsync(consumer, newest, Check, cancellation).ConfigureAwait(false);
             return hasEvidence && hashes.Select(hash => hash.PartitionOf(key.Span, all.Count)).Distinct().ToList() is [var only]
                 ? only
@@ -46,7 +49,7 @@ internal static class KeyLocator
                     var hasSchema = stored.Span[0] == 0
                         || record.Headers.Any(static header => header.Key.StartsWith("__key_schema", StringComparison.Ordinal));
                     hashes.RemoveAll(hash => hasSchema || hash.PartitionOf(stored.Span, all.Count) != record.Partition.Partition);
-                    hasEvidence = true;
+                    withKeys.Add(record.Partition);
                 }
             }
         }

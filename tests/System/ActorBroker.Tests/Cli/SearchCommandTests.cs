@@ -55,6 +55,23 @@ public sealed class SearchCommandTests(RunningNode node) : IClassFixture<Running
     }
 
     [Fact]
+    public async Task A_key_is_found_in_all_partitions_of_a_grown_topic_whose_oldest_records_have_no_keys()
+    {
+        await node.Run("", "topics", "create", "late-keys", "-p", "1");
+        var keyless = string.Concat(Enumerable.Repeat("x\n", 25));
+        await node.Run(keyless, "produce", "late-keys");
+        await FillAsync("late-keys", Partitioner.Murmur2);
+        await node.Run(keyless, "produce", "late-keys");
+        await node.Run("", "topics", "alter", "late-keys", "-p", "7");
+        await FillAsync("late-keys", Partitioner.Murmur2);
+
+        var found = await node.Run("", "consume", "late-keys", "--key", "k17");
+
+        Assert.Equal("v17\nv17\n", found.Out);
+        Assert.Contains("Searched 170 records.", found.Error);
+    }
+
+    [Fact]
     public async Task A_search_never_commits_for_a_group() =>
         Assert.Equal(2, (await node.Run("", "consume", "letters", "--search", "x", "--group", "billing")).ExitCode);
 
