@@ -58,7 +58,9 @@ internal sealed class Auditor(ILogger logger, IAuthorizer? authorizer, AuditTrai
     {
         if (trail is not null)
         {
-            var isHousekeeping = change.IsHousekeeping || client.Principal.ToString() == CallerIdentity.Node.Principal;
+            // A client that repeats a rejected request, such as the creation of its topic, must not displace the real changes.
+            var isHousekeeping = change.IsHousekeeping || change.Error is not (ErrorCode.None or ErrorCode.RequestTimedOut)
+                || client.Principal.ToString() == CallerIdentity.Node.Principal;
             byte[]? line = null;
             foreach (var stream in trail.Streams.Where(stream => !(isHousekeeping && stream.OmitsHousekeeping)))
             {
