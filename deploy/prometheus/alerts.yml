@@ -260,10 +260,10 @@ groups:
 
       # The first certificate of the chain to expire counts, which may be an issuer's.
       - alert: CertificateExpiresSoon
-        expr: min by (job, use) (actorbroker_certificate_expiry_seconds) - time() < 30 * 86400 > 0
+        expr: min by (job, use) (actorbroker_certificate_renewal_due_seconds) <= time() and min by (job, use) (actorbroker_certificate_expiry_seconds) > time()
         for: 30m
         labels: { severity: warning }
-        annotations: { summary: "A certificate expires within 30 days: actorbroker doctor names it" }
+        annotations: { summary: "A certificate expires soon: actorbroker doctor names it" }
 
       - alert: CertificateExpired
         expr: min by (job, use) (actorbroker_certificate_expiry_seconds) <= time()

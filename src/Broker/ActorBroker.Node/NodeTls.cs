@@ -40,8 +40,12 @@ internal sealed class NodeTls : IDisposable
         }
     }
 
-    public CertificateStatus Describe() =>
-        CertificateStatus.Of(CertificateStatus.Cluster, Peers.Current.Certificate, Peers.Current.FirstToExpire, Peers.ReloadError);
+    public CertificateStatus Describe()
+    {
+        var loaded = Peers.Current;
+        return CertificateStatus.Of(
+            CertificateStatus.Cluster, loaded.Certificate, loaded.FirstToExpire, Peers.ReloadError, Peers.IsRenewed);
+    }
 
     public void Dispose()
     {

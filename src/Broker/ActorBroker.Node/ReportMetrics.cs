@@ -15,6 +15,8 @@ internal static class ReportMetrics
         Gauge("actorbroker.certificate.expiry", "s",
             "When the first certificate of a chain expires, in seconds since the Unix epoch, by use",
             () => reporter.ListCertificates().Select(static one => Measure(one.ExpiresMs / 1_000, "use", one.Use)));
+        Gauge("actorbroker.certificate.renewal.due", "s", "When the renewal of that certificate becomes overdue, by use",
+            () => reporter.ListCertificates().Select(static one => Measure(one.WarnsFromMs / 1_000, "use", one.Use)));
         Gauge("actorbroker.certificate.reload.failed", null, "1 while the changed TLS files cannot be loaded, by use",
             () => reporter.ListCertificates().Select(static one => Measure(one.ReloadError is null ? 0 : 1, "use", one.Use)));
         Gauge("actorbroker.clients.failing", "{client}", "Clients that keep failing, by kind of failure", () =>

@@ -5,14 +5,11 @@ namespace ActorBroker.Diagnosis;
 /// <summary>Reports certificates that have expired or soon will, and changed files that a node cannot load.</summary>
 internal static class CertificateChecks
 {
-    /// <summary>The same time as in the alert CertificateExpiresSoon.</summary>
-    private static readonly TimeSpan Soon = TimeSpan.FromDays(30);
-
     public static IEnumerable<Finding> Of(IReadOnlyList<SelfReport> nodes)
     {
         var all = nodes.SelectMany(static node => node.Certificates, static (node, certificate) => new Use(node, certificate)).ToList();
         var unloaded = all.Where(static use => use.Certificate.ReloadError is not null).GroupBy(static use => use.Certificate.ReloadError);
-        var expiring = all.Where(static use => use.Left < Soon).OrderBy(static use => use.Left)
+        var expiring = all.Where(static use => use.Node.TimeMs >= use.Certificate.WarnsFromMs).OrderBy(static use => use.Left)
             .GroupBy(static use => (use.Certificate.IsIssuer, IsExpired: use.Left < TimeSpan.Zero));
         return
         [

@@ -38,7 +38,8 @@ internal sealed class ClusterCheckup(
             new("the topics' owners", () => AsAdvisoryAsync(OwnerChecks.RunAsync(admin, topics, cancellation)), FindingLevel.Warning),
             new("the groups", () => LagChecks.RunAsync(admin, responsive.Brokers, GroupStallMs, cancellation), FindingLevel.Warning),
             new("the cluster links", () => ClusterLinkHealth.RunAsync(admin, cancellation), FindingLevel.Warning),
-            new("the listeners", () => AsAdvisoryAsync(OAuthChecks.OfBrokersAsync(admin, responsive.Brokers, cancellation))),
+            new("the listeners", () =>
+                AsAdvisoryAsync(new ClusterHealth(admin, responsive, topics, []).AuthenticationAsync(cancellation))),
             new("the replication defaults", () => AsAdvisoryAsync(ReplicationChecks.RunAsync(admin, responsive, cancellation)),
                 FindingLevel.Warning),
         ];

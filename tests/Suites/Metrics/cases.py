@@ -18,6 +18,7 @@ MOVED_LINK = LINK.replace("node-1", "node-2")
 OTHER = NODE.replace("node-1", "node-2")
 PRODUCE = NODE + ',request="Produce",quantile="0.99"'
 EXPIRY = f'actorbroker_certificate_expiry_seconds{{{NODE},use="cluster.tls"}}'
+DUE = EXPIRY.replace("expiry", "renewal_due")
 RELOAD = f'actorbroker_certificate_reload_failed{{{NODE},use="cluster.tls"}}'
 DIGEST = f'actorbroker_settings_digest{{{NODE},role="broker"}}'
 FAILING = f'actorbroker_clients_failing{{{NODE},kind="denied"}}'
@@ -129,7 +130,7 @@ CASES = {
         {f"actorbroker_backup_consecutive_failures{{{NODE}}}": "0x40 1+1x20"},
         {f"actorbroker_backup_consecutive_failures{{{NODE}}}": "0x50 1+1x10"}, "cluster"),
     # The cases start in 1970, and are evaluated at 3,540 s.
-    "CertificateExpiresSoon": ({EXPIRY: "86400x60"}, {EXPIRY: "8640000x60"}, "certificate"),
+    "CertificateExpiresSoon": ({EXPIRY: "86400x60", DUE: "0x60"}, {EXPIRY: "86400x60", DUE: "64800x60"}, "certificate"),
     "CertificateExpired": ({EXPIRY: "3000x60"}, {EXPIRY: "3000x55 86400x5"}, "certificate"),
     "CertificateNotReloaded": ({RELOAD: "1x60"}, {RELOAD: "0x57 1x3"}, "certificate"),
     "PeersRejected": (

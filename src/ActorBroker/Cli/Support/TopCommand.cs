@@ -83,11 +83,11 @@ internal sealed class TopCommand(CommandContext context)
     private void Print(ClusterUsage usage)
     {
         Section(
-            ["PRODUCER", "PRINCIPAL", "ADDRESS", "#BYTES/S", "#RECORDS/S", "TOPICS"], "No client has produced in the last 15 minutes.",
+            ["PRODUCER", "PRINCIPAL", "ADDRESS", "#BYTES/S", "#RECORDS/S", "TOPICS"], "No recent producer is visible to you.",
             usage.Producers.Select(static one => (string[])
                 [one.ClientId, one.Principal, one.Address, Size(one.ByteRate), Rate(one.RecordRate ?? 0), string.Join(',', one.Topics)]));
         Section(
-            ["CONSUMER", "PRINCIPAL", "ADDRESS", "#BYTES/S", "TOPICS"], "No client has consumed in the last 15 minutes.",
+            ["CONSUMER", "PRINCIPAL", "ADDRESS", "#BYTES/S", "TOPICS"], "No recent consumer is visible to you.",
             usage.Consumers.Select(static one => (string[])
                 [one.ClientId, one.Principal, one.Address, Size(one.ByteRate), string.Join(',', one.Topics)]));
         Section(

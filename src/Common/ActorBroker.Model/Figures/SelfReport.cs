@@ -73,6 +73,9 @@ internal sealed record SelfReport(int Node)
 
     public IReadOnlyList<string> RemoteStoreProblems { get; init; } = [];
 
+    /// <summary>Returns the report without the parts that name clients and partitions.</summary>
+    public SelfReport WithoutNames() => this with { FailingClients = [], BlockedPartitions = [], ReplicaFaults = [] };
+
     public static string Format(IReadOnlyList<SelfReport> reports) =>
         JsonSerializer.Serialize(reports, SelfReportJson.Default.IReadOnlyListSelfReport);
 
@@ -90,14 +93,25 @@ internal sealed record SharedSetting(string Name, string? KafkaName, string Valu
 /// <param name="Subject">The certificate of the chain that expires first.</param>
 /// <param name="IsIssuer">Whether that is an issuer's certificate, and not the node's own.</param>
 /// <param name="ReloadError">Why the node could not load the changed files, and still uses the previous ones.</param>
-internal sealed record CertificateStatus(string Use, string Subject, bool IsIssuer, long ExpiresMs, string? ReloadError)
+/// <param name="WarnsFromMs">The time from which the expiry is worth a warning.</param>
+internal sealed record CertificateStatus(string Use, string Subject, bool IsIssuer, long ExpiresMs, string? ReloadError, long WarnsFromMs)
 {
     /// <summary>The use of the certificate between the nodes.</summary>
     public const string Cluster = "cluster.tls";
 
-    public static CertificateStatus Of(string use, X509Certificate2 own, X509Certificate2 firstToExpire, string? reloadError) => new(
-        use, firstToExpire.Subject, !ReferenceEquals(own, firstToExpire),
-        new DateTimeOffset(firstToExpire.NotAfter).ToUnixTimeMilliseconds(), reloadError);
+    private static readonly TimeSpan Notice = TimeSpan.FromDays(30);
+
+    /// <param name="isRenewed">
+    /// Whether the certificate has been replaced while the node runs. A short-lived one is then expected to be renewed again, which
+    /// tools do after at most three quarters of its lifetime.
+    /// </param>
+    public static CertificateStatus Of(string use, X509Certificate2 own, X509Certificate2 first, string? reloadError, bool isRenewed)
+    {
+        var (expiry, isIssuer) = (new DateTimeOffset(first.NotAfter), !ReferenceEquals(own, first));
+        var quarter = (first.NotAfter - first.NotBefore) / 4;
+        var warnsFrom = expiry - (isRenewed && !isIssuer && quarter < Notice ? quarter : Notice);
+        return new(use, first.Subject, isIssuer, expiry.ToUnixTimeMilliseconds(), reloadError, warnsFrom.ToUnixTimeMilliseconds());
+    }
 }
 
 /// <param name="Failure">Why the directory is offline; null while it works.</param>

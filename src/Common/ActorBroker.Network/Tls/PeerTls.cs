@@ -38,6 +38,9 @@ public sealed class PeerTls : IDisposable
     /// <inheritdoc cref="ReloadingCredentials.ReloadError"/>
     public string? ReloadError => credentials.ReloadError;
 
+    /// <inheritdoc cref="ReloadingCredentials.IsRenewed"/>
+    public bool IsRenewed => credentials.IsRenewed;
+
     /// <summary>Encrypts a connection, on this thread.</summary>
     /// <param name="isDialler">Whether this node made it.</param>
     /// <returns>Why the other end is no node of the cluster and must not be listened to; null when it is one.</returns>

@@ -15,6 +15,7 @@ public sealed class ReloadingCredentials : IDisposable
     private readonly Action<ServerCredentials> changed;
     private readonly ITimer? timer;
     private readonly Lock gate = new();
+    private readonly DateTime firstExpiry;
     private TlsOptions options;
     private volatile ServerCredentials current;
     private string stamp;
@@ -29,6 +30,7 @@ public sealed class ReloadingCredentials : IDisposable
         // Before they are loaded: what changes meanwhile is seen by the next look.
         stamp = Stamp();
         current = ServerCredentials.Load(options);
+        firstExpiry = current.Certificate.NotAfter;
         var interval = TimeSpan.FromMilliseconds(options.ReloadIntervalMs);
         timer = interval > TimeSpan.Zero ? time.CreateTimer(static state => ((ReloadingCredentials)state!).Look(), this, interval, interval) : null;
     }
@@ -38,6 +40,9 @@ public sealed class ReloadingCredentials : IDisposable
 
     /// <summary>Gets why the changed files could not be loaded; null if <see cref="Current"/> is from the latest files.</summary>
     public string? ReloadError { get; private set; }
+
+    /// <summary>Gets whether the current certificate expires later than the first one.</summary>
+    public bool IsRenewed => current.Certificate.NotAfter > firstExpiry;
 
     /// <summary>Why other settings cannot take the place of those that are in use; null when they can.</summary>
     public string? ProblemOf(TlsOptions next)
@@ -63,7 +68,11 @@ public sealed class ReloadingCredentials : IDisposable
         }
     }
 
-    internal CertificateStatus Describe(string use) => CertificateStatus.Of(use, current.Certificate, current.FirstToExpire, ReloadError);
+    internal CertificateStatus Describe(string use)
+    {
+        var loaded = current;
+        return CertificateStatus.Of(use, loaded.Certificate, loaded.FirstToExpire, ReloadError, IsRenewed);
+    }
 
     public void Dispose() => timer?.Dispose();
 

@@ -78,6 +78,7 @@ public sealed class NodeReportTests : IDisposable
     public async Task A_denied_client_is_named_until_the_suggested_command_has_run()
     {
         await using var kafka = await TestKafka.StartAsync(static options => options.User("admin", "a").User("app", "b").Topic("payroll")
+            .User("viewer", "c").Acl(new AclBinding(AclResource.Cluster, "User:viewer", AclOperation.DescribeConfigs))
             .Acl(new AclBinding(new AclResource(AclResourceType.Topic, "payroll"), "User:app", AclOperation.Describe)));
         await using var producer = new KafkaProducer(new ProducerOptions
         {
@@ -92,9 +93,11 @@ public sealed class NodeReportTests : IDisposable
 
         var finding = Assert.Single(await FindAsync(kafka.BootstrapServers, Login("admin", "a")));
         Assert.Contains("of User:app at 127.0.0.1 is denied Write on Topic payroll: no ACL allows it (3 failure(s)", finding);
+        Assert.DoesNotContain(await FindAsync(kafka.BootstrapServers, Login("viewer", "c")), static one => one.Contains("payroll"));
         var command = finding.Split("run actorbroker ")[1].Replace("'", "").Split(' ');
         Assert.Equal(0, (await CommandRun.Of([.. command, "-b", kafka.BootstrapServers, .. Login("admin", "a")])).ExitCode);
-        await Eventually.Holds(async () => await FindAsync(kafka.BootstrapServers, Login("admin", "a")) is []);
+        await Eventually.Holds(async () =>
+            !(await FindAsync(kafka.BootstrapServers, Login("admin", "a"))).Exists(static one => one.Contains("payroll")));
         Assert.Contains(
             await FindAsync(kafka.BootstrapServers, Login("app", "b")), static one => one.StartsWith("failed to check the nodes: "));
     }

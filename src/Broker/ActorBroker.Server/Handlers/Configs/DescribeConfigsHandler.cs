@@ -28,6 +28,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
         Checks(AclOperation.DescribeConfigs, ResourceType.Cluster),
         Checks(AclOperation.Describe, ResourceType.Topic),
         Checks(AclOperation.Describe, ResourceType.Group),
+        Checks(AclOperation.Describe, ResourceType.Cluster),
         Checks(AclOperation.Read, ResourceType.Topic),
     ];
 
@@ -46,8 +47,9 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
             && (key.StartsWith(NodeSettingsReport.EntryName, StringComparison.Ordinal) || key == SelfReport.ClusterEntryName)
             && response.Results[0].ErrorCode == ErrorCode.None && broker.DescribeNodeSettings is { } describe)
         {
-            var version = context.ApiVersion;
+            var (version, hidesNames) = (context.ApiVersion, key == SelfReport.ClusterEntryName && !MaySeeNames(context));
             var reports = await describe(key).ConfigureAwait(false);
+            reports = hidesNames ? SelfReport.Format([.. SelfReport.Parse(reports).Select(static one => one.WithoutNames())]) : reports;
             response.Results[0].Configs.Add(ReadOnlyEntry(key, ConfigType.String, Writable(reports, version)));
         }
 
@@ -62,6 +64,9 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
 
         return response;
     }
+
+    /// <summary>The same permission lists all partitions with their directories, and all ACLs.</summary>
+    private static bool MaySeeNames(RequestContext context) => context.Allows(AclOperation.Describe, Resource.Cluster);
 
     private static Visibility VisibilityOf(RequestContext context) => new(
         group => context.Allows(AclOperation.Describe, Resource.Group(group)),
@@ -131,7 +136,8 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
                 ServiceProblemsEntry.Name, ConfigType.String, () => ServiceProblemsEntry.Format(broker.ServiceProblems?.Invoke() ?? []));
             if (broker.Report is { } report && resource == request.Resources[0])
             {
-                AddIfRequested(SelfReport.EntryName, ConfigType.String, () => Writable(SelfReport.Format([report()]), context.ApiVersion));
+                AddIfRequested(SelfReport.EntryName, ConfigType.String, () =>
+                    Writable(SelfReport.Format([MaySeeNames(context) ? report() : report().WithoutNames()]), context.ApiVersion));
             }
 
             AddIfRequested(UnsyncedEntry.Name, ConfigType.Boolean, () =>
