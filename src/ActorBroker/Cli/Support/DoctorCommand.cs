@@ -27,7 +27,8 @@ internal sealed class DoctorCommand(CommandContext context)
     private readonly NodeDirectories node = new();
     private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<int?> watch = CommonOptions.Number(
-        "--watch-ms", "Report groups that have made no progress for this many milliseconds. Default: 40000, and 300000 for sinks.");
+        "--watch-ms", "Report groups that have made no progress for this many milliseconds. Default: 40000, and 300000 for sinks.")
+        .AsDuration();
     private readonly Option<string?> connectUrl = ConnectRestClient.UrlOption(
         "Check connectors through this worker, which also finds skipped records. By default, Connect's status topic is read.");
 
