@@ -6,6 +6,7 @@ using ActorBroker.Model.Options;
 using ActorBroker.Node.Metrics;
 using ActorBroker.Node.Status;
 using ActorBroker.Server;
+using ActorBroker.Server.Access;
 using ActorBroker.Server.Configs;
 using ActorBroker.Server.Network;
 using ActorBroker.Storage;

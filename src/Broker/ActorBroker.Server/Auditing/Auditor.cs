@@ -13,6 +13,7 @@ public sealed record AuditTrail(NodeId Node, IReadOnlyList<AuditStream> Streams)
 internal sealed class Auditor(ILogger logger, IAuthorizer? authorizer, AuditTrail? trail, TimeProvider time)
 {
     private readonly RefusalCounter refusals = new(time);
+    private readonly FailureTable failedChanges = new((long)RefusalCounter.Window.TotalMilliseconds, time);
 
     /// <summary>Whether somebody wants to know what the requests of an API changed.</summary>
     public bool Follows(ApiKey api) => trail is not null && AuditedChanges.AreMadeBy(api);
@@ -58,9 +59,8 @@ internal sealed class Auditor(ILogger logger, IAuthorizer? authorizer, AuditTrai
     {
         if (trail is not null)
         {
-            // A client that repeats a rejected request, such as the creation of its topic, must not displace the real changes.
-            var isHousekeeping = change.IsHousekeeping || change.Error is not (ErrorCode.None or ErrorCode.RequestTimedOut)
-                || client.Principal.ToString() == CallerIdentity.Node.Principal;
+            var isHousekeeping =
+                change.IsHousekeeping || client.Principal.ToString() == CallerIdentity.Node.Principal || IsRepeatedFailure(client, change);
             byte[]? line = null;
             foreach (var stream in trail.Streams.Where(stream => !(isHousekeeping && stream.OmitsHousekeeping)))
             {
@@ -87,6 +87,11 @@ internal sealed class Auditor(ILogger logger, IAuthorizer? authorizer, AuditTrai
             AuditTrace.RefusedOthers(logger, others);
         }
     }
+
+    /// <summary>A client that keeps creating its existing topic must not displace the real changes. A timeout may be a change.</summary>
+    private bool IsRepeatedFailure(in AuditedClient client, AuditedChange change) =>
+        change.Error is not (ErrorCode.None or ErrorCode.RequestTimedOut)
+        && failedChanges.Add(new(client.ApiName, $"{client.Host}", $"{client.Principal}", change.Resource, $"{change.Error}")) == 0;
 
     private AccessExplanation Explain(in RefusedRight refusal) =>
         authorizer?.Explain(refusal.Principal, refusal.Host, refusal.Operation, refusal.Resource) ?? new AccessExplanation(false, AccessReason.Unknown);

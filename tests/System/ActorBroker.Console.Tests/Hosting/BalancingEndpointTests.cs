@@ -31,6 +31,7 @@ public sealed class BalancingEndpointTests(MovingTests.Cluster nodes) : IClassFi
 
         Assert.Contains("replication factor", $"{await SendAsync("POST", decommission, HttpStatusCode.Conflict)}");
         await RunAsync(new { operation = "replication-factor", topic = "orders", replicationFactor = 2 });
+        await RunAsync(new { operation = "replication-factor", topic = "__audit", replicationFactor = 2 });
         await RunAsync(decommission);
 
         await Eventually.Holds(async () =>

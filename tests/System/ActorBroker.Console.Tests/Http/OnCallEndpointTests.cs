@@ -40,6 +40,20 @@ public sealed class OnCallEndpointTests(RunningConsole console)
     }
 
     [Fact]
+    public async Task A_repeated_failure_is_one_entry_of_the_default_audit_log()
+    {
+        var (missing, last) = (console.NewName("missing"), console.NewName("last"));
+        await using var admin = new KafkaAdmin(new() { BootstrapServers = console.Bootstrap });
+        foreach (var topic in Enumerable.Repeat(missing, 20).Append(last))
+        {
+            await admin.DeleteTopicsAsync([topic]);
+        }
+
+        await Eventually.Holds(async () => (await console.GetAsync($"/audit?search={last}")).AsArray().Count == 1);
+        Assert.Single((await console.GetAsync($"/audit?search={missing}")).AsArray());
+    }
+
+    [Fact]
     public async Task Previews_count_the_records_and_change_nothing()
     {
         var (topic, group) = (await FillAsync(1), console.NewName("billing"));

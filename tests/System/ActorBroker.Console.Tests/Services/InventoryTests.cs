@@ -24,7 +24,8 @@ public sealed class InventoryTests
             """));
         const string Statements = "CREATE STREAM orders (item STRING) WITH (KAFKA_TOPIC='orders', VALUE_FORMAT='JSON'); "
             + "CREATE TABLE counts AS SELECT item, COUNT(*) AS n FROM orders GROUP BY item;";
-        Assert.StartsWith("200 ", await client.CallAsync("POST", "/sql/ksql", $$"""{"ksql":"{{Statements}}"}"""));
+        var response = await client.CallAsync("POST", "/sql/ksql", $$"""{"ksql":"{{Statements}}"}""");
+        Assert.True(response.StartsWith("200 "), response);
         var inventory = await ReadAsync(client);
 
         Assert.Empty(inventory.Omissions);

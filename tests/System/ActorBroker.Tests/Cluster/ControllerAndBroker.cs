@@ -7,7 +7,13 @@ namespace ActorBroker.Tests.Cluster;
 /// <summary>Node 1, controller and broker, and node 5, a broker that has no copy of the metadata journal.</summary>
 internal sealed class ControllerAndBroker : IAsyncDisposable
 {
-    private readonly string[] common = [$"controller.quorum.voters=1@127.0.0.1:{FreePorts.One()}", "actorbroker.cluster.links.listener=127.0.0.1:0"];
+    // The tests count directories, so the cluster must have only the topics that they create.
+    private readonly string[] common =
+    [
+        $"controller.quorum.voters=1@127.0.0.1:{FreePorts.One()}", "actorbroker.cluster.links.listener=127.0.0.1:0",
+        "audit.default-topic=false",
+    ];
+
     private readonly string broker = $"actorbroker.cluster.listener=127.0.0.1:{FreePorts.One()}";
 
     private ControllerAndBroker() => Admin = new KafkaAdmin(new ClientOptions { BootstrapServers = Controller.Address.ToString() });

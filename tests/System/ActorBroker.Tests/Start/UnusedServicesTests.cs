@@ -42,7 +42,10 @@ public sealed partial class UnusedServicesTests
             (await admin.CreateTopicsAsync([new NewTopic("orders", Partitions: nodes, ReplicationFactor: nodes)]))[0].ThrowIfFailed();
             await producer.ProduceAsync(new ProducerRecord("orders", "key", "value"));
 
-            await Eventually.Holds(async () => await admin.ListTopicsAsync(includeInternal: true) is [{ Name: "orders" }]);
+            // The audit log has recorded the topic's creation.
+            await Eventually.Holds(async () =>
+                (await admin.ListTopicsAsync(includeInternal: true)).Select(static topic => topic.Name).ToHashSet()
+                    .SetEquals(["orders", "__audit"]));
             foreach (var (index, process) in cluster.Processes.Index())
             {
                 var mapped = await File.ReadAllTextAsync($"/proc/{process.Id}/maps");

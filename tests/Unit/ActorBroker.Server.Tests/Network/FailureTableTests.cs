@@ -1,5 +1,5 @@
 using ActorBroker.Model.Figures;
-using ActorBroker.Server.Network;
+using ActorBroker.Server.Access;
 
 namespace ActorBroker.Server.Tests.Network;
 

@@ -1,7 +1,7 @@
 using ActorBroker.Model;
 using ActorBroker.Model.Figures;
 
-namespace ActorBroker.Server.Network;
+namespace ActorBroker.Server.Access;
 
 /// <summary>Counts recent failures by client and reason, in bounded memory. Thread-safe.</summary>
 /// <param name="windowMs">The time without a failure after which an entry is forgotten; 0 to record nothing.</param>
