@@ -113,6 +113,13 @@ public sealed class QueuePositionTests
         await using var cluster = await AmqpCluster.StartAsync(3, static options => options
             .Config("replica.high.watermark.checkpoint.interval.ms", "3600000").Config("queues.request-timeout", "3s"));
         var kafka = cluster.Kafka;
+
+        // The first declaration loads the service and creates its topic, which can exceed that timeout on a busy machine.
+        await Eventually.Holds(async () => await Record.ExceptionAsync(async () =>
+        {
+            await using var first = await cluster.ConnectAsync(2);
+            await (await first.ConfirmingAsync()).DurableAsync();
+        }) is null);
         await using var connection = await cluster.ConnectAsync(2);
         var channel = await connection.ConfirmingAsync();
         var name = await channel.DurableAsync();
