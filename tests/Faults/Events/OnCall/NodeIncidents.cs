@@ -37,7 +37,7 @@ internal static class NodeIncidents
 
     [Event("node-is-cut-off")]
     public static Task CutOffAsync(Run run, WatchedCluster cluster) =>
-        new Incident("a node is cut off from the others", "PartitionsLackReplicas", "^broker 3 is (down|running, but is cut off)", "network")
+        new Incident("a node is cut off", "PartitionsLackReplicas", "^broker 3 is (down|running, but is cut off)", "network")
             .RunAsync(run, () => cluster.Network.Cut(3), () => cluster.Network.Heal(3));
 
     [Event("link-is-cut")]
