@@ -20,6 +20,9 @@ public sealed class DeclaredNeedsTests
     private static readonly (ApiKey Api, AclOperation Operation, ResourceType Type)[] OfPrivateApis =
     [
         (ApiKey.DescribeConfigs, AclOperation.Describe, ResourceType.Topic), // for actorbroker.hidden.topics
+        (ApiKey.DescribeConfigs, AclOperation.Describe, ResourceType.Group), // for lag
+        (ApiKey.DescribeConfigs, AclOperation.Read, ResourceType.Topic), // for hot keys
+        (ApiKey.DescribeConfigs, AclOperation.Describe, ResourceType.Cluster), // for the names in the nodes' reports
         (ClusterLinksApi.Key, AclOperation.Describe, ResourceType.Cluster),
         (ClusterLinksApi.Key, AclOperation.Alter, ResourceType.Cluster),
         (ClusterLinksApi.Key, AclOperation.Describe, ResourceType.Topic),
