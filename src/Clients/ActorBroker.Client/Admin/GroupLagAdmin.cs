@@ -109,7 +109,7 @@ public sealed class GroupLagAdmin
             [
                 .. from one in @group.Offsets
                    where one.Offset >= 0 && !QueueServiceOptions.IsHubOrigin(@group.Description.GroupId, one.Partition.Topic)
-                   orderby one.Partition
+                   orderby one.Partition.Topic, one.Partition.Partition
                    let end = ends.TryGetValue(one.Partition, out var known) ? known : (long?)null
                    let first = Math.Max(one.Offset, starts.GetValueOrDefault(one.Partition))
                    select new PartitionLagReport
