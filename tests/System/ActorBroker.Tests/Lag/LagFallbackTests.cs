@@ -39,6 +39,19 @@ public sealed class LagFallbackTests : IAsyncLifetime
         Assert.Matches(@"STORED-TOPIC[^\0]*orders", top.Out);
     }
 
+    [Fact]
+    public async Task A_group_with_several_partitions_lists_them_in_order()
+    {
+        await using var admin = new KafkaAdmin(new ClientOptions { BootstrapServers = node.Address });
+        await node.Run("", "topics", "create", "wide", "-p", "2");
+        await admin.AlterGroupOffsetsAsync(
+            "readers", new Dictionary<TopicPartition, OffsetAndMetadata> { [new("wide", 1)] = new(0), [new("wide", 0)] = new(0) });
+
+        var lag = await admin.Lag.DescribeAsync("readers");
+
+        Assert.Equal([0, 1], lag.Partitions.Select(static one => one.Partition.Partition));
+    }
+
     private sealed class NoEntries()
         : AsyncApiHandler<DescribeConfigsRequest>(DescribeConfigsRequest.MinVersion, DescribeConfigsRequest.MaxVersion)
     {
