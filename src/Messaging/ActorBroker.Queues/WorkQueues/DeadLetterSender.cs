@@ -42,6 +42,9 @@ internal sealed class DeadLetterSender(
     /// <summary>The definitions of this turn. A lane must remember exactly those by which its letters were routed.</summary>
     private TopologyState state = services.Topology.State;
 
+    /// <summary>The permissions at the start of this turn.</summary>
+    private object? permissions;
+
     /// <summary>The busy lane for which new letters wait.</summary>
     private LetterLane? busy;
     private long busyUntilMs;
@@ -73,7 +76,13 @@ internal sealed class DeadLetterSender(
 
         var before = (sequence, letters);
         isLastTurn = isLast;
-        state = services.Topology.State;
+        if (!ReferenceEquals(state, services.Topology.State) || permissions != Access.Permissions)
+        {
+            state = services.Topology.State;
+            permissions = Access.Permissions;
+            ResumeDeniedLanes();
+        }
+
         budget = isLast ? MaxBytesInFlight : WindowBytes;
         ResumeLanes(nowMs);
         foreach (var lane in ready.Count == 0 ? [] : ready.ToArray())
@@ -81,7 +90,9 @@ internal sealed class DeadLetterSender(
             SendWaiting(lane, nowMs);
         }
 
-        while (budget > 0 && core.DeadLetters.Count > 0 && !IsWaitingForLane(nowMs) && MayRead(core.DeadLetters.Peek().Entry))
+        var isRerouting = ready.Count > 0 && ready.Any(static lane => lane.Key.Destination is MissingPermission);
+        while (!isRerouting && budget > 0 && core.DeadLetters.Count > 0 && !IsWaitingForLane(nowMs)
+            && MayRead(core.DeadLetters.Peek().Entry))
         {
             TakeNext(nowMs);
         }
@@ -181,11 +192,36 @@ internal sealed class DeadLetterSender(
         }
     }
 
+    /// <summary>Letters that wait for a permission must not wait for their retry too, or later ones would overtake them.</summary>
+    private void ResumeDeniedLanes()
+    {
+        for (var count = retries.Count; count > 0; count--)
+        {
+            var retry = retries.Dequeue();
+            if (retry.Lane.Key.Destination is MissingPermission)
+            {
+                retry.Lane.Problem = null;
+                ready.Add(retry.Lane);
+            }
+            else
+            {
+                retries.Enqueue(retry);
+            }
+        }
+    }
+
     private void TakeNext(long nowMs)
     {
         var (entry, reason) = core.DeadLetters.Peek();
         var letter = new Letter(entry, reason, sequence, nowMs) { WasSent = entry.MayBeDeadLettered };
         var routed = Route(letter);
+        if (!isLastTurn && permissions != Access.Permissions)
+        {
+            // The next turn starts with the letters that were denied before this change.
+            budget = 0;
+            return;
+        }
+
         if (letters >= (stopped is null ? MaxLetters : MaxHeldLetters) && !isLastTurn && FindBacklog(routed) is { } lane)
         {
             // All virtual hosts share a delay queue, so it must not stop for one of them.

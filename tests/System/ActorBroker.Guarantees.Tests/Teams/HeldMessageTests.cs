@@ -25,6 +25,23 @@ public sealed class HeldMessageTests : TeamTest
         Assert.Contains("No losses", await RunAsync("losses"), StringComparison.Ordinal);
     }
 
+    /// <summary>Only the first 500 wait for a retry. Each round meets another phase of their timer.</summary>
+    [Fact]
+    public async Task Later_ones_do_not_overtake_earlier_ones_when_the_permission_returns()
+    {
+        var restore = await StopBindingAsync();
+        string[] texts = [.. Enumerable.Range(0, 520).Select(static number => $"{number}")];
+        for (var round = 0; round < 4; round++)
+        {
+            await Task.WhenAll(texts.Select(text => SendAsync(Blue, "blue.news", "", text)));
+
+            await restore();
+
+            await ExpectAsync(Red, "red.inbox", texts);
+            restore = await WithdrawAsync(AclOperation.Read, "exchange.blue.news");
+        }
+    }
+
     [Fact]
     public async Task A_user_who_may_read_all_topics_cannot_read_them()
     {
@@ -94,12 +111,12 @@ public sealed class HeldMessageTests : TeamTest
         return (error?.Message ?? output).Contains(text, StringComparison.Ordinal);
     });
 
-    private async Task StopBindingAsync()
+    private async Task<Func<Task>> StopBindingAsync()
     {
         await Blue.ExchangeDeclareAsync("blue.news", "fanout", durable: true);
         await DeclareAsync(Red, "red.inbox");
         await Red.QueueBindAsync("red.inbox", "blue.news", "");
-        await WithdrawAsync(AclOperation.Read, "exchange.blue.news");
+        return await WithdrawAsync(AclOperation.Read, "exchange.blue.news");
     }
 
     private async Task<List<string>> ListHeldAsync() =>
