@@ -90,6 +90,11 @@ class Node(Launcher):
     def measure_idle(self, size, seconds):
         self.costs["idle minute", size] = [value * 60 / seconds for value in self.cost_of(lambda: time.sleep(seconds))]
 
+    def confirm_idle(self):
+        """A short window counts the work of a timer that fires once a minute several times, so a whole minute decides a failure."""
+        if not self.verdict("idle minute")[0]:
+            self.measure_idle("10 N", 60)
+
     def measure_start(self, size):
         self.client.close()
         self.crash()
@@ -113,15 +118,18 @@ class Node(Launcher):
         shutil.copy(Path(self.dir, "1.log"), f"artifacts/growth/{self.name}.log")
         shutil.rmtree(self.dir)
 
+    def verdict(self, step):
+        """Returns whether a step kept to its limit, and its figures. A start does not count what it costs with one object."""
+        factor, noise = LIMITS[step]
+        base = self.costs.get((step, "one"), (0, 0, 0))
+        small, large = ([max(0, value - fixed) for value, fixed in zip(self.costs[step, size], base)] for size in ("N", "10 N"))
+        if step == "idle minute":
+            noise = [slack + cost * min(self.count, MAX_SAMPLED) for slack, cost in zip(noise, self.kind.sampled)]
+        figures = ", ".join(f"{name} {before:,.0f} -> {after:,.0f}" for name, before, after in zip(COUNTERS, small, large))
+        return all(after <= factor * before + slack for before, after, slack in zip(small, large, noise)), f"{step}: {figures}"
+
     def verdicts(self):
-        """Yields whether each step kept to its limit, and its figures. A start does not count what it costs with one object."""
-        for step, (factor, noise) in LIMITS.items():
-            base = self.costs.get((step, "one"), (0, 0, 0))
-            small, large = ([max(0, value - fixed) for value, fixed in zip(self.costs[step, size], base)] for size in ("N", "10 N"))
-            if step == "idle minute":
-                noise = [slack + cost * min(self.count, MAX_SAMPLED) for slack, cost in zip(noise, self.kind.sampled)]
-            figures = ", ".join(f"{name} {before:,.0f} -> {after:,.0f}" for name, before, after in zip(COUNTERS, small, large))
-            yield all(after <= factor * before + slack for before, after, slack in zip(small, large, noise)), f"{step}: {figures}"
+        return [(False, self.error)] if self.error else [self.verdict(step) for step in LIMITS]
 
     def describe_object(self):
         (few, small), (many, large) = self.heaps["N"], self.heaps["10 N"]
@@ -164,8 +172,10 @@ def main():
         each(nodes, "opening", lambda node: (node.open(), node.grow(1), node.measure_start("one")), threads=4)
         for size, factor in (("N", 1), ("10 N", 10)):
             measure(nodes, size, factor, 10 if options.short else 60)
+        if options.short:
+            each(nodes, "confirming", Node.confirm_idle)
 
-    results = [(is_ok, node.name, text) for node in nodes for is_ok, text in ([(False, node.error)] if node.error else node.verdicts())]
+    results = [(is_ok, node.name, text) for node in nodes for is_ok, text in node.verdicts()]
     for is_ok, name, text in results:
         print(f"{name:21} {'passed' if is_ok else 'failed'}  {text}")
     print("\n| kind | N | bytes of heap for each | bytes that a start reads for each |\n|---|---|---|---|")
