@@ -13,6 +13,7 @@ internal sealed class QueueMetrics(QueueService service)
     public const int MaxLabeledQueues = 500;
 
     private const int MaxFindings = 20;
+    private const int MaxLagFindings = 5;
 
     /// <summary>Gets the clients' queues. The messages that a stream retains are not a backlog.</summary>
     private IEnumerable<(QueueDefinition Queue, QueueStats Stats)> Queues => service.Hosts.Active
@@ -62,6 +63,8 @@ internal sealed class QueueMetrics(QueueService service)
         QueueGauge("consumers", static stats => stats.Consumers, "Consumers, by queue");
         QueueGauge("head.age.seconds", stats => Math.Max(0, service.Shared.NowMs - stats.HeadEnqueuedMs ?? 0) / 1000,
             "How long the next message has waited, by queue");
+        QueueGauge("lag.seconds", stats => Math.Max(0, service.Shared.NowMs - stats.OldestEnqueuedMs ?? 0) / 1000,
+            "Age of the oldest message that is ready or unacknowledged, by queue");
         EntityGauge("dead.letters", static counts => counts.DeadLetters + counts.TransferDeadLetters,
             "Dead letters, by Service Bus entity");
         EntityGauge("scheduled", static counts => counts.Scheduled, "Scheduled messages, by Service Bus entity");
@@ -71,6 +74,8 @@ internal sealed class QueueMetrics(QueueService service)
         QueueCounter("dropped", static stats => stats.Counters.Dropped, "Messages dropped, by queue");
         service.Context.ReportProblems("queues", FindProblems);
         service.Context.ReportProblems(HealthBoard.AdviceCheck, () => Policies.FindUntyped(service.Topology.State));
+        service.Context.ReportProblems(
+            HealthBoard.AdviceCheck, () => QueueLagAdvice.Find(Queues, service.Shared.NowMs).Take(MaxLagFindings).Select(WithoutControls));
 
         void Total(string name, Func<QueueCounters, long> read, string description) =>
             meter.CreateObservableCounter($"actorbroker.queues.{name}", () => read(service.Shared.Totals.Read()), description: description);
@@ -90,13 +95,17 @@ internal sealed class QueueMetrics(QueueService service)
 
     private static bool IsDelay(QueueDefinition queue) => queue.Kind == QueueKind.Delay;
 
+    /// <summary>A client chooses the names of queues, which must not break a line or a terminal.</summary>
+    private static string WithoutControls(string text) =>
+        string.Concat(text.Select(static letter => char.IsControl(letter) ? ' ' : letter));
+
     private IEnumerable<Measurement<long>> Measure(Func<QueueStats, long> read, bool onlyEntities = false) =>
         Labeled.Where(one => !onlyEntities || one.Stats.Bus is not null).Select(
             one => new Measurement<long>(read(one.Stats), new("vhost", one.Queue.Name.VirtualHost), new("queue", one.Queue.Name.Name)));
 
     private IEnumerable<string> FindProblems()
     {
-        // ServiceChecks recognizes the start of these texts. A client chooses the names, which must not break a line or a terminal.
+        // ServiceChecks recognizes the start of these texts.
         var nowMs = service.Shared.NowMs;
         var problems = (from one in service.Hosts.Active
                         let problem = one.Stats.FindProblem(nowMs)
@@ -105,8 +114,7 @@ internal sealed class QueueMetrics(QueueService service)
                             : StoppedRoute.Of(one.Queue)?.Description ?? one.Queue.Name.AsQueue
                         select $"{name}: {problem}")
             .Order(StringComparer.Ordinal).ToList();
-        return problems.Take(MaxFindings)
-            .Select(static text => string.Concat(text.Select(static letter => char.IsControl(letter) ? ' ' : letter)))
+        return problems.Take(MaxFindings).Select(WithoutControls)
             .Concat(problems.Count > MaxFindings ? [$"{problems.Count - MaxFindings} more queues have problems"] : []);
     }
 }

@@ -158,8 +158,8 @@ CASES = {
     "GroupMissedRecords": (
         {f"actorbroker_group_deleted_records{{{GROUP}}}": "0x58 50"}, {f"actorbroker_group_deleted_records{{{GROUP}}}": "0x60"}, "group"),
     "QueueLagHigh": (
-        {f"actorbroker_queue_head_age_seconds{{{QUEUE}}}": "0+60x60", f"actorbroker_queue_consumers{{{QUEUE}}}": "1x60"},
-        {f"actorbroker_queue_head_age_seconds{{{QUEUE}}}": "0+60x60", f"actorbroker_queue_consumers{{{QUEUE}}}": "0x60"}, "queue"),
+        {f"actorbroker_queue_lag_seconds{{{QUEUE}}}": "0+60x60", f"actorbroker_queue_consumers{{{QUEUE}}}": "1x60"},
+        {f"actorbroker_queue_lag_seconds{{{QUEUE}}}": "0+60x60", f"actorbroker_queue_consumers{{{QUEUE}}}": "0x60"}, "queue"),
 }
 
 

@@ -336,7 +336,7 @@ groups:
         annotations: { summary: "Records were deleted before a group read them: actorbroker doctor shows which" }
 
       - alert: QueueLagHigh
-        expr: max by (job, vhost, queue) (actorbroker_queue_head_age_seconds) > 900 and max by (job, vhost, queue) (actorbroker_queue_consumers) > 0
+        expr: max by (job, vhost, queue) (actorbroker_queue_lag_seconds) > 900 and max by (job, vhost, queue) (actorbroker_queue_consumers) > 0
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "A queue has consumers, and its next message has waited for more than 15 minutes" }
+        annotations: { summary: "A queue has consumers, and a message has been ready or unacknowledged for more than 15 minutes" }

@@ -86,6 +86,21 @@ internal sealed class QueueWindow
         }
     }
 
+    /// <summary>Gets the time at which the oldest loaded message that is not finished was enqueued.</summary>
+    public long? OldestEnqueuedMs
+    {
+        get
+        {
+            var oldestMs = long.MaxValue;
+            foreach (var level in Levels)
+            {
+                oldestMs = Math.Min(oldestMs, level.First?.EnqueuedMs ?? long.MaxValue);
+            }
+
+            return oldestMs == long.MaxValue ? null : oldestMs;
+        }
+    }
+
     /// <summary>Gets a level whose tail must be read before the next message is known; null if there is none.</summary>
     public PriorityLevel? NextToLoad
     {

@@ -185,6 +185,7 @@ internal sealed class QueueHost
             services.Totals.Add(Stats?.Counters ?? new(), latest.Counters);
         }
 
+        latest.Activity = QueueActivity.After(Stats, latest, services.NowMs);
         Stats = latest;
     }
 

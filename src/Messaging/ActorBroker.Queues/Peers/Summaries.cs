@@ -20,6 +20,14 @@ internal sealed record QueueStats(
 
     public DeadLetterLoss? LastLoss { get; init; }
 
+    /// <summary>Gets when the oldest message that is ready or unacknowledged was enqueued. It is known only on the leader's node.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public long? OldestEnqueuedMs { get => field ?? HeadEnqueuedMs; init; }
+
+    /// <summary>Gets or sets what the queue's host has derived from earlier counts. It is known only on the leader's node.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public QueueActivity Activity { get; set; }
+
     /// <summary>Gets what each principal stores in a delay queue. It is known only on the leader's node.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
     public IReadOnlyDictionary<string, long>? DelayedBytes { get; init; }

@@ -72,6 +72,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
             ?? (durable?.Log.UnsafeSettings is { } found ? $"in its topic {queue.Topic}, {found}" : null))
     {
         IsBlocked = intake.Blocker is not null,
+        OldestEnqueuedMs = core.Window.OldestEnqueuedMs,
         LastLoss = deadLetters?.LastLoss,
         DelayedBytes = census?.StoredBytes,
     };
