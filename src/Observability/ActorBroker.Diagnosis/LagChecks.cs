@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorBroker.Client;
 using ActorBroker.Model;
 using ActorBroker.Model.Figures;
@@ -13,6 +14,7 @@ internal static class LagChecks
 
     private static readonly TimeSpan BrokerTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Queries each broker once. A broker that fails or outlasts the cancellation gets a finding of its own.</summary>
     public static Task<IEnumerable<Finding>> RunAsync(
@@ -37,8 +39,30 @@ internal static class LagChecks
         return
         [
             .. Limit([.. reports.Select(LagFindings.OfLoss)]), .. Limit([.. reports.Select(LagFindings.OfRisk)]),
-            .. causes.SelectMany(static findings => findings), .. results.Select(static result => result.Failure).OfType<Finding>(),
+            .. causes.SelectMany(static findings => findings), .. Limit([.. reports.Select(LagFindings.OfUncommitted)]),
+            .. results.Select(static result => result.Failure).OfType<Finding>(),
         ];
+    }
+
+    /// <summary>Waits until each group that stands still has either moved, or stood still for the given time.</summary>
+    public static async Task WatchAsync(
+        KafkaAdmin admin, IReadOnlyList<BrokerAddress> brokers, TimeSpan time, CancellationToken cancellation)
+    {
+        var clock = Stopwatch.StartNew();
+        while (clock.Elapsed is var elapsed && elapsed < time)
+        {
+            var query = new LagQuery(OnlyTroubled: true, StallMs: (int)elapsed.TotalMilliseconds);
+            var results = await Task.WhenAll(brokers.Select(broker => ReadAsync(admin, broker, query, cancellation))).ConfigureAwait(false);
+            if (!results.SelectMany(static result => result.Groups).Any(IsUndecided))
+            {
+                return;
+            }
+
+            await Task.Delay(TimeSpan.FromTicks(Math.Min(WatchInterval.Ticks, (time - elapsed).Ticks)), cancellation).ConfigureAwait(false);
+        }
+
+        bool IsUndecided(GroupLagReport group) =>
+            group.Cause is LagCause.StuckMember or LagCause.StuckRebalance or LagCause.OpenTransaction && group.CauseDuration < time;
     }
 
     private static IEnumerable<Finding> Limit(Finding?[] candidates)

@@ -10,7 +10,7 @@ internal static class LagFindings
 {
     /// <summary>Returns the group's loss, risk and cause, as far as it has them.</summary>
     public static IEnumerable<Finding> Of(GroupLagReport group, IReadOnlyList<GroupMember> members) =>
-        ((Finding?[])[OfLoss(group), OfRisk(group), OfCause(group, members)]).OfType<Finding>();
+        ((Finding?[])[OfLoss(group), OfRisk(group), OfCause(group, members), OfUncommitted(group)]).OfType<Finding>();
 
     public static Finding? OfLoss(GroupLagReport group)
     {
@@ -99,6 +99,16 @@ internal static class LagFindings
         };
     }
 
+    /// <summary>The broker cannot tell a consumer that fails on its first record from one that never commits.</summary>
+    public static Finding? OfUncommitted(GroupLagReport group) => group.UncommittedPartitions is not [var first, ..] all ? null : Create(
+        group,
+        $"group {group.GroupId} has members but has not committed an offset in {Places(first, all.Count)}, so its lag there is unknown",
+        "Check its consumers, which may be failing on their first record. No action is needed if they store their offsets elsewhere, "
+        + "or wait for new records") with
+    {
+        Rank = FindingRank.Unchecked,
+    };
+
     /// <summary>Returns text such as "120 records and 5 minutes behind".</summary>
     public static string Distance(GroupLagReport group) =>
         $"{(group.IsExact ? "" : "about ")}{Count(group.Records, "record")}{(group.Age is { } age ? $" and {Duration(age)}" : "")} behind";
@@ -114,8 +124,10 @@ internal static class LagFindings
         ? $"transactional id {id}"
         : $"producer {partition.BlockingProducerId}";
 
-    private static string Places(PartitionLagReport worst, int count) =>
-        count == 1 ? $"{worst.Partition}" : $"{worst.Partition} and {Count(count - 1, "other partition")}";
+    private static string Places(PartitionLagReport worst, int count) => Places(worst.Partition, count);
+
+    private static string Places(TopicPartition first, int count) =>
+        count == 1 ? $"{first}" : $"{first} and {Count(count - 1, "other partition")}";
 
     private static string Argument(string name) => CommandArgument.IsExpressible(name) ? CommandArgument.Quote(name) : "NAME";
 

@@ -27,7 +27,9 @@ internal sealed class DoctorCommand(CommandContext context)
     private readonly NodeDirectories node = new();
     private readonly Option<bool> json = CommonOptions.Json();
     private readonly Option<int?> watch = CommonOptions.Number(
-        "--watch-ms", "Report groups that have made no progress for this many milliseconds. Default: 40000, and 300000 for sinks.")
+        "--watch-ms",
+        "Report groups that make no progress for this many milliseconds, and watch those that may be stuck for up to that long. "
+        + "By default, the command does not wait, and reports groups after 40000, and sinks after 300000.")
         .AsDuration();
     private readonly Option<string?> connectUrl = ConnectRestClient.UrlOption(
         "Check connectors through this worker, which also finds skipped records. By default, Connect's status topic is read.");
@@ -171,6 +173,16 @@ internal sealed class DoctorCommand(CommandContext context)
             ? await BrokerChecks.ReadSettledAsync(admin, cancellation)
             : await BrokerChecks.ReadAsync(admin, cancellation);
         var topics = await admin.ListTopicsAsync(includeInternal: true, cancellation);
+        if (arguments.GetValue(watch) is > 0 and var watchMs)
+        {
+            context.Progress("watching groups that may be stuck");
+            var time = TimeSpan.FromMilliseconds(watchMs);
+            deadline.CancelAfter(time + Timeout);
+            var responsive = cluster.Brokers.Where(broker => !reports.Silent.Contains(broker.NodeId)).ToList();
+            await LagChecks.WatchAsync(admin, responsive, time, cancellation);
+            deadline.CancelAfter(Timeout);
+        }
+
         var worker = arguments.GetValue(connectUrl);
         var checkup = new ClusterCheckup(admin, cluster, topics, brokers)
         {

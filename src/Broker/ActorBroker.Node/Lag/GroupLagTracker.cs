@@ -27,15 +27,20 @@ internal sealed class GroupLagTracker(long observedMs)
 
     private readonly Lock gate = new();
     private readonly LagTrend trend = new();
+    private readonly FirstCommitWatch firstCommits = new();
     private Dictionary<TopicPartition, PartitionProgress> progress = [];
     private long? unstableSinceMs;
+    private long moves;
 
     /// <summary>How long records had waited when the group last moved. Flink, for example, commits only with its checkpoints.</summary>
     private long commitIntervalMs;
 
     /// <param name="backlogs">In the order of the group's positions; null where unknown.</param>
     /// <param name="stallMs">Replaces the default time without progress after which a group gets a cause.</param>
-    public GroupLagReport Observe(GroupProgress group, ReadOnlySpan<Backlog?> backlogs, long nowMs, long? stallMs = null)
+    /// <param name="uncommitted">The same for the partitions without a position.</param>
+    public GroupLagReport Observe(
+        GroupProgress group, ReadOnlySpan<Backlog?> backlogs, long nowMs, long? stallMs = null,
+        ReadOnlySpan<Backlog?> uncommitted = default)
     {
         lock (gate)
         {
@@ -45,11 +50,14 @@ internal sealed class GroupLagTracker(long observedMs)
             var causes = group.IsManaged ? [] : FindPartitionCauses(sample, limitMs, stallMs ?? Math.Max(limitMs, TransactionStallMs));
             var recent = group.Rebalances.Where(rebalance => nowMs - rebalance.BeganMs <= RebalanceWindowMs).ToList();
             var (cause, sinceMs) = FindRebalanceCause(group, recent, sample, defaultMs) ?? MostUrgent(causes.Values);
-            var catchUp = trend.EstimateCatchUp(sample);
+
+            // One move without members is a reset. Readers that assign their own partitions are not members either, but keep moving.
+            var catchUp = trend.EstimateCatchUp(sample, minMoves: group.State == GroupState.Empty ? 2 : 1);
             return new()
             {
                 GroupId = group.GroupId,
                 Partitions = [.. group.Positions.Select(Report)],
+                UncommittedPartitions = firstCommits.Observe(group, uncommitted, nowMs, limitMs),
                 Cause = cause,
                 CauseDuration = cause == LagCause.None ? null : Duration(nowMs - sinceMs),
                 CatchUpTime = catchUp,
@@ -97,6 +105,7 @@ internal sealed class GroupLagTracker(long observedMs)
         Dictionary<TopicPartition, Backlog> known = new(backlogs.Length);
         Dictionary<TopicPartition, PartitionProgress> next = new(backlogs.Length);
         long records = 0, ageMs = 0, waitedMs = -1;
+        var hasNewReaders = false;
         for (var index = 0; index < backlogs.Length; index++)
         {
             var position = group.Positions[index];
@@ -109,6 +118,7 @@ internal sealed class GroupLagTracker(long observedMs)
                     waitedMs = Math.Max(waitedMs, nowMs - (before.StalledSinceMs ?? nowMs));
                 }
 
+                hasNewReaders |= before is { Position.IsSubscribed: false } && position.IsSubscribed;
                 var unread = Math.Max(0, backlog.Records - position.OtherFinished);
                 known[position.Partition] = position.OtherFinished == 0 ? backlog : backlog with { Records = unread, IsExact = false };
                 records += unread;
@@ -124,8 +134,9 @@ internal sealed class GroupLagTracker(long observedMs)
         commitIntervalMs = waitedMs < 0 ? commitIntervalMs : waitedMs;
         progress = next;
         observedMs = nowMs;
-        var sample = new LagSample(nowMs, records, ageMs, known);
-        trend.Add(sample);
+        moves += waitedMs < 0 ? 0 : 1;
+        var sample = new LagSample(nowMs, records, ageMs, moves, known);
+        trend.Add(sample, isNewStart: hasNewReaders);
         return sample;
     }
 

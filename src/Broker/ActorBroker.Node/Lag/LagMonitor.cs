@@ -90,7 +90,7 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
                 ? await DescribeAsync([id], [], query).ConfigureAwait(false)
                 : await DescribeAllAsync(query, visible).ConfigureAwait(false);
             var shown = reports.Select(report => Restrict(report, visible))
-                .Where(report => query.OnlyTroubled ? IsTroubled(report) : report.Partitions.Count > 0 || report.Cause != LagCause.None);
+                .Where(report => IsTroubled(report) || (!query.OnlyTroubled && report.Partitions.Count > 0));
             return new([.. shown], isComplete);
         }
         finally
@@ -100,13 +100,14 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
     }
 
     private static bool IsTroubled(GroupLagReport report) =>
-        report.Cause != LagCause.None || report.Partitions.Any(static partition => partition.IsAtRisk || partition.DeletedRecords > 0);
+        report.Cause != LagCause.None || report.UncommittedPartitions.Count > 0
+        || report.Partitions.Any(static partition => partition.IsAtRisk || partition.DeletedRecords > 0);
 
     /// <summary>Removes what the caller could learn about topics that it may not describe.</summary>
     private static GroupLagReport Restrict(GroupLagReport report, Visibility visible)
     {
-        var topics = report.Partitions.Select(static one => one.Partition.Topic).Distinct();
-        var hidden = topics.Where(topic => !visible.Topic(topic)).ToHashSet();
+        var all = report.Partitions.Select(static one => one.Partition).Concat(report.UncommittedPartitions);
+        var hidden = all.Select(static partition => partition.Topic).Distinct().Where(topic => !visible.Topic(topic)).ToHashSet();
         if (hidden.Count == 0)
         {
             return report;
@@ -119,6 +120,7 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
         {
             GroupId = report.GroupId,
             Partitions = partitions,
+            UncommittedPartitions = [.. report.UncommittedPartitions.Where(partition => !hidden.Contains(partition.Topic))],
             Cause = showsCause ? report.Cause : LagCause.None,
             CauseDuration = showsCause ? report.CauseDuration : null,
             RecentRebalances = report.RecentRebalances,
@@ -194,10 +196,14 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
 
     private async Task<GroupLagReport[]> MeasureAsync(List<GroupProgress> read, bool isSample, int? stallMs)
     {
-        var measured = await backlogs.ReadAsync([.. read.SelectMany(static group => group.Positions)], isSample).ConfigureAwait(false);
+        // A position past the end returns a log's bounds without counting its records.
+        var bounds = read.SelectMany(static group => group.Uncommitted).Select(static one => new Position(one, long.MaxValue, true, 0));
+        var measured = await backlogs.ReadAsync([.. read.SelectMany(static group => group.Positions), .. bounds], isSample)
+            .ConfigureAwait(false);
         await DiscardOutdatedAsync(read, measured).ConfigureAwait(false);
         var reports = new GroupLagReport[read.Count];
         var nowMs = NowMs;
+        var firstBounds = read.Sum(static group => group.Positions.Count);
         for (int index = 0, first = 0; index < read.Count; first += read[index++].Positions.Count)
         {
             // An idle group has stood still since its last commit. A query adds no tracker for it: the sample limits those.
@@ -206,7 +212,9 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
             var tracker = isSample || group.State is not (GroupState.Empty or GroupState.Dead)
                 ? trackers.GetOrAdd(group.GroupId, static (_, sinceMs) => new(sinceMs), sinceMs)
                 : trackers.GetValueOrDefault(group.GroupId) ?? new(sinceMs);
-            reports[index] = tracker.Observe(group, measured.AsSpan(first, group.Positions.Count), nowMs, stallMs);
+            var uncommitted = measured.AsSpan(firstBounds, group.Uncommitted.Count);
+            reports[index] = tracker.Observe(group, measured.AsSpan(first, group.Positions.Count), nowMs, stallMs, uncommitted);
+            firstBounds += group.Uncommitted.Count;
         }
 
         return reports;

@@ -5,7 +5,8 @@ namespace ActorBroker.Node.Lag;
 
 /// <summary>A group's backlogs at one time.</summary>
 /// <param name="AgeMs">The age of the oldest unread record.</param>
-internal sealed record LagSample(long AtMs, long Records, long AgeMs, IReadOnlyDictionary<TopicPartition, Backlog> Backlogs);
+/// <param name="Moves">The number of measurements so far in which a position had changed.</param>
+internal sealed record LagSample(long AtMs, long Records, long AgeMs, long Moves, IReadOnlyDictionary<TopicPartition, Backlog> Backlogs);
 
 /// <summary>Compares a group's lag with that of one to two minutes ago. Not thread-safe.</summary>
 internal sealed class LagTrend
@@ -20,10 +21,11 @@ internal sealed class LagTrend
     private LagSample? older;
     private LagSample? newer;
 
-    public void Add(LagSample sample)
+    /// <param name="isNewStart">Whether earlier samples say nothing about the present rate.</param>
+    public void Add(LagSample sample, bool isNewStart)
     {
         // A sample with other partitions cannot be compared.
-        if (sample.Records == 0 || older?.Backlogs.Count != sample.Backlogs.Count)
+        if (isNewStart || sample.Records == 0 || older?.Backlogs.Count != sample.Backlogs.Count)
         {
             older = newer = sample.Records == 0 ? null : sample;
         }
@@ -34,9 +36,9 @@ internal sealed class LagTrend
         }
     }
 
-    /// <summary>Returns the time until the lag is gone at its present rate; null unless it shrinks.</summary>
-    public TimeSpan? EstimateCatchUp(LagSample now) =>
-        older is { } then && now.AtMs - then.AtMs >= MinEstimateWindowMs && now.Records < then.Records
+    /// <summary>Returns the time until the lag is gone at its present rate; null unless the group's own progress shrinks it.</summary>
+    public TimeSpan? EstimateCatchUp(LagSample now, int minMoves) =>
+        older is { } then && now.AtMs - then.AtMs >= MinEstimateWindowMs && now.Records < then.Records && now.Moves - then.Moves >= minMoves
             ? TimeSpan.FromSeconds(Math.Ceiling(Math.Min(
                 int.MaxValue, now.Records * ((now.AtMs - then.AtMs) / 1000.0) / (then.Records - now.Records))))
             : null;

@@ -17,6 +17,9 @@ internal sealed class PositionReader(ClusterState cluster, GroupCoordinators gro
     /// <summary>The finished ranges of a share partition that are sent to its leader. Further ones are only subtracted.</summary>
     private const int MaxFinishedRanges = 64;
 
+    /// <summary>The number of a group's partitions without a position that are measured.</summary>
+    private const int MaxUncommitted = 1_000;
+
     /// <summary>Reads an idle group without waking it. A share group's positions are not in its record.</summary>
     public GroupProgress Read(RestingGroup idle)
     {
@@ -37,7 +40,24 @@ internal sealed class PositionReader(ClusterState cluster, GroupCoordinators gro
         var positions = reply.Type == GroupType.Share
             ? await ReadShareAsync(groupId).ConfigureAwait(false)
             : reply.Offsets.Select(static one => new Position(one.Partition, one.Offset.Value, one.IsSubscribed, one.CommittedMs));
-        return positions is null ? null : Create(groupId, reply.State, positions) with { Rebalances = reply.Rebalances };
+        if (positions is null)
+        {
+            return null;
+        }
+
+        var group = Create(groupId, reply.State, positions);
+        var isReading = reply.State == GroupState.Stable && !group.IsManaged;
+        return group with { Rebalances = reply.Rebalances, Uncommitted = isReading ? FindUncommitted(group, reply.Topics) : [] };
+    }
+
+    private TopicPartition[] FindUncommitted(GroupProgress group, IReadOnlyList<string> topics)
+    {
+        var image = cluster.Image;
+        var committed = group.Positions.Select(static position => position.Partition).ToHashSet();
+        var all = from topic in topics.Distinct().Order(StringComparer.Ordinal)
+                  from number in Enumerable.Range(0, image.FindTopic(topic)?.Partitions.Count ?? 0)
+                  select new TopicPartition(topic, number);
+        return [.. all.Where(partition => !committed.Contains(partition)).Take(MaxUncommitted)];
     }
 
     private GroupProgress Create(string groupId, GroupState state, IEnumerable<Position> positions)

@@ -39,6 +39,11 @@ public sealed class GroupLagReport
     /// <summary>Gets the partitions in which the group has a position, and whose topics the caller may describe.</summary>
     public required IReadOnlyList<PartitionLagReport> Partitions { get; init; }
 
+    /// <summary>
+    /// Gets the partitions whose lag is unknown, because the members have yet to commit an offset although there are records.
+    /// </summary>
+    public IReadOnlyList<TopicPartition> UncommittedPartitions { get => field ?? []; init; }
+
     /// <summary>Gets the reason why the group is behind.</summary>
     public LagCause Cause { get; init; }
 

@@ -59,6 +59,9 @@ internal sealed class ConsumerGroup : HeartbeatGroup<ConsumerGroupLog>
     public override bool IsSubscribed(string topic) =>
         Log.NameReaders.ContainsKey(topic) || Log.ExpressionReaders.Keys.Any(expression => Log.Expressions.GetValueOrDefault(expression)?.Topics.Contains(topic) ?? false);
 
+    internal override IEnumerable<string> CommittedTopics => Log.NameReaders.Keys.Concat(
+        Log.Expressions.Where(one => Log.ExpressionReaders.ContainsKey(one.Key)).SelectMany(static one => one.Value.Topics));
+
     protected override GroupReply? AnswerFromLog(GroupRequest request) => request is DescribeConsumerGroup ? Describe() : null;
 
     protected override GroupReply Decide(GroupDraft<ConsumerGroupLog> draft, GroupRequest request, long nowMs) => request switch

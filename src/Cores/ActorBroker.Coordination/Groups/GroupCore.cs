@@ -532,7 +532,10 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
         var positions = stored.Offsets.Select(one =>
             new GroupReply.OffsetProgress(one.Key, one.Value.Offset, subscribed.Contains(one.Key.Topic), one.Value.CommitTimestampMs));
         var type = modern?.Type ?? GroupType.Classic;
-        return new(CoordinatorError.None, type, modern?.State ?? group.State, [.. positions], history.Rebalances);
+        return new(CoordinatorError.None, type, modern?.State ?? group.State, [.. positions], history.Rebalances)
+        {
+            Topics = [.. modern?.CommittedTopics ?? group.Topics ?? []],
+        };
     }
 
     private GroupReply.Describe Describe()

@@ -59,7 +59,11 @@ public abstract record GroupReply
     /// <param name="Rebalances">The last ones, newest first.</param>
     internal sealed record Progress(
         CoordinatorError Error, GroupType Type, GroupState State, IReadOnlyList<OffsetProgress> Offsets,
-        IReadOnlyList<PastRebalance> Rebalances) : GroupReply;
+        IReadOnlyList<PastRebalance> Rebalances) : GroupReply
+    {
+        /// <summary>Gets the topics for which the members are expected to commit offsets.</summary>
+        public IReadOnlyList<string> Topics { get; init; } = [];
+    }
 
     /// <param name="IsSubscribed">Whether a member reads the topic.</param>
     internal sealed record OffsetProgress(TopicPartition Partition, Offset Offset, bool IsSubscribed, long CommittedMs);

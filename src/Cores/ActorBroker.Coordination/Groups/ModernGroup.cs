@@ -84,6 +84,9 @@ internal abstract class ModernGroup : IOffsetRules
 
     public abstract bool IsSubscribed(string topic);
 
+    /// <summary>Gets the topics for which the members are expected to commit offsets. A topic may be repeated.</summary>
+    internal virtual IEnumerable<string> CommittedTopics => [];
+
     /// <summary>An offset is kept while somebody might read on from it.</summary>
     public virtual long? RetentionStartMs(string topic, CommittedOffset offset) => IsSubscribed(topic) ? null : offset.CommitTimestampMs;
 }

@@ -56,6 +56,8 @@ internal sealed class StreamsGroup(string groupId, ITopicCatalog topics, Func<St
 
     public override bool IsSubscribed(string topic) => HasMembers && Log.Topology?.ReaderOf(topic) is not null;
 
+    internal override IEnumerable<string> CommittedTopics => Log.Topology?.Subtopologies.SelectMany(static part => part.Sources) ?? [];
+
     protected override void OnApplied()
     {
         state = null;

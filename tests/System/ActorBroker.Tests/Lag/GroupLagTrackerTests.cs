@@ -63,6 +63,15 @@ public sealed class GroupLagTrackerTests
     }
 
     [Fact]
+    public void A_reset_of_a_stopped_group_is_not_a_rate() => Assert.All(
+        Run(100, static second => [new(1, second < 30 ? 0 : 50_000, Initial: 60_000)], GroupState.Empty),
+        static lag => Assert.Null(lag.CatchUpTime));
+
+    [Fact]
+    public void A_replay_without_members_has_an_estimate() =>
+        Assert.NotNull(Run(100, static second => [new(100, 300 * second, Initial: 60_000)], GroupState.Empty)[^1].CatchUpTime);
+
+    [Fact]
     public void A_replay_has_no_cause_and_an_estimate()
     {
         var last = Run(100, static second => [new(100, 300 * second, Initial: 60_000)])[^1];

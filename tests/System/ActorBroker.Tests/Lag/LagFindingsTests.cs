@@ -72,6 +72,50 @@ public sealed class LagFindingsTests : IAsyncLifetime
         Assert.Empty(await kafka.CheckAsync());
     }
 
+    [Theory]
+    [InlineData(GroupProtocol.Classic)]
+    [InlineData(GroupProtocol.Consumer)]
+    public async Task A_member_that_is_stuck_before_its_first_commit_is_reported(GroupProtocol protocol)
+    {
+        await kafka.FillAsync("orders", 3);
+        await using var member = await kafka.JoinAsync("billing", "orders", protocol);
+        Assert.Empty(await kafka.CheckAsync());
+
+        kafka.Advance(Stall);
+
+        Assert.Contains("billing has members but has not committed an offset in orders-0", (await kafka.RunAsync("doctor")).Out);
+        await member.CommitAsync(new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(3) });
+        Assert.Empty(await kafka.CheckAsync());
+    }
+
+    [Fact]
+    public async Task A_quiet_partition_needs_no_commit_until_a_record_arrives()
+    {
+        await kafka.RunAsync("topics", "create", "pairs", "--partitions", "2");
+        await kafka.FillAsync("pairs", 3, partition: 1);
+        await kafka.CommitAsync("billing", "pairs", 0);
+        await using var member = await kafka.JoinAsync("billing", "pairs");
+        kafka.Advance(Stall);
+        Assert.Empty(await kafka.CheckAsync());
+
+        await kafka.FillAsync("pairs", 1, partition: 1);
+        Assert.Empty(await kafka.CheckAsync());
+        kafka.Advance(Stall);
+
+        Assert.Equal([new("pairs", 1)], (await kafka.Admin.Lag.DescribeAsync("billing")).UncommittedPartitions);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Doctor_watches_a_group_that_has_only_just_stopped_if_it_is_told_to()
+    {
+        await kafka.FillAsync("orders", 3);
+        await kafka.CommitAsync("billing", "orders", 1);
+        await using var member = await kafka.JoinAsync("billing", "orders");
+
+        Assert.Contains("has made no progress", (await kafka.RunAsync("doctor", "--watch-ms", "3000")).Out);
+    }
+
     [Fact]
     public async Task Records_that_were_deleted_unread_are_reported_until_the_offsets_are_reset()
     {
