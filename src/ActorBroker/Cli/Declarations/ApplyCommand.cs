@@ -113,7 +113,7 @@ internal sealed class ApplyCommand(CommandContext context)
         if (succeeded && !isDryRun)
         {
             var isSure = arguments.GetValue(yes) || path == DeclarationSource.StandardInput;
-            await context.ConfirmLossAsync(isSure, () => PreviewRetentionAsync(plan, target, cancellation), cancellation);
+            await context.WarnOfLossAsync(isSure, () => PreviewRetentionAsync(plan, target, cancellation), cancellation);
             await ConfirmAsync(plan, path == DeclarationSource.StandardInput, arguments.GetValue(yes), cancellation);
             succeeded = plan.Changes.Exists(static change => change.Kind is "acl" or "user")
                 ? await new StoppedObjects(context, target.Admin).WarnAsync(() => plan.RunAsync(cancellation), cancellation)

@@ -40,7 +40,7 @@ internal sealed class ApplicationReset(CommandContext context, KafkaAdmin admin,
         var plan = await moves.PlanAsync(group, [.. partitions.Where(row => !internalTopics.Contains(row.Topic))], target, cancellation);
         if (execute)
         {
-            await context.ConfirmLossAsync(isSure, async () => internalTopics is [] ? [] :
+            await context.WarnOfLossAsync(isSure, async () => internalTopics is [] ? [] :
             [
                 $"This deletes the application's state in {string.Join(", ", internalTopics)}.",
                 .. await new DeletionPreview(admin, cancellation).OfTopicsAsync(internalTopics),

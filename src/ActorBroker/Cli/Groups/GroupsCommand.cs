@@ -134,7 +134,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
         if (action == resetOffsets)
         {
             return await new OffsetReset(context, admin, reset, arguments)
-                .RunAsync(ids, arguments.GetValue(json), arguments.GetValue(yes), cancellation);
+                .RunAsync(ids, onlyType == ShareType, arguments.GetValue(json), arguments.GetValue(yes), cancellation);
         }
 
         if (action == describe)

@@ -68,7 +68,8 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
         return execute;
     }
 
-    public async Task<int> RunAsync(IReadOnlyList<string> groups, bool json, bool isSure, CancellationToken cancellation)
+    /// <param name="isForShares">Whether a group that does not exist becomes a share group.</param>
+    public async Task<int> RunAsync(IReadOnlyList<string> groups, bool isForShares, bool json, bool isSure, CancellationToken cancellation)
     {
         var execute = ShouldExecute();
         context.Warn(file?.CheckGroups(groups));
@@ -81,12 +82,13 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
                 throw new CommandException($"offsets of group '{group}' can only be reset while it has no members; it is {description.State}.");
             }
 
+            description = isForShares && description.State == GroupDescription.Dead ? description with { Type = "share" } : description;
             planned.AddRange((await PlanAsync(description, cancellation)).Select(one => (description, one.Key, one.Value)));
         }
 
         if (execute)
         {
-            await context.ConfirmLossAsync(isSure, () => FindSkippedAsync(planned, cancellation), cancellation);
+            await context.WarnOfLossAsync(isSure, () => FindSkippedAsync(planned, cancellation), cancellation);
             await CommitAsync(planned, cancellation);
         }
 
@@ -184,8 +186,8 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
         foreach (var group in planned.GroupBy(static one => one.Group))
         {
             var targets = group.ToDictionary(static one => one.Partition, static one => one.Offset);
-            var current = await moves.PlanAsync(group.Key, targets.Keys, OffsetTarget.Current, cancellation);
-            var skipped = current.Where(static move => move.From is not null).Select(move => targets[move.Partition] - move.To)
+            var skipped = (await admin.Lag.DescribeAsync(group.Key.GroupId, cancellation)).Partitions
+                .Select(lag => DeletionPreview.CountUnreadBetween(lag, 0, targets.GetValueOrDefault(lag.Partition)))
                 .Where(static count => count > 0).ToList();
             if (skipped is not [])
             {

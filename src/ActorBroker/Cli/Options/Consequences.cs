@@ -5,6 +5,8 @@ namespace ActorBroker.Cli.Options;
 /// <summary>Tells a person what a change will destroy. A script pays nothing for it, and sees none of it.</summary>
 internal static class Consequences
 {
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(5);
+
     /// <summary>Prints the consequences, and then prompts as <see cref="CommandContext.ConfirmAsync"/> does.</summary>
     /// <exception cref="CommandException">The user has declined.</exception>
     public static async Task ConfirmDeletionAsync(
@@ -17,16 +19,17 @@ internal static class Consequences
         }
     }
 
-    /// <summary>Prompts only if a change has consequences. Scripts can inherit a terminal's input, so the output must be one too.</summary>
-    /// <exception cref="CommandException">The user has declined.</exception>
-    public static async Task ConfirmLossAsync(
+    /// <summary>Prints the consequences of a change, if it has any, and leaves time to cancel it.</summary>
+    /// <remarks>Scripts run these commands on terminals without <c>--yes</c>, so this must not read the input or wait for it.</remarks>
+    public static async Task WarnOfLossAsync(
         this CommandContext context, bool isSure, Func<Task<List<string>>> preview, CancellationToken cancellation)
     {
         if (context is { InputIsTerminal: true, OutputIsTerminal: true, IsJson: false } && !isSure
             && await ReadAsync(preview) is { Count: > 0 } lines)
         {
             Print(context, lines);
-            await context.ConfirmAsync("Continue?", isSure: false, cancellation);
+            context.Error.WriteLine($"Continuing in {GracePeriod.Seconds} seconds. Press Ctrl+C to cancel; --yes skips this wait.");
+            await Task.Delay(GracePeriod, cancellation);
         }
     }
 

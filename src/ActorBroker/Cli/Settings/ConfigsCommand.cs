@@ -173,7 +173,7 @@ internal sealed class ConfigsCommand(CommandContext context)
 
         var resource = new ConfigResource(type, name);
         var preview = new RetentionPreview(admin, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), cancellation);
-        await context.ConfirmLossAsync(arguments.GetValue(yes), () => preview.DescribeAsync(resource, changes), cancellation);
+        await context.WarnOfLossAsync(arguments.GetValue(yes), () => preview.DescribeAsync(resource, changes), cancellation);
         var result = await admin.AlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<ConfigChange>> { [resource] = changes }, cancellation: cancellation);
         result.Single().ThrowIfFailed();
         foreach (var change in changes.Where(static change => change.Operation == ConfigOperation.Set))

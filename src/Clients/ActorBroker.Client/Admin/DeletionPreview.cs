@@ -5,11 +5,17 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client;
 
 /// <summary>Describes what a deletion would destroy, in sentences for the console and the commands. It changes nothing.</summary>
-/// <remarks>Counts are differences of offsets, so transaction markers and compacted records make them upper bounds.</remarks>
+/// <remarks>Most counts are differences of offsets, so transaction markers and compacted records make them upper bounds.</remarks>
 internal sealed class DeletionPreview(KafkaAdmin admin, CancellationToken cancellation)
 {
     /// <summary>The number of topics or groups that a preview names.</summary>
     public const int MaxNamed = 10;
+
+    private static readonly TimeSpan LagTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns the most unread records that a group can have in a range of offsets.</summary>
+    public static long CountUnreadBetween(PartitionLagReport lag, long start, long end) =>
+        Math.Clamp(end - Math.Max(start, lag.NextOffset ?? lag.Offset), 0, lag.Records ?? long.MaxValue);
 
     public static string Count(long count, string noun) =>
         string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? "" : "s")}");
@@ -78,7 +84,10 @@ internal sealed class DeletionPreview(KafkaAdmin admin, CancellationToken cancel
         var ends = await OffsetsAsync(topics, OffsetSpec.Latest).ConfigureAwait(false);
         var known = lost.Where(one => starts.ContainsKey(one.Partition) && ends.ContainsKey(one.Partition)).ToList();
         var read = known.Sum(one => Math.Max(0, Math.Min(one.Offset, ends[one.Partition]) - starts[one.Partition]));
-        var unread = known.Sum(one => Math.Max(0, ends[one.Partition] - Math.Max(one.Offset, starts[one.Partition])));
+        var partitions = known.Select(static one => one.Partition).ToHashSet();
+        var unread = (await admin.Lag.DescribeAsync(group, cancellation).ConfigureAwait(false)).Partitions
+            .Where(lag => partitions.Contains(lag.Partition))
+            .Sum(lag => CountUnreadBetween(lag, starts[lag.Partition], ends[lag.Partition]));
         return
         [
             $"Group {group} loses its position in {Count(lost.Count, "partition")} of {Count(topics.Count, "topic")}.",
@@ -109,13 +118,36 @@ internal sealed class DeletionPreview(KafkaAdmin admin, CancellationToken cancel
 
     private async Task<IEnumerable<string>> FindReadersAsync(Dictionary<TopicPartition, (long Start, long End)> ranges)
     {
-        var groups = await admin.Survey.GroupsAsync(cancellation: cancellation).ConfigureAwait(false);
-        var behind = groups.Select(group => (Name: group.Description.GroupId, Count: group.Offsets.Sum(CountUnread)))
-            .Where(static group => group.Count > 0).ToList();
-        return Name(behind, "group", static one => $"Group {one.Name} has not read {Count(one.Count, "record")} of them.");
+        if (await TryListLagAsync().ConfigureAwait(false) is not { } groups)
+        {
+            return ["The groups that have not read them could not be listed, because a coordinator is unavailable."];
+        }
 
-        long CountUnread(CommittedOffset committed) => committed.Offset >= 0 && ranges.TryGetValue(committed.Partition, out var range)
-            ? Math.Max(0, range.End - Math.Max(range.Start, committed.Offset))
-            : 0;
+        var behind = groups.Select(group => (Name: group.GroupId, Count: group.Partitions.Sum(CountUnread)))
+            .Where(static group => group.Count > 0).ToList();
+        var inexact = groups.Where(group => !group.Partitions.All(IsCountExact)).Select(static group => group.GroupId).ToHashSet();
+        return Name(behind, "group", one =>
+            $"Group {one.Name} has not read {(inexact.Contains(one.Name) ? "up to " : "")}{Count(one.Count, "record")} of them.");
+
+        long CountUnread(PartitionLagReport lag) =>
+            ranges.TryGetValue(lag.Partition, out var range) ? CountUnreadBetween(lag, range.Start, range.End) : 0;
+
+        // A part of the backlog is counted exactly only if each of the backlog's offsets is a record.
+        bool IsCountExact(PartitionLagReport lag) => CountUnread(lag) == 0
+            || (lag.IsExact && (ranges[lag.Partition].End >= lag.EndOffset || lag.Records == lag.EndOffset - lag.NextOffset));
+    }
+
+    private async Task<IReadOnlyList<GroupLagReport>?> TryListLagAsync()
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(LagTimeout);
+        try
+        {
+            return await admin.Lag.ListAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is KafkaException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            return null;
+        }
     }
 }

@@ -64,7 +64,8 @@ public sealed class OffsetMoves(KafkaAdmin admin)
     /// </exception>
     public async Task<IReadOnlyList<OffsetMove>> PlanAsync(GroupDescription group, IReadOnlyCollection<TopicPartition>? partitions, OffsetTarget target, CancellationToken cancellation = default)
     {
-        var committed = group.Type == ShareType
+        var committed = group is { Type: ShareType, State: GroupDescription.Dead } ? []
+            : group.Type == ShareType
             ? (await admin.ListShareGroupOffsetsAsync(group.GroupId, cancellation).ConfigureAwait(false)).Where(static one => one.StartOffset >= 0).ToDictionary(static one => one.Partition, static one => one.StartOffset)
             : (await admin.ListGroupOffsetsAsync(group.GroupId, cancellation: cancellation).ConfigureAwait(false)).Where(static one => one.Offset >= 0).ToDictionary(static one => one.Partition, static one => one.Offset);
         partitions ??= committed.Keys;

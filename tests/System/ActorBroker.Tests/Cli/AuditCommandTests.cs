@@ -89,6 +89,23 @@ public sealed class AuditCommandTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_forced_abort_and_deleted_records_are_recorded()
+    {
+        await using var kafka = await StartAsync(static options => options.Topic("orders"));
+        await using var producer = new KafkaProducer(new() { BootstrapServers = kafka.BootstrapServers, TransactionalId = "till" });
+        await producer.InitTransactionsAsync();
+        producer.BeginTransaction();
+        await producer.ProduceAsync(new ProducerRecord("orders", null, "x"));
+
+        var abort = await RunAsync(kafka, "transactions --abort --topic orders --partition 0 --start-offset 0");
+        await kafka.Admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new("orders", 0)] = 1 });
+
+        Assert.True(abort.ExitCode == 0, $"{abort}");
+        Assert.Matches(@"transaction of producer \d+ aborted", await ExpectAsync(kafka, "--search orders-0", "records deleted below 1"));
+    }
+
+    [Fact]
     public async Task A_deletion_works_on_a_full_disk()
     {
         var node = new RunningNode { Settings = [$"storage.min-free-bytes={1L << 60}", "audit.default-topic=true"] };
