@@ -29,6 +29,41 @@ internal static class GroupIncidents
             });
     }
 
+    [Event("consumer-is-slow")]
+    public static Task SlowDownAsync(Run run, WatchedCluster cluster) => OverloadAsync(
+        run, cluster, "clicks", static number => number % 3,
+        new("a consumer is too slow", "GroupStalled", "^group clicks reads more slowly than records arrive", "^Add consumers or speed"));
+
+    [Event("partition-is-hot")]
+    public static Task SkewAsync(Run run, WatchedCluster cluster) => OverloadAsync(
+        run, cluster, "votes", static number => number % 50 < 48 ? 0 : 1 + (number % 2),
+        new("one partition gets most records", "GroupStalled", "^group votes .*hot partition votes-0", "Speed up consumer reader"));
+
+    [Event("consumer-keeps-crashing")]
+    public static Task CrashRepeatedlyAsync(Run run, WatchedCluster cluster)
+    {
+        var (isFixed, loop) = (false, Task.CompletedTask);
+        return new Incident("a consumer keeps restarting", "GroupStalled", "^group parcels is in a rebalance loop", "consumers that crash")
+            .RunAsync(run, async () =>
+            {
+                await CreateBacklogAsync(cluster, "parcels");
+                loop = Task.Run(async () =>
+                {
+                    while (!Volatile.Read(ref isFixed))
+                    {
+                        await using var consumer = CreateConsumer(cluster, "parcels", isCommitting: false);
+                        await consumer.SubscribeAsync("parcels");
+                        await Task.WhenAll(consumer.ConsumeAsync(run.Timeout).AsTask(), Task.Delay(2_000));
+                    }
+                });
+            }, async _ =>
+            {
+                Volatile.Write(ref isFixed, true);
+                await loop;
+                await ReadAllAsync(cluster, "parcels");
+            });
+    }
+
     [Event("transaction-stays-open")]
     public static async Task OpenTransactionAsync(Run run, WatchedCluster cluster)
     {
@@ -112,6 +147,60 @@ internal static class GroupIncidents
             await (commits ? producer.CommitTransactionAsync() : producer.AbortTransactionAsync());
         }
     });
+
+    /// <summary>Writes 50 old records a second. Until the repair, the group finishes 5 a second in each partition.</summary>
+    private static async Task OverloadAsync(Run run, WatchedCluster cluster, string name, Func<int, int> partitionOf, Incident incident)
+    {
+        var (isFixed, writing, reading) = (false, Task.CompletedTask, Task.CompletedTask);
+        using var stop = new CancellationTokenSource();
+        await incident.RunAsync(run, async () =>
+        {
+            await cluster.Client.CreateTopicAsync(name, partitions: 3);
+            writing = Task.Run(WriteAsync);
+            reading = Task.Run(ReadAsync);
+        }, _ =>
+        {
+            Volatile.Write(ref isFixed, true);
+            return writing;
+        });
+        await stop.CancelAsync();
+        await reading;
+
+        async Task WriteAsync()
+        {
+            await using var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = cluster.Nodes.Bootstrap });
+            for (var number = 0; !Volatile.Read(ref isFixed); number++)
+            {
+                var timestamp = DateTimeOffset.UtcNow.AddMinutes(-5).ToUnixTimeMilliseconds();
+                var record = new ProducerRecord(name, null, $"{number}") { Partition = partitionOf(number), TimestampMs = timestamp };
+                await Task.WhenAll(producer.ProduceAsync(record), Task.Delay(20));
+            }
+        }
+
+        async Task ReadAsync()
+        {
+            await using var consumer = CreateConsumer(cluster, name, isCommitting: false);
+            await consumer.SubscribeAsync(name);
+            var (received, finished) = (new long[3], new long[3]);
+            while (!stop.IsCancellationRequested)
+            {
+                for (var clock = Stopwatch.StartNew(); clock.ElapsedMilliseconds < 1_000;)
+                {
+                    if (await consumer.ConsumeAsync(TimeSpan.FromMilliseconds(100), CancellationToken.None) is { } record)
+                    {
+                        received[record.Partition.Partition] = record.Offset + 1;
+                    }
+                }
+
+                finished = [.. received.Zip(finished, (end, done) => Volatile.Read(ref isFixed) ? end : Math.Min(end, done + 5))];
+                if (received.Any(static end => end > 0))
+                {
+                    await consumer.CommitAsync(finished.Index()
+                        .ToDictionary(one => new TopicPartition(name, one.Index), static one => new OffsetAndMetadata(one.Item)));
+                }
+            }
+        }
+    }
 
     /// <summary>Writes ten records, of which the group has read one.</summary>
     private static async Task CreateBacklogAsync(WatchedCluster cluster, string name, TimeSpan age = default)

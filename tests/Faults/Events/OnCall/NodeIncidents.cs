@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace ActorBroker.FaultHarness;
 
 /// <summary>Ordinary faults of nodes, networks, disks, certificates and settings.</summary>
@@ -7,6 +9,31 @@ internal static class NodeIncidents
     public static Task CrashAsync(Run run, WatchedCluster cluster) =>
         new Incident("a node crashes", "NodeDown", "^broker 2 is down", "^Start broker 2")
             .RunAsync(run, () => cluster.Send(Signal.Kill, 2), () => cluster.Nodes.Restart(2));
+
+    /// <summary>The audit log and <c>top</c> are needed most during an outage.</summary>
+    [Event("investigate-outage")]
+    public static Task InvestigateAsync(Run run, WatchedCluster cluster) => run.Steps.AwaitAsync("investigate an outage", async () =>
+    {
+        cluster.Command("topics", "create", "evidence-0");
+        foreach (var node in cluster.Nodes.Ids)
+        {
+            cluster.Send(Signal.Kill, node);
+            await Retry.UntilDoneAsync("a topic is deleted and another is created", () => Task.Run(() =>
+            {
+                cluster.Command("topics", "delete", $"evidence-{node - 1}", "--if-exists");
+                cluster.Command("topics", "create", $"evidence-{node}", "--if-not-exists", "--replication-factor", "2");
+            }));
+            await Retry.UntilAsync("the audit log has the deletion", () =>
+                cluster.Command("audit", "--search", $"evidence-{node - 1}").Contains("DeleteTopics"));
+            await Retry.UntilAsync("top ranks the producers", () =>
+                JsonNode.Parse(cluster.Command("top", "--json"))!["producers"]!.AsArray().Count > 0);
+            cluster.Nodes.Restart(node);
+            await Retry.UntilAsync("the node is back", () => !Incident.RunDoctor(run).Exists(static one => one.What.Contains("broker")));
+        }
+
+        cluster.Command("topics", "delete", $"evidence-{cluster.Nodes.Ids.Max()}");
+        await Incident.AwaitQuietAsync(run);
+    });
 
     [Event("node-freezes")]
     public static Task FreezeAsync(Run run, WatchedCluster cluster) =>
