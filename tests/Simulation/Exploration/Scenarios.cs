@@ -4,7 +4,7 @@ using static Simulation.Exploration.StepKind;
 
 namespace Simulation.Exploration;
 
-/// <summary>The bounds up to which replication and the quorum are explored. docs/internals/simulation.md lists them.</summary>
+/// <summary>The bounds up to which replication and the quorum are explored.</summary>
 internal static class Scenarios
 {
     private static readonly ClusterSetup NoSyncs = new(Syncing: 0);
