@@ -40,7 +40,13 @@ async Task<(Verdict, string?)> RunEventsAsync()
     try
     {
         await run.Site.StartAsync(run.FirstProgram);
-        await Task.WhenAll(workloads.Select(static workload => Task.Run(workload.CreateAsync)));
+
+        // One at a time: on a slow disk, a dozen services that create their topics together exceed their own request timeouts.
+        foreach (var workload in workloads)
+        {
+            await Task.Run(workload.CreateAsync);
+        }
+
         await run.Steps.RunAsync("start the load", () => load = Task.WhenAll(workloads.Select(RunLoadAsync)));
         foreach (var (name, runAsync) in events)
         {

@@ -42,13 +42,13 @@ internal sealed class AmqpWorkload(SecuredCluster cluster) : NodeWorkload(cluste
         await ended.Task.WaitAsync(stop);
     }
 
-    public override async Task CreateAsync()
+    public override Task CreateAsync() => Retry.UntilDoneAsync("the queue is declared", async () =>
     {
         await using var connection = await ConnectAsync(secured, 1, CancellationToken.None);
         var channel = await connection.CreateChannelAsync();
         await channel.QueueDeclareAsync(Name, durable: true, exclusive: false, autoDelete: false);
         await channel.QueueBindAsync(Name, Exchange, Name);
-    }
+    });
 
     protected override async Task SendAsync(int node, CancellationToken stop)
     {
