@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using ActorBroker.Connectors.Postgres.Settings;
 using Npgsql.Replication;
@@ -30,16 +29,13 @@ internal sealed record PgHistory(string SystemId, long Timeline, long Version)
             return (current, $"is on another database cluster, with the system identifier {current.SystemId} instead of {stored.SystemId}");
         }
 
-        var row = current.Timeline > 1 ? await RunAsync(connection, $"TIMELINE_HISTORY {current.Timeline}", cancellationToken) : [""];
-        var file = row[^1] as string ?? Encoding.UTF8.GetString((byte[])row[^1]);
+        var file = current.Timeline > 1
+            ? Encoding.UTF8.GetString((await connection.TimelineHistory(system.Timeline, cancellationToken)).Content)
+            : "";
         var forks = file.Split('\n').Select(static line => line.Split('\t'));
         var isAncestor = stored.Timeline == current.Timeline || forks.Any(fork =>
             fork is [var parent, var end, ..] && parent == $"{stored.Timeline}" && (long)(ulong)NpgsqlLogSequenceNumber.Parse(end) >= lsn);
         return (current, isAncestor ? null
             : $"is on timeline {current.Timeline}, which a failover or a restore has forked before that LSN of timeline {stored.Timeline}");
     }
-
-    // Npgsql's TimelineHistory casts the file to bytes, and so fails on servers that send it as text.
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "ReadSingleRow")]
-    private static extern Task<object[]> RunAsync(ReplicationConnection connection, string command, CancellationToken cancellationToken);
 }
