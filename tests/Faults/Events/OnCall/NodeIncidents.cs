@@ -14,25 +14,20 @@ internal static class NodeIncidents
     [Event("investigate-outage")]
     public static Task InvestigateAsync(Run run, WatchedCluster cluster) => run.Steps.AwaitAsync("investigate an outage", async () =>
     {
-        cluster.Command("topics", "create", "evidence-0");
         foreach (var node in cluster.Nodes.Ids)
         {
+            var topic = $"evidence-{node}";
+            cluster.Command("topics", "create", topic);
             cluster.Send(Signal.Kill, node);
-            await Retry.UntilDoneAsync("a topic is deleted and another is created", () => Task.Run(() =>
-            {
-                cluster.Command("topics", "delete", $"evidence-{node - 1}", "--if-exists");
-                cluster.Command("topics", "create", $"evidence-{node}", "--if-not-exists", "--replication-factor", "2");
-            }));
+            await Retry.UntilDoneAsync("a topic is deleted", () =>
+                Task.Run(() => cluster.Command("topics", "delete", topic, "--if-exists")));
             await Retry.UntilAsync("the audit log has the deletion", () =>
-                cluster.Command("audit", "--search", $"evidence-{node - 1}").Contains("DeleteTopics"));
+                cluster.Command("audit", "--search", topic).Contains("DeleteTopics"));
             await Retry.UntilAsync("top ranks the producers", () =>
                 JsonNode.Parse(cluster.Command("top", "--json"))!["producers"]!.AsArray().Count > 0);
             cluster.Nodes.Restart(node);
-            await Retry.UntilAsync("the node is back", () => !Incident.RunDoctor(run).Exists(static one => one.What.Contains("broker")));
+            await Incident.AwaitQuietAsync(run);
         }
-
-        cluster.Command("topics", "delete", $"evidence-{cluster.Nodes.Ids.Max()}");
-        await Incident.AwaitQuietAsync(run);
     });
 
     [Event("node-freezes")]
