@@ -41,7 +41,18 @@ public sealed class RunningNode : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var sources = new SettingSources { DataDir = DataDirectory, Listeners = [$"{Listener}://{Address}"], Sets = ["group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=2", "transaction.state.log.num.partitions=2", .. Settings] };
+        var sources = new SettingSources
+        {
+            DataDir = DataDirectory,
+            Listeners = [$"{Listener}://{Address}"],
+            Sets =
+            [
+                "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=2", "transaction.state.log.num.partitions=2",
+
+                // The audit topic would appear at any moment after a test's first change, and alter what the test counts.
+                "audit.default-topic=false", .. Settings,
+            ],
+        };
         var loaded = OptionsLoader.Load(sources);
         var options = loaded.Options;
         if (SubDirectories.Count > 0)

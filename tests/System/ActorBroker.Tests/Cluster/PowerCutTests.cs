@@ -32,7 +32,8 @@ public sealed class PowerCutTests : IAsyncLifetime
             Assert.All(await admin.CreateTopicsAsync([new NewTopic("default", 3, 3), unsynced]), result => result.ThrowIfFailed());
         }
 
-        await Eventually.Holds(() => nodes.All(node => node.Parts!.Broker.Partitions.All.Count(partition => partition.IsDecided) == 6));
+        await Eventually.Holds(() => nodes.All(node => node.Parts!.Broker.Partitions.All
+            .Count(partition => partition is { IsDecided: true, Id.Topic: "default" or "unsynced" }) == 6));
         await CrashAll();
         foreach (var bootId in directory.GetFiles(LogFileNames.BootId, SearchOption.AllDirectories))
         {
