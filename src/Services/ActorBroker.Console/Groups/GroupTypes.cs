@@ -22,7 +22,8 @@ public record GroupRow(string Group, string Type, string State, int Members, IRe
 /// <param name="Why">What keeps it from being stable.</param>
 public record GroupDetails(
     string Group, string Type, string State, int Members, IReadOnlyList<string> Topics, long? Lag, int Coordinator, string Protocol, int? GroupEpoch, int? AssignmentEpoch,
-    IReadOnlyList<MemberRow> MembersList, IReadOnlyList<OffsetRow> Offsets, IReadOnlyList<GroupEvent> Timeline, IReadOnlyList<string> Why) : GroupRow(Group, Type, State, Members, Topics, Lag, Coordinator, Protocol)
+    IReadOnlyList<MemberRow> MembersList, IReadOnlyList<OffsetRow> Offsets, IReadOnlyList<GroupEvent> Timeline, IReadOnlyList<string> Why)
+    : GroupRow(Group, Type, State, Members, Topics, Lag, Coordinator, Protocol)
 {
     /// <summary>Gets the estimated time until the group has caught up; null unless its lag shrinks.</summary>
     public long? CatchUpMs { get; init; }

@@ -11,7 +11,8 @@ public sealed record QuotaRow(IReadOnlyDictionary<string, string?> Entity, IRead
 /// <summary>New quotas of somebody.</summary>
 /// <param name="Set">By Kafka's names, as <c>producer_byte_rate</c>.</param>
 /// <param name="Reset">Names of those to remove.</param>
-public sealed record NewQuotas(IReadOnlyDictionary<string, string?> Entity, IReadOnlyDictionary<string, double>? Set = null, IReadOnlyList<string>? Reset = null)
+public sealed record NewQuotas(
+    IReadOnlyDictionary<string, string?> Entity, IReadOnlyDictionary<string, double>? Set = null, IReadOnlyList<string>? Reset = null)
 {
     /// <summary>Gets further quotas to set, as text that may have a unit, such as <c>10MB/s</c>.</summary>
     public IReadOnlyDictionary<string, string>? SetWithUnits { get; init; }

@@ -83,7 +83,9 @@ internal sealed class BackwardReading(ClientOptions access, MessagePresenter pre
         }
 
         return new MessagePage(
-            MessageReader.Sorted(newest.All), budget.Records, budget.Bytes, more.Count == 0 ? null : ReadPosition.Cursor(backward: true, more), more.Count == 0 ? "end" : newest.IsFull ? "limit" : "budget")
+            MessageReader.Sorted(newest.All), budget.Records, budget.Bytes,
+            more.Count == 0 ? null : ReadPosition.Cursor(backward: true, more),
+            more.Count == 0 ? "end" : newest.IsFull ? "limit" : "budget")
         {
             Remaining = ranges.Sum(one => more.GetValueOrDefault(one.Key.Partition, one.Value.Begin) - one.Value.Begin),
         };

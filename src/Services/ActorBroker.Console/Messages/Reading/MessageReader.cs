@@ -118,7 +118,8 @@ internal sealed class MessageReader(
         var next = ranges.Select(one => KeyValuePair.Create(one.Key.Partition, reader.Left.TryGetValue(one.Key, out var left) ? left.Begin : one.Value.End));
         var atEnd = reader.Left.Count == 0;
         return new MessagePage(
-            Sorted(found), budget.Records, budget.Bytes, atEnd ? null : ReadPosition.Cursor(backward: false, next), atEnd ? "end" : found.Count >= query.Limit ? "limit" : "budget")
+            Sorted(found), budget.Records, budget.Bytes, atEnd ? null : ReadPosition.Cursor(backward: false, next),
+            atEnd ? "end" : found.Count >= query.Limit ? "limit" : "budget")
         {
             Remaining = reader.Left.Values.Sum(static range => range.End - range.Begin),
         };
