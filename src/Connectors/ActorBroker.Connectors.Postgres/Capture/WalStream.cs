@@ -33,12 +33,12 @@ internal sealed class WalStream(CdcSettings settings, CancellationToken cancella
         connection.WalReceiverStatusInterval = options.StatusInterval < MaxStatusInterval ? options.StatusInterval : MaxStatusInterval;
         await connection.Open(stopping.Token);
 
-        // Npgsql puts these into the command without escaping them.
+        // Npgsql escapes the arguments as literals, but does not quote the identifiers.
         var slot = new PgOutputReplicationSlot(PgSession.Quote(options.SlotName));
         var arguments = new Dictionary<string, string?>
         {
             ["proto_version"] = "1",
-            ["publication_names"] = PgSession.Quote(options.PublicationName).Replace("'", "''"),
+            ["publication_names"] = PgSession.Quote(options.PublicationName),
         };
         if (connection.PostgreSqlVersion.Major >= 14)
         {
