@@ -95,14 +95,16 @@ def a_cluster_of_1_0_0_keeps_its_behaviour():
         assert "(nodes: 4)" in doctor(cluster)
 
 
-def a_new_cluster_rolls_back():
+def a_new_cluster_survives_an_attempt_to_roll_back():
+    """It starts at the highest feature levels, which 1.0.0 does not have."""
     with Cluster(voters=3) as cluster:
         nodes = ready(cluster.start())
         cluster.output("produce", "orders", text="record\n")
-        for program in (EARLIER, PROGRAM):
-            for node in nodes:
-                node.restart(program).ready()
-            assert cluster.output("consume", "orders", "--from-beginning", "--max-messages", "1") == "record\n"
+        for node in nodes:
+            assert node.restart(EARLIER).outcome() == "exits"
+            assert "services.version is at level" in node.log, node.complaints
+            node.restart(PROGRAM).ready()
+        assert cluster.output("consume", "orders", "--from-beginning", "--max-messages", "1") == "record\n"
         assert flush_mode(cluster) == "group-commit"
 
 
@@ -172,5 +174,5 @@ def a_node_that_waits_for_its_cluster_shows_its_settings():
 def checks():
     return [(check.__name__, check) for check in (
         own_files_change_only_what_they_name, small_clusters_replicate_what_they_can, three_controllers_with_one_broker_serve_groups,
-        a_cluster_of_1_0_0_keeps_its_behaviour, a_new_cluster_rolls_back, stock_keys_neither_hang_nor_go_unmentioned,
+        a_cluster_of_1_0_0_keeps_its_behaviour, a_new_cluster_survives_an_attempt_to_roll_back, stock_keys_neither_hang_nor_go_unmentioned,
         every_node_shows_its_values_and_sources, a_node_that_waits_for_its_cluster_shows_its_settings)]
