@@ -65,11 +65,14 @@ async function operate({ browser, check, eventually }, cluster) {
     await state("Rebalance the cluster", "completed");
     await partitions((all) => all.filter(({ leader }) => leader === 1).length === 2);
 
-    await page.goto("/topics/orders");
-    await click("Replication factor");
-    await page.getByLabel("New replication factor").fill("2");
-    await confirm("Start");
-    await state("Set the replication factor of orders to 2", "completed");
+    // The audit log's three replicas would keep the cluster from shrinking to two nodes.
+    for (const topic of ["orders", "__audit"]) {
+        await page.goto(`/topics/${topic}`);
+        await click("Replication factor");
+        await page.getByLabel("New replication factor").fill("2");
+        await confirm("Start");
+        await state(`Set the replication factor of ${topic} to 2`, "completed");
+    }
 
     await page.goto("/balancing/maintenance");
     await page.getByLabel("3", { exact: true }).check();

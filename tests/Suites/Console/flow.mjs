@@ -87,7 +87,7 @@ async function largeGraph({ page, check, inspect }) {
     const edges = numbers.flatMap((at) => [
         { from: "producer:hub", to: `topic:t${at}`, kind: "writes" }, { from: `topic:t${at}`, to: `group:g${at}`, kind: "reads", lag: at },
     ]);
-    await page.route("**/api/v1/flow", (route) => route.fulfill({ json: { nodes, edges, omissions: [], pending: false } }));
+    await page.route(/\/api\/v1\/flow\b/, (route) => route.fulfill({ json: { nodes, edges, omissions: [], pending: false } }));
     await page.goto("/flow");
     await page.getByText("Showing 17 of 4,001 objects, starting from hub").waitFor();
     await page.getByRole("button", { name: "+1,992" }).press("Enter");
