@@ -65,10 +65,12 @@ async function operate({ browser, check, eventually }, cluster) {
     await state("Rebalance the cluster", "completed");
     await partitions((all) => all.filter(({ leader }) => leader === 1).length === 2);
 
+    await page.goto("/topics/orders");
+    await click("Replication factor");
+
     // The audit log's three replicas would keep the cluster from shrinking to two nodes.
     for (const topic of ["orders", "__audit"]) {
-        await page.goto(`/topics/${topic}`);
-        await click("Replication factor");
+        await page.getByLabel("Topic", { exact: true }).fill(topic);
         await page.getByLabel("New replication factor").fill("2");
         await confirm("Start");
         await state(`Set the replication factor of ${topic} to 2`, "completed");
