@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
+using ActorBroker.Metadata;
 using ActorBroker.Model.Figures;
 using ActorBroker.Model.Metrics;
 
@@ -12,6 +14,7 @@ internal static class ReportMetrics
     public static void Declare(NodeMeters meters, SelfReporter reporter)
     {
         var meter = meters.Create(MeterName);
+        ConditionalWeakTable<ClusterImage, StrongBox<uint>> digests = [];
         Gauge("actorbroker.certificate.expiry", "s",
             "When the first certificate of a chain expires, in seconds since the Unix epoch, by use",
             () => reporter.ListCertificates().Select(static one => Measure(one.ExpiresMs / 1_000, "use", one.Use)));
@@ -30,9 +33,10 @@ internal static class ReportMetrics
             "Listeners whose advertised address is unreachable from the node, or is also another broker's",
             () => [new(reporter.ListAddressFaults().Count)]);
         Gauge("actorbroker.settings.digest", null, "A hash of the settings that should be equal on all nodes of a role, by role",
-            () => reporter.Settings?.Cluster is null
-                ? []
-                : [Measure(SharedSettings.DigestOf(reporter.ListSettings()), "role", reporter.Role)]);
+            () => reporter.Settings?.Cluster?.Image is { } image ? [Measure(DigestAt(image), "role", reporter.Role)] : []);
+
+        // Listing all settings is the most expensive part of an idle node's scrape, and only the metadata can change the shared ones.
+        uint DigestAt(ClusterImage image) => digests.GetValue(image, _ => new(SharedSettings.DigestOf(reporter.ListSettings()))).Value;
 
         void Gauge(string name, string? unit, string description, Func<IEnumerable<Measurement<long>>> read) =>
             meter.CreateObservableGauge(name, read, unit, description);
