@@ -20,7 +20,6 @@ internal static class HotKeySampler
     /// <summary>A producer's batch often has few keys, so the sample has several slices of the latest records.</summary>
     private const int Slices = 8;
 
-    private const int MinSliceBytes = 16 << 10;
     private const int MaxSliceBytes = 64 << 10;
     private const int MaxSliceRecords = 250;
     private const int WindowSeconds = 20;
@@ -43,14 +42,12 @@ internal static class HotKeySampler
             from one in topic
             let rate = rates[topic.Key].RecordsIn * one.Weight / total
             orderby rate descending
-            select (one.Partition, Rate: rate, RecordBytes: rates[topic.Key].BytesIn / rates[topic.Key].RecordsIn);
-        return [.. busiest.Take(MaxPartitions).SelectMany(static one => Sample(one.Partition, one.Rate, one.RecordBytes))];
+            select (one.Partition, Rate: rate);
+        return [.. busiest.Take(MaxPartitions).SelectMany(static one => Sample(one.Partition, one.Rate))];
     }
 
-    private static IEnumerable<HotKey> Sample(Partition partition, double recordRate, double recordBytes)
+    private static IEnumerable<HotKey> Sample(Partition partition, double recordRate)
     {
-        // Reading and verifying the bytes is most of the cost, so a slice is no larger than its records are expected to be.
-        var sliceBytes = (int)Math.Clamp(MaxSliceRecords * recordBytes, MinSliceBytes, MaxSliceBytes);
         var end = partition.HighWatermark.Value;
         var start = Math.Max(partition.Log?.View.LocalStartOffset.Value ?? end, end - (long)Math.Ceiling(recordRate * WindowSeconds));
         var step = Math.Max(MaxSliceRecords, (end - start) / Slices);
@@ -58,7 +55,7 @@ internal static class HotKeySampler
         var records = 0;
         for (var from = start; from < end; from += step)
         {
-            records += CountSlice(partition, from, Math.Min(end, from + MaxSliceRecords), sliceBytes, counts);
+            records += CountSlice(partition, from, Math.Min(end, from + MaxSliceRecords), counts);
         }
 
         var minCount = Math.Max(MinOccurrences, MinShare * records);
@@ -69,9 +66,9 @@ internal static class HotKeySampler
     }
 
     /// <summary>Counts the keys in a range of offsets, and returns the number of records, with or without a key.</summary>
-    private static int CountSlice(Partition partition, long from, long end, int maxBytes, Dictionary<ulong, KeyCount> counts)
+    private static int CountSlice(Partition partition, long from, long end, Dictionary<ulong, KeyCount> counts)
     {
-        var read = partition.Read(new(from), maxBytes, ReadIsolation.HighWatermark, atLeastOneBatch: true, LeaderEpoch.Unknown);
+        var read = partition.Read(new(from), MaxSliceBytes, ReadIsolation.HighWatermark, atLeastOneBatch: true, LeaderEpoch.Unknown);
         if (read.Error != ReplicaError.None || read.Records.Size == 0)
         {
             return 0;
