@@ -8,7 +8,7 @@ namespace ActorBroker.Diagnosis;
 /// <summary>Looks at the controllers, at clocks, and at the replicas of partitions.</summary>
 public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, IReadOnlyList<TopicDescription> topics, IReadOnlyList<LogDirDescription> directories)
 {
-    /// <summary>Clocks may differ by this, and an answer may take this long.</summary>
+    /// <summary>The difference between two clocks that is not reported.</summary>
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(2);
 
     /// <summary>If more topics than this need the same fix, they share a finding.</summary>
@@ -27,8 +27,9 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
 
     public async Task<IReadOnlyList<Finding>> ControllersAsync(TimeProvider time, CancellationToken cancellation)
     {
+        var sent = time.GetUtcNow();
         var quorum = await admin.DescribeQuorumAsync(cancellation);
-        var now = time.GetUtcNow();
+        var received = time.GetUtcNow();
         var found = new List<Finding>(await CutLinksAsync(cancellation));
         if (quorum.LeaderId < 0)
         {
@@ -62,7 +63,10 @@ public sealed class ClusterHealth(KafkaAdmin admin, ClusterDescription cluster, 
                 $"controller {voter.NodeId} is not responding to the other controllers",
                 "Start it, or check the network between the controllers")
                 with { Outage = new(OutageKind.Controller, voter.NodeId) }));
-        var difference = DateTimeOffset.FromUnixTimeMilliseconds(last) - now;
+
+        // The controller read its clock at some time during the request, however long that took.
+        var reported = DateTimeOffset.FromUnixTimeMilliseconds(last);
+        var difference = reported < sent ? reported - sent : reported > received ? reported - received : TimeSpan.Zero;
         if (difference.Duration() > ClockTolerance)
         {
             found.Add(Finding.Warning(
