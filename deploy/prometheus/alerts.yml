@@ -319,7 +319,7 @@ groups:
         annotations: { summary: "A group is more than 15 minutes behind: actorbroker groups describe shows why" }
 
       - alert: GroupStalled
-        expr: max by (job, group, cause) (max_over_time(actorbroker_group_lag_cause[1m])) > 0
+        expr: max by (job, group, cause) (max_over_time(actorbroker_group_lag_cause{cause!="paused"}[1m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "A group is stuck or falling behind: actorbroker doctor names the member, partition or transaction" }

@@ -433,7 +433,12 @@ internal sealed class NodeIncarnation : IDisposable
         var commits = handlers.Handlers.OfType<Server.Handlers.EndTxnHandler>().Single().Commits;
         handlers = new HandlerTable((environment.BeforeHandlers?.Invoke(handlers) ?? handlers).Handlers)
         {
-            Unlisted = [.. mirroring.CreateHandlers(commits), new Server.Handlers.RestoreTopicHandler(node.Broker)],
+            Unlisted =
+            [
+                .. mirroring.CreateHandlers(commits),
+                new Server.Handlers.RestoreTopicHandler(node.Broker),
+                new Server.Handlers.SteerGroupHandler(node.Broker, node.Groups),
+            ],
         };
         await using var host = new ListenerHost(
             options.Listeners, options.Network, options.Limits, handlers, environment.Loggers, live: node.Broker.Live,

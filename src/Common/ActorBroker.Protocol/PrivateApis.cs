@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol;
 /// <summary>ActorBroker's own APIs, which are not in <see cref="ApiCatalog"/>.</summary>
 internal static class PrivateApis
 {
-    public const ApiKey MaxKey = BackupApis.BatchesKey;
+    public const ApiKey MaxKey = SteerGroupApi.Key;
 
     public static bool IsPrivate(this ApiKey key) => key is >= ClusterLinksApi.Key and <= MaxKey;
 
@@ -14,6 +14,7 @@ internal static class PrivateApis
         RestoreTopicApi.Key => RestoreTopicApi.Name,
         BackupApis.ControlKey => BackupApis.ControlName,
         BackupApis.BatchesKey => BackupApis.BatchesName,
+        SteerGroupApi.Key => SteerGroupApi.Name,
         _ => key.ToString(),
     };
 
@@ -24,8 +25,25 @@ internal static class PrivateApis
         RestoreTopicApi.Key => new RestoreTopicResponse(),
         BackupApis.ControlKey => new BackupControlResponse(),
         BackupApis.BatchesKey => new RestoreBatchesResponse(),
+        SteerGroupApi.Key => new SteerGroupResponse(),
         _ => ApiCatalog.CreateResponse(key),
     };
+}
+
+/// <summary>The request of a private API whose arguments are JSON.</summary>
+internal abstract class JsonApiRequest(ApiKey key) : IApiRequest
+{
+    public ApiKey ApiKey => key;
+
+    public byte[] Json { get; set; } = [];
+
+    public void Read(ref ProtocolReader reader, short version)
+    {
+        reader.EnterMessage(GetType().Name);
+        Json = reader.ReadBytes(compact: true).ToArray();
+    }
+
+    public void Write(ProtocolWriter writer, short version) => writer.WriteBytes(Json, compact: true);
 }
 
 /// <summary>The response of a private API: a JSON result or an error.</summary>

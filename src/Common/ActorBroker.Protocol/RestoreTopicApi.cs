@@ -10,21 +10,8 @@ internal static class RestoreTopicApi
     public const string Name = "RestoreTopic";
 }
 
-internal sealed class RestoreTopicRequest : IApiRequest
-{
-    public ApiKey ApiKey => RestoreTopicApi.Key;
-
-    /// <summary>Gets or sets the <see cref="TopicRestoreArguments"/>.</summary>
-    public byte[] Json { get; set; } = [];
-
-    public void Read(ref ProtocolReader reader, short version)
-    {
-        reader.EnterMessage(nameof(RestoreTopicRequest));
-        Json = reader.ReadBytes(compact: true).ToArray();
-    }
-
-    public void Write(ProtocolWriter writer, short version) => writer.WriteBytes(Json, compact: true);
-}
+/// <summary>Carries <see cref="TopicRestoreArguments"/>.</summary>
+internal sealed class RestoreTopicRequest() : JsonApiRequest(RestoreTopicApi.Key);
 
 /// <summary>Carries a <see cref="TopicRestoreStatus"/>.</summary>
 internal sealed class RestoreTopicResponse() : JsonApiResponse(RestoreTopicApi.Key)

@@ -14,6 +14,8 @@ internal static class WallClockTimes
     {
         GroupRecord.Metadata group => group with { Snapshot = group.Snapshot.Shift(lagMs) },
         GroupRecord.OffsetCommit commit => commit with { Offset = commit.Offset.Shift(lagMs) },
+        GroupRecord.Steering { Value: { } steering } record =>
+            record with { Value = steering with { ChangedAt = steering.ChangedAt?.AddMilliseconds(lagMs) } },
         TransactionRecord { Snapshot: { } snapshot } record => record with { Snapshot = snapshot.Shift(lagMs) },
         TransactionReply.Describe { Snapshot: { } snapshot } reply => reply with { Snapshot = snapshot.Shift(lagMs) },
         TransactionOverview { StartMs: >= 0 } overview => overview with { StartMs = overview.StartMs + lagMs },

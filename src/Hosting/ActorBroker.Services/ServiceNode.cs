@@ -91,6 +91,9 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
     public IReadOnlyDictionary<string, string> TopicOverridesOf(string topic) =>
         find()?.Image?.ConfigOf(ConfigResource.Topic(topic)) ?? ImmutableSortedDictionary<string, string>.Empty;
 
+    public bool IsQueuePaused(string topic) =>
+        find()?.Image is { } image && GroupConfigs.PausedOf(image.ConfigOf(ConfigResource.Group(topic))).Contains(new(topic, 0));
+
     public IEnumerable<string> Topics => find()?.Image?.Topics.Keys ?? [];
 
     public TopicOwner? OwnerOf(string topic) => find()?.Image?.OwnerOf(topic);

@@ -22,6 +22,10 @@ internal static class QueueLagAdvice
         orderby lagMs descending
         select $"warning: {one.Queue.Name.AsQueue} is {Minutes(lagMs)} behind, because {cause}";
 
+    /// <summary>Returns the warning for a queue that an operator has paused.</summary>
+    public static string OfPause(QueueDefinition queue, QueueStats stats) =>
+        $"warning: {queue.Name.AsQueue} is paused, and has {stats.Ready} ready message(s). Resume it with actorbroker queues resume";
+
     private static string? Explain(QueueStats stats, long nowMs)
     {
         const string Describe = "actorbroker queues describe lists them";

@@ -74,8 +74,12 @@ internal sealed class QueueMetrics(QueueService service)
         QueueCounter("dropped", static stats => stats.Counters.Dropped, "Messages dropped, by queue");
         service.Context.ReportProblems("queues", FindProblems);
         service.Context.ReportProblems(HealthBoard.AdviceCheck, () => Policies.FindUntyped(service.Topology.State));
-        service.Context.ReportProblems(
-            HealthBoard.AdviceCheck, () => QueueLagAdvice.Find(Queues, service.Shared.NowMs).Take(MaxLagFindings).Select(WithoutControls));
+        service.Context.ReportProblems(HealthBoard.AdviceCheck, () =>
+        {
+            var byPause = Queues.ToLookup(one => service.Shared.IsPaused(one.Queue));
+            return byPause[true].Select(static one => QueueLagAdvice.OfPause(one.Queue, one.Stats)).Take(MaxLagFindings)
+                .Concat(QueueLagAdvice.Find(byPause[false], service.Shared.NowMs).Take(MaxLagFindings)).Select(WithoutControls);
+        });
 
         void Total(string name, Func<QueueCounters, long> read, string description) =>
             meter.CreateObservableCounter($"actorbroker.queues.{name}", () => read(service.Shared.Totals.Read()), description: description);

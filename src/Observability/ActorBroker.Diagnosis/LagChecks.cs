@@ -39,7 +39,8 @@ internal static class LagChecks
         return
         [
             .. Limit([.. reports.Select(LagFindings.OfLoss)]), .. Limit([.. reports.Select(LagFindings.OfRisk)]),
-            .. causes.SelectMany(static findings => findings), .. Limit([.. reports.Select(LagFindings.OfUncommitted)]),
+            .. causes.SelectMany(static findings => findings), .. Limit([.. reports.Select(LagFindings.OfMove)]),
+            .. Limit([.. reports.Select(LagFindings.OfPause)]), .. Limit([.. reports.Select(LagFindings.OfUncommitted)]),
             .. results.Select(static result => result.Failure).OfType<Finding>(),
         ];
     }

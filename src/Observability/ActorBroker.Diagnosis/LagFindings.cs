@@ -10,7 +10,8 @@ internal static class LagFindings
 {
     /// <summary>Returns the group's loss, risk and cause, as far as it has them.</summary>
     public static IEnumerable<Finding> Of(GroupLagReport group, IReadOnlyList<GroupMember> members) =>
-        ((Finding?[])[OfLoss(group), OfRisk(group), OfCause(group, members), OfUncommitted(group)]).OfType<Finding>();
+        ((Finding?[])[OfLoss(group), OfRisk(group), OfCause(group, members), OfMove(group), OfPause(group), OfUncommitted(group)])
+            .OfType<Finding>();
 
     public static Finding? OfLoss(GroupLagReport group)
     {
@@ -61,7 +62,7 @@ internal static class LagFindings
         var reader = owner is null ? "its consumer" : $"consumer {owner.ClientId} at {owner.ClientHost.TrimStart('/')}";
         return (group.Cause, worst) switch
         {
-            (LagCause.None, _) => null,
+            (LagCause.None or LagCause.Paused, _) => null,
             (LagCause.RebalanceLoop, _) => Create(
                 group, $"group {name} is in a rebalance loop: {group.RecentRebalances} rebalances in {time}",
                 $"Look for consumers that crash or exceed max.poll.interval.ms; {describe} --why shows what started each rebalance"),
@@ -87,7 +88,8 @@ internal static class LagFindings
                 group,
                 $"group {name} has members but has made no progress for {time} at offset {partition.NextOffset} of "
                 + $"{Places(partition, affected.Count)}, and is {Distance(group)}",
-                $"Check {reader}, which may be failing on that record; {describe} shows all partitions"),
+                $"Check {reader}, which may be failing on that record; {describe} shows all partitions, and actorbroker groups skip "
+                + $"{Argument(name)} -t {partition.Partition.Topic}:{partition.Partition.Partition} passes over the record"),
             (LagCause.HotPartition, { } partition) => Create(
                 group, $"group {name} is falling behind on the hot partition {partition.Partition}, and is {Distance(group)}",
                 $"More consumers will not help. Speed up {reader}, or spread the keys; actorbroker top shows the hot keys"),
@@ -98,6 +100,21 @@ internal static class LagFindings
             _ => Create(group, $"group {name} is {Distance(group)}", $"Run {describe}"),
         };
     }
+
+    public static Finding? OfPause(GroupLagReport group) => group.Steering is not { Paused.IsEmpty: false } steering ? null
+        : steering.Obstacle is { } obstacle ? Create(
+            group, $"group {group.GroupId} is paused for {steering.Paused.Describe()}, but its consumers may still read: {obstacle}",
+            $"Stop the consumers instead, and run actorbroker groups resume {Argument(group.GroupId)}")
+        : Create(
+            group, $"group {group.GroupId} is paused for {steering.Paused.Describe()}{(group.Records > 0 ? $", and is {Distance(group)}" : "")}",
+            $"When it should continue, run actorbroker groups resume {Argument(group.GroupId)}");
+
+    public static Finding? OfMove(GroupLagReport group) => group.Steering?.Move is not { } move ? null : Create(
+        group,
+        $"group {group.GroupId} has an unfinished '{move.Request}': "
+        + (move.IsApplied ? "its offsets have moved, and its partitions are resumed" : $"{move.ToSelection().Describe()} stays paused until it moves"),
+        $"Unless that command is still running, run it again to finish it. actorbroker groups resume {Argument(group.GroupId)} "
+        + (move.IsApplied ? "also clears it" : "cancels it"));
 
     /// <summary>The broker cannot tell a consumer that fails on its first record from one that never commits.</summary>
     public static Finding? OfUncommitted(GroupLagReport group) => group.UncommittedPartitions is not [var first, ..] all ? null : Create(

@@ -84,6 +84,9 @@ internal interface IServiceNode
     /// <summary>Returns the settings that a topic overrides, without I/O; empty if this node does not know the topic.</summary>
     IReadOnlyDictionary<string, string> TopicOverridesOf(string topic) => ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>Returns whether an operator has paused the queue that a topic stores, without I/O.</summary>
+    bool IsQueuePaused(string topic) => false;
+
     /// <summary>Gets the names of all topics that this node knows.</summary>
     IEnumerable<string> Topics => [];
 

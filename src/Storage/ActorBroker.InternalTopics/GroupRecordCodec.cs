@@ -52,6 +52,8 @@ public sealed class GroupRecordCodec : CoordinatorCodec<GroupRecord>
                 return value is { } metadata
                     ? new GroupRecord.Metadata(groupKey.Group, DecodeGroup(metadata))
                     : new GroupRecord.MetadataTombstone(groupKey.Group);
+            case SteeringRecordCodec.Type:
+                return SteeringRecordCodec.Decode(ref reader, value);
             default:
                 return (GroupRecord?)ConsumerGroupRecordCodec.Decode(type, ref reader, value) ?? (GroupRecord?)ShareGroupRecordCodec.Decode(type, ref reader, value)
                     ?? StreamsGroupRecordCodec.Decode(type, ref reader, value);
@@ -65,6 +67,7 @@ public sealed class GroupRecordCodec : CoordinatorCodec<GroupRecord>
         ConsumerGroupRecord ofConsumers => Encode(writer, ConsumerGroupRecordCodec.KeyOf(ofConsumers)),
         ShareGroupRecord ofShares => Encode(writer, ShareGroupRecordCodec.KeyOf(ofShares)),
         StreamsGroupRecord ofStreams => Encode(writer, StreamsGroupRecordCodec.KeyOf(ofStreams)),
+        GroupRecord.Steering => SteeringRecordCodec.WithType(Encode(writer, new GroupMetadataKey { Group = record.GroupId })),
         _ => Encode(writer, new GroupMetadataKey { Group = record.GroupId }),
     };
 
@@ -105,6 +108,7 @@ public sealed class GroupRecordCodec : CoordinatorCodec<GroupRecord>
         ConsumerGroupRecord ofConsumers when ConsumerGroupRecordCodec.ValueOf(ofConsumers) is { } value => Encode(writer, ModernGroupValueVersion, value),
         ShareGroupRecord ofShares when ShareGroupRecordCodec.ValueOf(ofShares) is { } value => Encode(writer, ModernGroupValueVersion, value),
         StreamsGroupRecord ofStreams when StreamsGroupRecordCodec.ValueOf(ofStreams) is { } value => Encode(writer, ModernGroupValueVersion, value),
+        GroupRecord.Steering { Value: { } steering } => SteeringRecordCodec.EncodeValue(steering),
         _ => null,
     };
 

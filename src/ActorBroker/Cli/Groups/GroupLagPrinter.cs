@@ -32,6 +32,20 @@ internal sealed class GroupLagPrinter(CommandContext context, GroupDescription g
         Findings = LagFindings.Of(report, group.Members).Select(static finding => new { finding.What, finding.Advice }),
     };
 
+    /// <summary>Returns the group's pause and unfinished move for <c>--json</c>.</summary>
+    public object? Steering() => report?.Steering is not { } steering ? null : new
+    {
+        Paused = $"{steering.Paused}",
+        steering.ChangedAt,
+        steering.Obstacle,
+        Move = steering.Move is not { } move ? null : new
+        {
+            move.Request,
+            move.IsApplied,
+            Offsets = move.Offsets.Select(static one => new { one.Partition.Topic, one.Partition.Partition, NewOffset = one.Offset }),
+        },
+    };
+
     /// <summary>Prints how far the group is behind, and why. Without details, only the findings are printed, to standard error.</summary>
     public void Explain()
     {

@@ -24,7 +24,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
     private readonly Option<bool> deleteOffsets = CommonOptions.Flag(
         "--delete-offsets", "Delete a group's committed offsets for the given topics.");
     private readonly Option<bool> resetOffsets = CommonOptions.Flag(
-        "--reset-offsets", "Reset the offsets of a group that has no active members.");
+        "--reset-offsets", "Reset the offsets of a group. It must have no active members, unless --live is given.");
     private readonly Option<bool> resetApplication = CommonOptions.Flag(
         "--reset-application",
         "Delete a stopped application's internal topics and reset its input offsets, by default to the earliest. Needs --execute.");
@@ -57,12 +57,13 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
     private readonly NodeDirectories node = new();
     private readonly OffsetResetOptions reset = new();
+    private readonly SteeringOptions steering = new();
     private readonly Option<long?> timeout = CommonOptions.LongNumber(
         "--timeout", "ms", "The timeout for each operation, including retries. Default: 30000.").AsDuration();
     private readonly Option<bool> yes = CommonOptions.Yes();
 
     public static Command Build(CommandContext context) => Build(
-        context, null, new Command("groups", "List, describe and delete groups of any type, and reset their offsets."));
+        context, null, new Command("groups", "List, describe, pause and delete groups of any type, and move their offsets."));
 
     /// <summary>As kafka-share-groups.</summary>
     public static Command BuildForShareGroups(CommandContext context) => Build(
@@ -82,6 +83,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             self.members, self.offsets, self.state, .. onlyType is null ? [self.type] : Array.Empty<Option>(), self.why, self.verbose, self.timeout, self.yes,
             .. onlyType == ShareType ? Array.Empty<Option>() : [self.topology],
             .. onlyType == StreamsType ? [self.resetApplication, self.internalTopics] : Array.Empty<Option>(),
+            .. onlyType == StreamsType ? Array.Empty<Option>() : [self.steering.Pause, self.steering.Resume, self.steering.Wait],
+            .. onlyType is null ? [self.steering.Skip, self.steering.Live, self.steering.Through, self.steering.To] : Array.Empty<Option>(),
         ];
         Array.ForEach(options, command.Add);
         command.Add(self.access);
@@ -94,9 +97,14 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        var action = onlyType == StreamsType
-            ? CommonOptions.Single(arguments, list, describe, delete, deleteOffsets, resetOffsets, resetApplication)
-            : CommonOptions.Single(arguments, list, describe, delete, deleteOffsets, resetOffsets);
+        Option<bool>[] others = onlyType switch
+        {
+            StreamsType => [resetApplication],
+            ShareType => [steering.Pause, steering.Resume],
+            _ => [steering.Pause, steering.Resume, steering.Skip],
+        };
+        var action = CommonOptions.Single(arguments, [list, describe, delete, deleteOffsets, resetOffsets, .. others]);
+        steering.Check(arguments, action, resetOffsets);
         if (action != resetApplication && arguments.GetResult(internalTopics) is { Implicit: false })
         {
             throw CommandException.Usage("--internal-topic needs --reset-application.");
@@ -123,6 +131,19 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
                     .RunAsync(
                         id, arguments.GetRequiredValue(internalTopics), arguments.GetValue(json), arguments.GetValue(yes), cancellation)
                 : throw CommandException.Usage("--reset-application needs exactly one --group.");
+        }
+
+        var run = new SteeringRun(context, admin, steering, arguments);
+        if (others.Contains(action) || steering.IsLive(arguments))
+        {
+            var id = arguments.GetRequiredValue(groups) is [var only] && !arguments.GetValue(allGroups)
+                ? only
+                : throw CommandException.Usage($"{(action == resetOffsets ? steering.Live : action).Name} needs exactly one --group.");
+            var (topics, isSure) = (reset.Topics(arguments), arguments.GetValue(yes));
+            return action == steering.Pause ? await run.PauseAsync(id, topics, cancellation)
+                : action == steering.Resume ? await run.ResumeAsync(id, topics, cancellation)
+                : action == steering.Skip ? await run.SkipAsync(id, topics, arguments.GetValue(reset.DryRun), isSure, cancellation)
+                : await new OffsetReset(context, admin, reset, arguments).RunLiveAsync(id, run, arguments.GetValue(json), isSure, cancellation);
         }
 
         var ids = await IdsAsync(admin, arguments, isTopology ? StreamsType : onlyType, cancellation);
@@ -320,6 +341,10 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
                     group.GroupId, row.Partition.Topic, Text(row.Partition.Partition), NonNegative(row.StartOffset), NonNegative(row.Lag),
                     .. lag.Cells(row.Partition),
                 ]));
+        }
+
+        if (!arguments.GetValue(json))
+        {
             lag.Explain();
         }
 
@@ -332,6 +357,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
                 LagSeconds = GroupLagPrinter.Seconds(lag.Of(row.Partition)?.Age), lag.Of(row.Partition)?.DeletedRecords,
             }),
             Lag = lag.Summary(),
+            Steering = lag.Steering(),
         };
     }
 
@@ -384,6 +410,10 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
                     group.GroupId, row.Partition.Topic, Text(row.Partition.Partition), Text(row.Current), Text(row.End), Text(row.Lag),
                     Dash(row.Owner?.MemberId), Dash(row.Owner?.ClientHost), Dash(row.Owner?.ClientId), .. lag.Cells(row.Partition),
                 ]));
+        }
+
+        if (!arguments.GetValue(json))
+        {
             lag.Explain();
         }
 
@@ -397,6 +427,7 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
                 LagSeconds = GroupLagPrinter.Seconds(row.Measured?.Age), row.Measured?.NextOffset, row.Measured?.DeletedRecords,
             }),
             Lag = lag.Summary(),
+            Steering = lag.Steering(),
         };
 
         OffsetRow Row(TopicPartition partition)

@@ -13,11 +13,11 @@ namespace ActorBroker.Cli.Groups;
 internal sealed class OffsetResetOptions
 {
     public readonly Option<string[]> Topic = CommonOptions.Texts(
-        "--topic", "topic[:p,p]", "With a reset or --delete-offsets: a topic, or some of its partitions.");
+        "--topic", "topic[:p,p]", "A topic, or some of its partitions.");
     public readonly Option<bool> AllTopics = CommonOptions.Flag(
         "--all-topics", "With --reset-offsets: all topics for which the group has committed offsets.");
     public readonly Option<bool> DryRun = CommonOptions.Flag(
-        "--dry-run", "Show what a reset would change, without applying it. This is the default.");
+        "--dry-run", "Show what would change, without applying it. This is the default of a reset.");
     public readonly Option<bool> Execute = CommonOptions.Flag("--execute", "Apply the reset.");
     public readonly Option<bool> Export = CommonOptions.Flag("--export", "With --reset-offsets: print the new offsets as CSV.");
     public readonly Option<bool> ToEarliest = CommonOptions.Flag("--to-earliest", "Reset to the earliest offset.");
@@ -45,7 +45,7 @@ internal sealed class OffsetResetOptions
     public string[] Topics(ParseResult arguments) => arguments.GetRequiredValue(Topic);
 }
 
-/// <summary>Sets the offsets of groups that have no members.</summary>
+/// <summary>Sets the offsets of groups.</summary>
 internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, OffsetResetOptions options, ParseResult arguments)
 {
     private readonly OffsetMoves moves = new(admin);
@@ -79,7 +79,9 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
             var description = (await admin.DescribeGroupsAsync([group], cancellation)).Single();
             if (description.Members.Count > 0)
             {
-                throw new CommandException($"offsets of group '{group}' can only be reset while it has no members; it is {description.State}.");
+                throw new CommandException(
+                    $"offsets of group '{group}' can only be reset while it has no members; it is {description.State}."
+                    + (description.Type is "share" or "streams" ? "" : " Add --live to move it while it runs."));
             }
 
             description = isForShares && description.State == GroupDescription.Dead ? description with { Type = "share" } : description;
@@ -88,12 +90,39 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
 
         if (execute)
         {
-            await context.WarnOfLossAsync(isSure, () => FindSkippedAsync(planned, cancellation), cancellation);
+            await context.WarnOfLossAsync(isSure, () => FindSkippedAsync(ByName(planned), cancellation), cancellation);
             await CommitAsync(planned, cancellation);
         }
 
-        Print(planned, groups.Count, json);
+        Print(ByName(planned), groups.Count, json);
         return ExitCode.Ok;
+
+        static List<(string, TopicPartition, long)> ByName(List<(GroupDescription Group, TopicPartition Partition, long Offset)> planned) =>
+            planned.ConvertAll(static one => (one.Group.GroupId, one.Partition, one.Offset));
+    }
+
+    /// <summary>Moves a group while its members run.</summary>
+    public async Task<int> RunLiveAsync(string group, SteeringRun run, bool json, bool isSure, CancellationToken cancellation)
+    {
+        var execute = ShouldExecute();
+        context.Warn(file?.CheckGroups([group]));
+        var reset = file is not null
+            ? admin.Steering.CreateReset(group, file.Of(group).ToDictionary())
+            : admin.Steering.CreateReset(
+                group, await ChosenPartitionsAsync(cancellation), Target(),
+                arguments.GetValue(options.ByDuration) is { } duration ? $"--by-duration {duration}" : Target().Describe());
+        var plan = await reset.PlanAsync(cancellation);
+        if (execute)
+        {
+            await context.WarnOfLossAsync(isSure, () => FindSkippedAsync(Rows(), cancellation), cancellation);
+            plan = await run.WaitAsync(group, token => reset.RunAsync(run, token), cancellation);
+        }
+
+        WarnOfClamped(plan);
+        Print(Rows(), 1, json);
+        return ExitCode.Ok;
+
+        List<(string, TopicPartition, long)> Rows() => [.. plan.Select(move => (group, move.Partition, move.To))];
     }
 
     /// <summary>The partitions that <c>--topic</c> options name: <c>topic</c> or <c>topic:0,1</c>.</summary>
@@ -125,20 +154,30 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
             return file.Of(group.GroupId).OrderBy(static one => one.Key.Topic, StringComparer.Ordinal).ThenBy(static one => one.Key.Partition);
         }
 
+        var plan = await moves.PlanAsync(group, await ChosenPartitionsAsync(cancellation), Target(), cancellation);
+        WarnOfClamped(plan);
+        return plan.Select(static move => KeyValuePair.Create(move.Partition, move.To));
+    }
+
+    /// <summary>Returns null for <c>--all-topics</c>.</summary>
+    private async Task<IReadOnlyCollection<TopicPartition>?> ChosenPartitionsAsync(CancellationToken cancellation)
+    {
         var topics = options.Topics(arguments);
         if (topics.Length > 0 == arguments.GetValue(options.AllTopics))
         {
             throw CommandException.Usage("--reset-offsets needs either --topic or --all-topics.");
         }
 
-        var plan = await moves.PlanAsync(group, topics.Length > 0 ? await PartitionsAsync(admin, topics, cancellation) : null, Target(), cancellation);
+        return topics.Length > 0 ? await PartitionsAsync(admin, topics, cancellation) : null;
+    }
+
+    private void WarnOfClamped(IEnumerable<OffsetMove> plan)
+    {
         foreach (var move in plan.Where(static move => move.To != move.Wanted))
         {
             context.Error.WriteLine(
                 $"WARN: New offset ({move.Wanted}) of {move.Partition} is {(move.Wanted < move.To ? "lower than earliest" : "higher than latest")} offset. Value will be set to {move.To}");
         }
-
-        return plan.Select(static move => KeyValuePair.Create(move.Partition, move.To));
     }
 
     /// <param name="fallback">The option that applies if none is given; null if one is required.</param>
@@ -180,18 +219,18 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
     }
 
     private async Task<List<string>> FindSkippedAsync(
-        List<(GroupDescription Group, TopicPartition Partition, long Offset)> planned, CancellationToken cancellation)
+        List<(string Group, TopicPartition Partition, long Offset)> planned, CancellationToken cancellation)
     {
         List<string> lines = [];
         foreach (var group in planned.GroupBy(static one => one.Group))
         {
             var targets = group.ToDictionary(static one => one.Partition, static one => one.Offset);
-            var skipped = (await admin.Lag.DescribeAsync(group.Key.GroupId, cancellation)).Partitions
+            var skipped = (await admin.Lag.DescribeAsync(group.Key, cancellation)).Partitions
                 .Select(lag => DeletionPreview.CountUnreadBetween(lag, 0, targets.GetValueOrDefault(lag.Partition)))
                 .Where(static count => count > 0).ToList();
             if (skipped is not [])
             {
-                lines.Add($"Group {group.Key.GroupId} will skip up to {DeletionPreview.Count(skipped.Sum(), "unread record")} in "
+                lines.Add($"Group {group.Key} will skip up to {DeletionPreview.Count(skipped.Sum(), "unread record")} in "
                     + $"{DeletionPreview.Count(skipped.Count, "partition")}.");
             }
         }
@@ -210,19 +249,19 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
         }
     }
 
-    private void Print(List<(GroupDescription Group, TopicPartition Partition, long Offset)> planned, int groups, bool json)
+    private void Print(List<(string Group, TopicPartition Partition, long Offset)> planned, int groups, bool json)
     {
         if (json)
         {
-            context.Json(planned.Select(one => new { Group = one.Group.GroupId, one.Partition.Topic, one.Partition.Partition, NewOffset = one.Offset }));
+            context.Json(planned.Select(one => new { one.Group, one.Partition.Topic, one.Partition.Partition, NewOffset = one.Offset }));
         }
         else if (arguments.GetValue(options.Export))
         {
-            planned.ForEach(one => context.Line($"{(groups > 1 ? $"\"{one.Group.GroupId.Replace("\"", "\"\"")}\"," : "")}\"{one.Partition.Topic}\",{one.Partition.Partition},{one.Offset}"));
+            planned.ForEach(one => context.Line($"{(groups > 1 ? $"\"{one.Group.Replace("\"", "\"\"")}\"," : "")}\"{one.Partition.Topic}\",{one.Partition.Partition},{one.Offset}"));
         }
         else
         {
-            context.Table(["GROUP", "TOPIC", "#PARTITION", "#NEW-OFFSET"], planned.Select(one => (string[])[one.Group.GroupId, one.Partition.Topic, $"{one.Partition.Partition}", $"{one.Offset}"]));
+            context.Table(["GROUP", "TOPIC", "#PARTITION", "#NEW-OFFSET"], planned.Select(one => (string[])[one.Group, one.Partition.Topic, $"{one.Partition.Partition}", $"{one.Offset}"]));
         }
     }
 }

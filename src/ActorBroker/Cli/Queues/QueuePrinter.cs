@@ -77,6 +77,7 @@ internal sealed class QueuePrinter(CommandContext context, bool asJson)
             ("Type", entity is not null ? $"Service Bus {entity["kind"]} {entity["path"]}"
                 : $"{queue["type"]}, {lifetime}{((bool?)queue["auto_delete"] == true ? ", auto-delete" : "")}"),
             ("State", queue["node"] is { } node ? $"{queue["state"]} on {node}" : $"{queue["state"]}"),
+            ("Deliveries", (bool?)queue["paused"] == true ? "paused" : null),
             ("Problem", queue["problem"]?.ToString()),
             ("Topic", queue["topic"]?.ToString()),
             ("Ready", queue["messages_ready"] is { } ready ? $"{ready} ({queue["message_bytes_ready"]} bytes)" : null),

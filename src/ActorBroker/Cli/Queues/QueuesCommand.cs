@@ -58,6 +58,8 @@ internal sealed partial class QueuesCommand
         Add("--create", "Create a queue.", CreateAsync, queue, type, transient, arguments);
         Add("--delete", "Delete a queue with its messages.", DeleteAsync, queue, ifEmpty, ifUnused, yes);
         Add("--purge", "Delete a queue's ready messages.", PurgeAsync, queue, subqueue, yes);
+        Add("--pause", "Stop delivering a durable queue's messages. Publishers continue.", call => SteerAsync(call, isPause: true), queue);
+        Add("--resume", "Deliver a paused queue's messages again.", call => SteerAsync(call, isPause: false), queue);
         Add("--peek", "Show a queue's oldest ready messages without consuming them.", PeekAsync, queue, subqueue, count);
         Add("--replay", "Move dead letters back to their queues. Exit with 1 if any stay.", ReplayAsync, queue, count, toQueue, yes);
         Add("--exchanges", "List the exchanges.", ListExchangesAsync);
@@ -110,6 +112,11 @@ internal sealed partial class QueuesCommand
         foreach (var queue in QueuePrinter.Items(queues).Where(static queue => queue["problem"] is not null))
         {
             call.Context.Warn($"queue {QueuePrinter.Cell(queue["name"])}: {QueuePrinter.Cell(queue["problem"])}.");
+        }
+
+        foreach (var queue in QueuePrinter.Items(queues).Where(static queue => (bool?)queue["paused"] == true))
+        {
+            call.Context.Warn($"queue {QueuePrinter.Cell(queue["name"])} is paused.");
         }
     }
 
@@ -201,6 +208,24 @@ internal sealed partial class QueuesCommand
         var purged = long.TryParse(response.Headers.GetValueOrDefault("X-Message-Count"), out var number) ? number : (long?)null;
         call.Print.Lines(new { Name = call.Required(queue), Purged = purged },
             $"Purged {purged} message(s) from queue {call.Required(queue)}.");
+    }
+
+    /// <summary>A durable queue is paused as the share group with its topic's name.</summary>
+    private async Task SteerAsync(QueuesCall call, bool isPause)
+    {
+        var name = call.Required(queue);
+        var found = await call.GetAsync<JsonObject>(QueuePath(call));
+        var topic = (string?)found["topic"] ?? throw new CommandException($"queue {name} is not durable, so it cannot be paused.");
+        if (found["service_bus"]?["subscriptions"] is not null)
+        {
+            throw new CommandException($"{name} is a topic, which has no receivers. Pause its subscriptions.");
+        }
+
+        await using var admin = new Client.KafkaAdmin(access.Settings(call.Parsed).Admin());
+        await (isPause
+            ? admin.Steering.PauseAsync(topic, cancellation: call.Cancellation)
+            : admin.Steering.ResumeAsync(topic, cancellation: call.Cancellation));
+        call.Print.Lines(new { Name = name, Paused = isPause }, $"{(isPause ? "Paused" : "Resumed")} queue {name}.");
     }
 
     private async Task PeekAsync(QueuesCall call)

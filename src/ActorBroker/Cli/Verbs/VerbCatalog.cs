@@ -29,17 +29,20 @@ internal static class VerbCatalog
             new("delete orders payments", "topic...", "if-exists topic-id exclude-internal yes"),
             new("restore orders --dry-run", "topic", "topic-id replication-factor config dry-run"),
         ],
-        "groups" or "share-groups" =>
+        "groups" =>
         [
-            new("list --state", Options: "state type"),
-            new("describe billing --members", "group...", $"all-groups members offsets state why verbose topology {Node}"),
-            new("delete billing shipping", "group...", "all-groups yes"),
-            new("delete-offsets billing -t orders", "group", "topic yes"),
-            new("reset-offsets billing -t orders --to-earliest --execute", "group...", $"all-groups export yes {Reset}"),
+            .. VerbsOf("share-groups"),
+            new("skip billing -t orders:0 --to dlq.orders", "group", "topic through to dry-run wait-ms yes"),
+        ],
+        "share-groups" =>
+        [
+            .. GroupVerbs(),
+            new("pause billing -t orders:0,1", "group", "topic wait-ms"),
+            new("resume billing", "group", "topic wait-ms"),
         ],
         "streams-groups" =>
         [
-            .. VerbsOf("groups"),
+            .. GroupVerbs(),
             new("reset-application word-count --execute", "group", $"internal-topic yes {Reset}"),
         ],
         "transactions" =>
@@ -164,6 +167,8 @@ internal static class VerbCatalog
             new("create emails invoices --type quorum", "queue..."),
             new("delete emails --if-empty", "queue..."),
             new("purge emails", "queue..."),
+            new("pause emails", "queue..."),
+            new("resume emails", "queue..."),
             new("peek emails --max-messages 3", "queue"),
             new("replay emails.dead", "queue"),
             new("exchanges"),
@@ -242,4 +247,13 @@ internal static class VerbCatalog
         ],
         _ => [],
     };
+
+    private static Verb[] GroupVerbs() =>
+    [
+        new("list --state", Options: "state type"),
+        new("describe billing --members", "group...", $"all-groups members offsets state why verbose topology {Node}"),
+        new("delete billing shipping", "group...", "all-groups yes"),
+        new("delete-offsets billing -t orders", "group", "topic yes"),
+        new("reset-offsets billing -t orders --to-earliest --execute", "group...", $"all-groups export live wait-ms yes {Reset}"),
+    ];
 }

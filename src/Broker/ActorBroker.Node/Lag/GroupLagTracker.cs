@@ -30,6 +30,7 @@ internal sealed class GroupLagTracker(long observedMs)
     private readonly FirstCommitWatch firstCommits = new();
     private Dictionary<TopicPartition, PartitionProgress> progress = [];
     private long? unstableSinceMs;
+    private long? pausedSinceMs;
     private long moves;
 
     /// <summary>How long records had waited when the group last moved. Flink, for example, commits only with its checkpoints.</summary>
@@ -45,10 +46,20 @@ internal sealed class GroupLagTracker(long observedMs)
         lock (gate)
         {
             var sample = Record(group, backlogs, nowMs);
+            var withheld = group.Steering?.FindWithheld() ?? PartitionSelection.None;
+            pausedSinceMs = withheld.IsEmpty ? null : pausedSinceMs ?? group.Steering!.ChangedAt?.ToUnixTimeMilliseconds() ?? nowMs;
             var defaultMs = stallMs ?? (group.GroupId.StartsWith("connect-", StringComparison.Ordinal) ? SinkStallMs : DefaultStallMs);
             var limitMs = stallMs ?? Math.Clamp(2 * commitIntervalMs, defaultMs, MaxLearnedStallMs);
             var causes = group.IsManaged ? [] : FindPartitionCauses(sample, limitMs, stallMs ?? Math.Max(limitMs, TransactionStallMs));
-            var recent = group.Rebalances.Where(rebalance => nowMs - rebalance.BeganMs <= RebalanceWindowMs).ToList();
+            foreach (var partition in progress.Keys.Where(withheld.Contains).ToList())
+            {
+                // The time of a pause is not held against the members after the resume.
+                progress[partition] = progress[partition] with { StalledSinceMs = null };
+                causes[partition] = (LagCause.Paused, pausedSinceMs!.Value);
+            }
+
+            var recent = group.Rebalances
+                .Where(rebalance => nowMs - rebalance.BeganMs <= RebalanceWindowMs && rebalance.Cause != RebalanceCause.Steered).ToList();
             var (cause, sinceMs) = FindRebalanceCause(group, recent, sample, defaultMs) ?? MostUrgent(causes.Values);
 
             // One move without members is a reset. Readers that assign their own partitions are not members either, but keep moving.
@@ -62,6 +73,7 @@ internal sealed class GroupLagTracker(long observedMs)
                 CauseDuration = cause == LagCause.None ? null : Duration(nowMs - sinceMs),
                 CatchUpTime = catchUp,
                 RecentRebalances = recent.Count,
+                Steering = group.Steering,
             };
 
             PartitionLagReport Report(Position position)
@@ -74,7 +86,8 @@ internal sealed class GroupLagTracker(long observedMs)
                 var hasLag = backlog.Records > 0;
                 var expiresIn = hasLag && backlog.ExpiresAtMs is { } atMs ? Duration(atMs - nowMs) : (TimeSpan?)null;
                 var isStalled = nowMs - progress[position.Partition].StalledSinceMs >= limitMs;
-                var isLate = isStalled || trend.FindGrowthMs(sample, limitMs) is not null || catchUp > expiresIn;
+                var isLate = isStalled || withheld.Contains(position.Partition)
+                    || trend.FindGrowthMs(sample, limitMs) is not null || catchUp > expiresIn;
                 var isOwn = !group.IsManaged && !position.IsMeantToWait;
                 return new()
                 {
@@ -212,6 +225,6 @@ internal sealed class GroupLagTracker(long observedMs)
     }
 
     private static (LagCause, long) MostUrgent(IEnumerable<(LagCause Cause, long SinceMs)> causes) => causes
-        .OrderBy(static one => one.Cause switch { LagCause.OpenTransaction => 0, LagCause.StuckMember => 1, _ => 2 })
+        .OrderBy(static one => one.Cause switch { LagCause.OpenTransaction => 0, LagCause.StuckMember => 1, LagCause.Paused => 3, _ => 2 })
         .ThenBy(static one => one.SinceMs).FirstOrDefault();
 }

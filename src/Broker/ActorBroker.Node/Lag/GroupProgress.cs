@@ -14,6 +14,8 @@ internal sealed record GroupProgress(string GroupId, GroupState State, IReadOnly
     /// <summary>Gets the partitions that the members read, and in which the group has no position.</summary>
     public IReadOnlyList<TopicPartition> Uncommitted { get; init; } = [];
 
+    public GroupSteering? Steering { get; init; }
+
     /// <summary>Gets whether the group has neither members nor recent requests.</summary>
     public bool IsIdle { get; init; }
 

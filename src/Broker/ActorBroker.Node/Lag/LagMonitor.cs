@@ -100,13 +100,15 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
     }
 
     private static bool IsTroubled(GroupLagReport report) =>
-        report.Cause != LagCause.None || report.UncommittedPartitions.Count > 0
+        report.Cause != LagCause.None || report.UncommittedPartitions.Count > 0 || report.Steering is not null
         || report.Partitions.Any(static partition => partition.IsAtRisk || partition.DeletedRecords > 0);
 
     /// <summary>Removes what the caller could learn about topics that it may not describe.</summary>
     private static GroupLagReport Restrict(GroupLagReport report, Visibility visible)
     {
         var all = report.Partitions.Select(static one => one.Partition).Concat(report.UncommittedPartitions);
+        var steered = report.Steering is { } steering ? steering.Paused.Union(steering.Move?.ToSelection() ?? PartitionSelection.None) : null;
+        all = all.Concat(steered?.Named.Select(static named => new TopicPartition(named.Topic, 0)) ?? []);
         var hidden = all.Select(static partition => partition.Topic).Distinct().Where(topic => !visible.Topic(topic)).ToHashSet();
         if (hidden.Count == 0)
         {
@@ -124,6 +126,7 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
             Cause = showsCause ? report.Cause : LagCause.None,
             CauseDuration = showsCause ? report.CauseDuration : null,
             RecentRebalances = report.RecentRebalances,
+            Steering = steered?.Named.Any(named => hidden.Contains(named.Topic)) == true ? null : report.Steering,
         };
     }
 

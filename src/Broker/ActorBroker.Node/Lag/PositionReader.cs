@@ -45,10 +45,14 @@ internal sealed class PositionReader(ClusterState cluster, GroupCoordinators gro
             return null;
         }
 
-        var group = Create(groupId, reply.State, positions);
+        var isShared = reply.Type == GroupType.Share || cluster.Image.OwnerOf(groupId) is { IsQueue: true };
+        var group = Create(groupId, reply.State, positions) with { Steering = isShared ? FindSharedPause(groupId) : reply.Steering };
         var isReading = reply.State == GroupState.Stable && !group.IsManaged;
         return group with { Rebalances = reply.Rebalances, Uncommitted = isReading ? FindUncommitted(group, reply.Topics) : [] };
     }
+
+    private GroupSteering? FindSharedPause(string groupId) =>
+        GroupConfigs.PausedOf(cluster.Image.ConfigOf(ConfigResource.Group(groupId))) is { IsEmpty: false } paused ? new() { Paused = paused } : null;
 
     private TopicPartition[] FindUncommitted(GroupProgress group, IReadOnlyList<string> topics)
     {
@@ -57,7 +61,8 @@ internal sealed class PositionReader(ClusterState cluster, GroupCoordinators gro
         var all = from topic in topics.Distinct().Order(StringComparer.Ordinal)
                   from number in Enumerable.Range(0, image.FindTopic(topic)?.Partitions.Count ?? 0)
                   select new TopicPartition(topic, number);
-        return [.. all.Where(partition => !committed.Contains(partition)).Take(MaxUncommitted)];
+        var withheld = group.Steering?.FindWithheld() ?? PartitionSelection.None;
+        return [.. all.Where(partition => !committed.Contains(partition) && !withheld.Contains(partition)).Take(MaxUncommitted)];
     }
 
     private GroupProgress Create(string groupId, GroupState state, IEnumerable<Position> positions)

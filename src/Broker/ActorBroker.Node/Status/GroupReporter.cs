@@ -56,6 +56,7 @@ internal sealed class GroupReporter(ClusterState cluster, GroupCoordinators grou
         RebalanceCause.MemberRefused => "rejected: the group has reached its maximum size",
         RebalanceCause.MemberChanged => "rejoined with a different subscription, or as the leader",
         RebalanceCause.TasksReassigned => "a warm-up task caught up, or topics or settings changed",
+        RebalanceCause.Steered => "an operator paused, resumed or moved partitions",
         RebalanceCause.TopicsChanged => "topics or partitions changed",
         RebalanceCause.CoordinatorStarted => "the coordinator changed",
         RebalanceCause.NotStored => "the assignment could not be stored",

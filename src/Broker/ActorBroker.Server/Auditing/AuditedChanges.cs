@@ -76,6 +76,8 @@ internal static class AuditedChanges
         Of<RestoreTopicRequest, RestoreTopicResponse>(static (_, response) => response.AuditedTopic is { } topic
             ? [new AuditedChange($"topic {AclText.Short(topic)}", "restore requested", response.ErrorCode)]
             : []),
+        Of<SteerGroupRequest, SteerGroupResponse>(static (_, response) =>
+            response.Audit is var (group, change) ? [new AuditedChange($"group {AclText.Short(group)}", change, response.ErrorCode)] : []),
         Of<BackupControlRequest, BackupControlResponse>(static (request, response) =>
             from topic in response.AuditedTopics
             let change = request.Action == BackupAction.Begin ? "restore started" : "restore finished"

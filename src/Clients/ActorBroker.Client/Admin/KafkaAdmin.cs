@@ -50,6 +50,9 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     /// <summary>Gets the lag of groups, in records and in time, with its causes.</summary>
     public GroupLagAdmin Lag => new(this, cluster);
 
+    /// <summary>Gets the operations that pause, resume and move groups while their consumers run.</summary>
+    public GroupSteeringAdmin Steering => new(this, cluster);
+
     /// <summary>Gets the cluster link operations.</summary>
     internal ClusterLinkAdmin Links => new(cluster);
 

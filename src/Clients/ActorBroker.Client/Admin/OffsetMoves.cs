@@ -6,6 +6,8 @@ namespace ActorBroker.Client;
 /// <summary>The target of a group offset reset.</summary>
 public readonly record struct OffsetTarget
 {
+    private const long MaxTimestampMs = 253_402_300_799_999;
+
     internal enum Kind
     {
         Spec,
@@ -17,6 +19,8 @@ public readonly record struct OffsetTarget
     internal Kind Way { get; private init; }
 
     internal long Number { get; private init; }
+
+    internal bool IsTime => Way == Kind.Spec && Number >= 0;
 
     /// <summary>Gets the target for the earliest available record.</summary>
     public static OffsetTarget Earliest => new() { Number = OffsetSpec.Earliest.Timestamp };
@@ -42,6 +46,17 @@ public readonly record struct OffsetTarget
     /// target is the end of the partition.
     /// </summary>
     public static OffsetTarget Time(long timestampMs) => new() { Number = Math.Max(0, timestampMs) };
+
+    /// <summary>Returns the target as the options of <c>groups reset-offsets</c>.</summary>
+    internal string Describe() => Way switch
+    {
+        Kind.Current => "--to-current",
+        Kind.Offset => FormattableString.Invariant($"--to-offset {Number}"),
+        Kind.Shift => FormattableString.Invariant($"--shift-by {Number}"),
+        _ when IsTime => FormattableString.Invariant(
+            $"--to-datetime {DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(Number, MaxTimestampMs)):yyyy-MM-dd'T'HH:mm:ss.fff}"),
+        _ => this == Earliest ? "--to-earliest" : "--to-latest",
+    };
 }
 
 /// <summary>A planned offset reset for one partition.</summary>
@@ -68,13 +83,23 @@ public sealed class OffsetMoves(KafkaAdmin admin)
             : group.Type == ShareType
             ? (await admin.ListShareGroupOffsetsAsync(group.GroupId, cancellation).ConfigureAwait(false)).Where(static one => one.StartOffset >= 0).ToDictionary(static one => one.Partition, static one => one.StartOffset)
             : (await admin.ListGroupOffsetsAsync(group.GroupId, cancellation: cancellation).ConfigureAwait(false)).Where(static one => one.Offset >= 0).ToDictionary(static one => one.Partition, static one => one.Offset);
+        return await PlanAsync(committed, partitions, _ => target, cancellation).ConfigureAwait(false);
+    }
+
+    internal async Task<IReadOnlyList<OffsetMove>> PlanAsync(
+        Dictionary<TopicPartition, long> committed, IReadOnlyCollection<TopicPartition>? partitions, Func<TopicPartition, OffsetTarget> targetOf,
+        CancellationToken cancellation)
+    {
         partitions ??= committed.Keys;
-        var begins = await OffsetsAsync(partitions, OffsetSpec.Earliest, cancellation).ConfigureAwait(false);
-        var ends = await OffsetsAsync(partitions, OffsetSpec.Latest, cancellation).ConfigureAwait(false);
-        var found = target.Way == OffsetTarget.Kind.Spec ? await OffsetsAsync(partitions, new OffsetSpec(target.Number), cancellation).ConfigureAwait(false) : [];
+        var begins = await OffsetsAsync(partitions, static _ => OffsetSpec.Earliest, cancellation).ConfigureAwait(false);
+        var ends = await OffsetsAsync(partitions, static _ => OffsetSpec.Latest, cancellation).ConfigureAwait(false);
+        var found = partitions.Where(one => targetOf(one).Way == OffsetTarget.Kind.Spec).ToList() is [_, ..] searched
+            ? await OffsetsAsync(searched, one => new OffsetSpec(targetOf(one).Number), cancellation).ConfigureAwait(false)
+            : [];
         return [.. partitions.Distinct().OrderBy(static one => one.Topic, StringComparer.Ordinal).ThenBy(static one => one.Partition).Select(one =>
         {
             long? current = committed.TryGetValue(one, out var offset) ? offset : null;
+            var target = targetOf(one);
             var wanted = target.Way switch
             {
                 OffsetTarget.Kind.Spec => found[one] >= 0 ? found[one] : ends[one],
@@ -91,9 +116,10 @@ public sealed class OffsetMoves(KafkaAdmin admin)
         group.Type == ShareType ? admin.ShareGroups.AlterOffsetsAsync(group.GroupId, offsets, cancellation)
             : admin.AlterGroupOffsetsAsync(group.GroupId, offsets.ToDictionary(static one => one.Key, static one => new OffsetAndMetadata(one.Value)), cancellation);
 
-    private async Task<Dictionary<TopicPartition, long>> OffsetsAsync(IReadOnlyCollection<TopicPartition> partitions, OffsetSpec spec, CancellationToken cancellation)
+    private async Task<Dictionary<TopicPartition, long>> OffsetsAsync(
+        IReadOnlyCollection<TopicPartition> partitions, Func<TopicPartition, OffsetSpec> specOf, CancellationToken cancellation)
     {
-        var found = await admin.ListOffsetsAsync(partitions.Distinct().ToDictionary(static one => one, _ => spec), cancellation: cancellation).ConfigureAwait(false);
+        var found = await admin.ListOffsetsAsync(partitions.Distinct().ToDictionary(static one => one, specOf), cancellation: cancellation).ConfigureAwait(false);
         return found.ToDictionary(static one => one.Partition, static one => one.Error == ErrorCode.None ? one.Offset : throw new KafkaException(one.Error, one.Partition.ToString()));
     }
 }

@@ -47,6 +47,7 @@ public static class GroupConfigs
     public const string StreamsAssignor = "streams.assignor.name";
 
     internal const string Owner = "actorbroker.owner";
+    internal const string Paused = "actorbroker.paused";
 
     /// <summary>A day.</summary>
     private const int MaxDelayMs = 86_400_000;
@@ -159,6 +160,12 @@ public static class GroupConfigs
                 "Whether a dead letter includes the original key, value and headers in addition to the record's location and the "
                 + "failure reason.")),
         new(new(Owner, ConfigType.String, "", "What stores its position in the group, such as a sink. The offsets then never expire.")),
+        new(
+            new(Paused, ConfigType.String, "", "The paused partitions of a share group or a queue. Use actorbroker groups pause to set it.")
+            { Rule = ProblemOfSelection })
+        {
+            IsInternal = true,
+        },
     ];
 
     private static readonly Dictionary<string, Entry> ByName = Entries.ToDictionary(static entry => entry.Definition.Name);
@@ -225,6 +232,23 @@ public static class GroupConfigs
 
             synonyms.Add(new(synonym, definition.Default, ConfigSource.Default));
             yield return new(definition, synonyms[0].Value, synonyms[0].Source, IsReadOnly: false, synonyms);
+        }
+    }
+
+    /// <summary>Returns the paused partitions of a share group or a queue.</summary>
+    internal static PartitionSelection PausedOf(IReadOnlyDictionary<string, string> settings) =>
+        settings.TryGetValue(Paused, out var text) ? PartitionSelection.Parse(text.Trim()) : PartitionSelection.None;
+
+    private static string? ProblemOfSelection(string text)
+    {
+        try
+        {
+            _ = PartitionSelection.Parse(text.Trim());
+            return null;
+        }
+        catch (FormatException error)
+        {
+            return error.Message;
         }
     }
 

@@ -84,6 +84,9 @@ public sealed record ShareGroupConfig
 
     public TimeSpan StartAge { get; init; }
 
+    /// <summary>Gets the partitions from which no records are delivered.</summary>
+    internal PartitionSelection Paused { get; init; } = PartitionSelection.None;
+
     /// <param name="settings">The group's own, under Kafka's names.</param>
     public static ShareGroupConfig From(IReadOnlyDictionary<string, string> settings, BrokerOptions options)
     {
@@ -117,6 +120,7 @@ public sealed record ShareGroupConfig
             Start = start,
             HasExplicitStart = settings.ContainsKey(GroupConfigs.ShareAutoOffsetReset),
             StartAge = age,
+            Paused = GroupConfigs.PausedOf(settings),
         };
     }
 

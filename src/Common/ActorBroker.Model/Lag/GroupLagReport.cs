@@ -28,6 +28,9 @@ public enum LagCause
 
     /// <summary>A rebalance does not complete.</summary>
     StuckRebalance = 7,
+
+    /// <summary>An operator has paused the group, or some of its partitions.</summary>
+    Paused = 8,
 }
 
 /// <summary>How far a group, a queue or a sink connector is behind, and why.</summary>
@@ -55,6 +58,9 @@ public sealed class GroupLagReport
 
     /// <summary>Gets the number of rebalances in the last five minutes, up to ten.</summary>
     public int RecentRebalances { get; init; }
+
+    /// <summary>Gets what an operator has paused or is moving; null for nothing.</summary>
+    public GroupSteering? Steering { get; init; }
 
     /// <summary>Gets the number of unread records, in the partitions where it is known.</summary>
     [JsonIgnore]

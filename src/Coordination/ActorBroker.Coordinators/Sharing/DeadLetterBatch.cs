@@ -17,8 +17,6 @@ internal sealed class DeadLetterBatch(DeadLetterOrigin origin, DeadLetters lette
     /// <summary>A batch becomes this large, or has one record alone.</summary>
     private const int TargetBytes = 64 * 1024;
 
-    private const string Prefix = "__dlq.errors.";
-
     private static readonly byte[] WhenRejected = Encoding.UTF8.GetBytes("Offset rejected by client.");
     private static readonly byte[] WhenDeliveredTooOften = Encoding.UTF8.GetBytes("Offset delivery count exceeded the threshold.");
 
@@ -117,23 +115,23 @@ internal sealed class DeadLetterBatch(DeadLetterOrigin origin, DeadLetters lette
         {
             foreach (var header in record.Headers)
             {
-                if (Encoding.UTF8.GetString(header.Key) is var name && !name.StartsWith(Prefix, StringComparison.Ordinal))
+                if (Encoding.UTF8.GetString(header.Key) is var name && !name.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal))
                 {
                     headers.Add(new RecordHeader(name, header.Value.HasValue ? header.Value.ToArray() : default(ReadOnlyMemory<byte>?)));
                 }
             }
         }
 
-        Add(headers, "topic", origin.Source.Topic);
-        Add(headers, "partition", Text(origin.Source.Partition));
-        Add(headers, "offset", Text(offset.Value));
-        Add(headers, "group", origin.GroupId);
-        Add(headers, "delivery.count", Text(letters.DeliveryCount));
-        headers.Add(new RecordHeader(Prefix + "message", letters.IsRejected ? WhenRejected : WhenDeliveredTooOften));
+        Add(headers, DeadLetterHeaders.Topic, origin.Source.Topic);
+        Add(headers, DeadLetterHeaders.Partition, Text(origin.Source.Partition));
+        Add(headers, DeadLetterHeaders.Offset, Text(offset.Value));
+        Add(headers, DeadLetterHeaders.Group, origin.GroupId);
+        Add(headers, DeadLetterHeaders.DeliveryCount, Text(letters.DeliveryCount));
+        headers.Add(new RecordHeader(DeadLetterHeaders.Message, letters.IsRejected ? WhenRejected : WhenDeliveredTooOften));
         return [.. headers];
     }
 
-    private static void Add(List<RecordHeader> headers, string name, string value) => headers.Add(new RecordHeader(Prefix + name, Encoding.UTF8.GetBytes(value)));
+    private static void Add(List<RecordHeader> headers, string name, string value) => headers.Add(new RecordHeader(name, Encoding.UTF8.GetBytes(value)));
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

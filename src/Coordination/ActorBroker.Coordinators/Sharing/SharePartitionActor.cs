@@ -217,6 +217,12 @@ internal sealed class SharePartitionActor(SharePartitionKey key, Partition parti
                 // No write fences a delivery, and the group may have completed these records under a new leader.
                 request.Refuse(ShareError.NotLeader);
                 break;
+            case AcquireShare acquire when latest.Paused.Contains(partition.Id):
+                acquire.Reply(SharedRecords.Nothing());
+                break;
+            case MeasureShare measure when latest.Paused.Contains(partition.Id):
+                measure.Reply(0);
+                break;
             case AcquireShare acquire when MayBeReplaced:
                 AcquireWhenConfirmed(core, acquire);
                 break;

@@ -12,6 +12,7 @@ namespace ActorBroker.Coordination.ConsumerGroups;
 internal sealed class ConsumerGroup : HeartbeatGroup<ConsumerGroupLog>
 {
     private readonly Func<ConsumerGroupSettings> settings;
+    private readonly ITopicCatalog topics;
     private readonly AssignorFailures assignorFailures;
     private readonly TargetAssignments targets;
     private readonly MemberUpdates updates;
@@ -26,8 +27,10 @@ internal sealed class ConsumerGroup : HeartbeatGroup<ConsumerGroupLog>
     {
         this.settings = settings;
         assignorFailures = new AssignorFailures(effects);
-        targets = new TargetAssignments(groupId, topics, assignors, Deadlines, assignorFailures);
-        updates = new MemberUpdates(groupId, topics, targets, Deadlines);
+        this.topics = topics;
+        var withheld = new WithheldPartitions(() => Withheld(), topics);
+        targets = new TargetAssignments(groupId, topics, assignors, Deadlines, assignorFailures, withheld);
+        updates = new MemberUpdates(groupId, topics, targets, Deadlines, withheld);
         departures = new Departures(groupId, topics, updates);
         classicMembers = new ClassicMembers(topics, updates, departures, Deadlines);
         expressions = new ExpressionResolving(groupId, topics, effects);
@@ -47,6 +50,9 @@ internal sealed class ConsumerGroup : HeartbeatGroup<ConsumerGroupLog>
     public override int Epoch => Log.Epoch;
 
     public override MemberList Members => new(Log.Members.Count, Log.Members.Keys);
+
+    public override ISteerableMembers Steerable =>
+        new ConsumerGroupSteering(Log, topics, Effects.InFlight.Any(static record => record is ModernGroupRecord));
 
     public override IReadOnlyList<MemberExplanation> Explain() => ConsumerGroupExplanation.Of(Log, Deadlines, settings().SessionTimeoutMs);
 
@@ -80,6 +86,15 @@ internal sealed class ConsumerGroup : HeartbeatGroup<ConsumerGroupLog>
         if (told is ExpressionsResolved found && expressions.Take(draft, found, nowMs))
         {
             updates.RenewEpoch(draft, isDemanded: true);
+        }
+        else if (told is WithheldChanged && !draft.State.Members.IsEmpty)
+        {
+            // The heartbeats of classic members compute no target, and the others should not wait for the assignment interval.
+            updates.RenewEpoch(draft, isDemanded: false);
+            if (draft.State.TargetEpoch < draft.State.Epoch)
+            {
+                targets.TryRenew(draft, nowMs);
+            }
         }
     }
 

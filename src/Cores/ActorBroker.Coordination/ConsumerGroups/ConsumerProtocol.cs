@@ -72,6 +72,21 @@ public static class ConsumerAssignment
         return stream.ToArray();
     }
 
+    /// <summary>Returns an assignment without some partitions, and with its user data. Other bytes are returned unchanged.</summary>
+    internal static ReadOnlyMemory<byte> Remove(ReadOnlyMemory<byte> assignment, PartitionSelection removed)
+    {
+        var reader = new ConsumerProtocolReader(assignment.Span);
+        var version = reader.Int16();
+        var partitions = reader.Partitions();
+        if (reader.IsBroken || version < 0 || partitions.RemoveAll(removed.Contains) == 0)
+        {
+            return assignment;
+        }
+
+        var kept = Write(version, partitions.GroupBy(static one => one.Topic, static one => one.Partition));
+        return (byte[])[.. kept.AsSpan(..^sizeof(int)), .. reader.Rest];
+    }
+
     private static void Int16(MemoryStream stream, short number)
     {
         Span<byte> bytes = stackalloc byte[sizeof(short)];
@@ -93,6 +108,8 @@ internal ref struct ConsumerProtocolReader(ReadOnlySpan<byte> bytes)
     private ReadOnlySpan<byte> rest = bytes;
 
     public bool IsBroken { get; private set; }
+
+    public readonly ReadOnlySpan<byte> Rest => rest;
 
     public short Int16() => Take(sizeof(short)) is { Length: > 0 } taken ? BinaryPrimitives.ReadInt16BigEndian(taken) : default;
 

@@ -6,10 +6,12 @@ using ActorBroker.Model;
 namespace ActorBroker.Coordination.ConsumerGroups;
 
 /// <summary>What a member says leads to: perhaps to a new epoch of the group, then perhaps to a new target, and then to a step of the member towards it (KIP-848).</summary>
-internal sealed class MemberUpdates(string groupId, ITopicCatalog topics, TargetAssignments targets, MemberDeadlines deadlines)
+internal sealed class MemberUpdates(
+    string groupId, ITopicCatalog topics, TargetAssignments targets, MemberDeadlines deadlines, WithheldPartitions withheld)
 {
     /// <summary>The version of the catalog in which the subscribed topics are as the log has them.</summary>
     private long comparedVersion = -1;
+    private PartitionSelection? comparedWithheld;
 
     /// <summary>Records what a member says, and what comes of it.</summary>
     /// <param name="member">As it was; new ones and those that take a place are without a subscription or with that of their predecessor.</param>
@@ -52,19 +54,22 @@ internal sealed class MemberUpdates(string groupId, ITopicCatalog topics, Target
     public void RenewEpoch(GroupDraft<ConsumerGroupLog> draft, bool isDemanded)
     {
         var version = topics.Version;
-        if (!isDemanded && version == comparedVersion)
+        if (!isDemanded && version == comparedVersion && ReferenceEquals(withheld.Current, comparedWithheld))
         {
             return;
         }
 
         var hash = topics.HashOf(draft.State.SubscribedTopics.Order(StringComparer.Ordinal).Select(topics.Find).OfType<CatalogTopic>());
+        hash ^= withheld.Hash;
         if (isDemanded || (draft.State.Group?.TopicsHash ?? 0) != hash)
         {
             draft.Add(new ConsumerGroupRecord.Group(groupId, new GroupEpoch(draft.State.Epoch + 1, hash)));
+            comparedWithheld = null;
         }
         else
         {
             comparedVersion = version;
+            comparedWithheld = withheld.Current;
         }
     }
 
@@ -82,7 +87,7 @@ internal sealed class MemberUpdates(string groupId, ITopicCatalog topics, Target
 
         HashSet<TopicId> subscribed = [.. group.TopicsOf(details).Select(topics.Find).OfType<CatalogTopic>().Select(static topic => topic.Id)];
         var unsubscribed = isSubscriptionChanged ? current.Assigned.Where(partition => !subscribed.Contains(partition.TopicId)) : PartitionSet.Empty;
-        var target = group.TargetOf(memberId).Where(partition => subscribed.Contains(partition.TopicId));
+        var target = withheld.RemoveFrom(group.TargetOf(memberId).Where(partition => subscribed.Contains(partition.TopicId)));
         var next = new Reconciliation(memberId, group.TargetEpoch, target, owned, group.Owners).Next(current, unsubscribed);
         if (next.Equals(current))
         {

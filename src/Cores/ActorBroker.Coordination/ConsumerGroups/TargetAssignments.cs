@@ -9,7 +9,8 @@ namespace ActorBroker.Coordination.ConsumerGroups;
 /// <param name="assignors">The first one is taken where members do not mind.</param>
 /// <param name="deadlines">They tell whose next heartbeat comes first.</param>
 internal sealed class TargetAssignments(
-    string groupId, ITopicCatalog topics, IReadOnlyList<IGroupAssignor> assignors, MemberDeadlines deadlines, AssignorFailures failures)
+    string groupId, ITopicCatalog topics, IReadOnlyList<IGroupAssignor> assignors, MemberDeadlines deadlines, AssignorFailures failures,
+    WithheldPartitions withheld)
 {
     /// <summary>The assignor that most members want of those who want one.</summary>
     public IGroupAssignor AssignorOf(ConsumerGroupLog group)
@@ -38,7 +39,7 @@ internal sealed class TargetAssignments(
 
         foreach (var memberId in group.Members.Keys)
         {
-            var target = assigned.GetValueOrDefault(memberId, PartitionSet.Empty);
+            var target = withheld.RemoveFrom(assigned.GetValueOrDefault(memberId, PartitionSet.Empty));
             if (!group.Targets.TryGetValue(memberId, out var before) || !before.Equals(target))
             {
                 draft.Add(new ConsumerGroupRecord.Target(groupId, memberId, target));

@@ -37,4 +37,7 @@ public enum RebalanceCause
 
     /// <summary>A streams group reassigned its tasks among the same members, for example because a warm-up task caught up.</summary>
     TasksReassigned,
+
+    /// <summary>An operator paused, resumed or moved partitions.</summary>
+    Steered,
 }

@@ -15,7 +15,7 @@ public static class AbsentGroup
         GroupRequest.FetchOffsets fetch => new GroupReply.FetchOffsets(CoordinatorError.None,
             [.. (fetch.Partitions ?? []).Select(GroupOffsets.NothingCommitted)]),
         GroupRequest.DeleteOffsets or GroupRequest.Delete or GroupRequest.Explain => GroupReply.Refuse(request, CoordinatorError.GroupIdNotFound),
-        GroupRequest.ReadProgress => GroupReply.Refuse(request, CoordinatorError.GroupIdNotFound),
+        GroupRequest.ReadProgress or GroupRequest.Steer => GroupReply.Refuse(request, CoordinatorError.GroupIdNotFound),
         ModernGroupRequest modern => modern.CreatesGroup ? null : modern.Refuse(CoordinatorError.GroupIdNotFound),
         GroupRequest.Describe => new GroupReply.Describe(CoordinatorError.None, GroupState.Dead, "", "", []),
         _ => throw new ArgumentOutOfRangeException(nameof(request), request, "Not a request to a group."),

@@ -17,6 +17,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
     private readonly StoredGroup stored = new();
     private readonly GroupOffsets offsets;
     private readonly GroupConversions conversions;
+    private readonly GroupSteerer steerer;
 
     /// <summary>The places in the log of offsets that were committed or deleted while transactions were open.</summary>
     private readonly Dictionary<TopicPartition, long> newest = [];
@@ -51,6 +52,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
         this.settings = settings;
         offsets = new GroupOffsets(groupId, stored, settings, Effects, Undecided);
         conversions = new GroupConversions(groupId, stored, kinds ?? [], Effects, Undecided);
+        steerer = new GroupSteerer(groupId, stored, Effects, Undecided);
         (group, membership, classicRules) = NewClassic();
     }
 
@@ -74,12 +76,16 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
     /// <summary>Gets whether the group has no members and no pending work, and the log has all of its state.</summary>
     private bool IsIdle => group is { State: GroupState.Empty, PendingMembers.Count: 0 } && stored.Snapshot is not { Members.Count: > 0 }
         && (group.Generation == 0 || group.Generation == stored.Snapshot?.Generation) && (living is null || living == modern)
-        && !isRemoved && Undecided.IsEmpty && !Effects.HasWritesInFlight && !conversions.IsUnderWay;
+        && !isRemoved && Undecided.IsEmpty && !Effects.HasWritesInFlight && !conversions.IsUnderWay && stored.Steering is null;
 
     /// <summary>Nor is one on its way.</summary>
     private bool HasNoMembers => group.State == GroupState.Empty && modern is not { HasMembers: true } && !Effects.InFlight.Any(static record => record is ModernGroupRecord);
 
     private IOffsetRules Rules => modern is null ? classicRules : modern;
+
+    private ISteerableMembers? Steerable => modern is null ? new ClassicSteering(group) : modern.Steerable;
+
+    private bool HasHadMembers => modern is not null || group.ProtocolType is not null;
 
     public override void Apply(GroupRecord record)
     {
@@ -100,15 +106,19 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
     internal override RestingCore<GroupRecord, GroupReply>? TryRest(long shiftMs) =>
         IsIdle && modern?.TryRest() is var idle && (modern is null || idle is not null)
             ? new RestingGroup(Id, stored, idle, history.LastChangeMs is null ? null : history, settings.OffsetsRetentionMs, shiftMs)
+            {
+                Outside = steerer.Outside,
+            }
             : null;
 
     /// <summary>Takes over what a <see cref="RestingGroup"/> has beyond its records.</summary>
-    internal void Restore(IdleGroup? idle, RebalanceHistory? earlier)
+    internal void Restore(IdleGroup? idle, RebalanceHistory? earlier, OutsideCommits? outside = null)
     {
+        steerer.Outside = outside;
         history = earlier ?? history;
         if (idle is not null)
         {
-            modern = conversions.Find(idle.Type)!.Create(Id, Effects);
+            modern = Create(conversions.Find(idle.Type)!);
             modern.Restore(idle);
         }
     }
@@ -156,6 +166,12 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
             }
         }
 
+        if (records is [GroupRecord.Steering, ..])
+        {
+            membership.EndSteering(nowMs);
+            living?.On(new WithheldChanged(), nowMs);
+        }
+
         GoOn(nowMs);
     }
 
@@ -189,6 +205,11 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
             {
                 membership.OnNotWritten(metadata.Snapshot, outcome, nowMs);
             }
+        }
+
+        if (records is [GroupRecord.Steering, ..])
+        {
+            membership.EndSteering(nowMs);
         }
 
         GoOn(nowMs);
@@ -261,7 +282,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
                 throw new ArgumentException($"a {modern.Type} group has a record of a {record.Type} group", nameof(record));
             }
 
-            modern = kind.Create(Id, Effects);
+            modern = Create(kind);
         }
 
         var wasStored = modern.IsStored;
@@ -296,7 +317,13 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
         switch (happened)
         {
             case GroupRequest.CommitOffsets commit:
-                offsets.Commit(commit, Rules, nowMs);
+                Commit(commit, nowMs);
+                break;
+            case GroupRequest.Steer steer when conversions.IsUnderWay || !ReferenceEquals(living, modern):
+                Effects.Reply(steer.Token, GroupReply.Refuse(steer, CoordinatorError.CoordinatorLoadInProgress));
+                break;
+            case GroupRequest.Steer steer:
+                steerer.On(steer, ToSteered(nowMs), nowMs);
                 break;
             case GroupRequest.FetchOffsets fetch:
                 offsets.Fetch(fetch, Rules);
@@ -314,7 +341,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
                 Effects.Reply(explain.Token, new GroupReply.Explain(CoordinatorError.None, Explain()));
                 break;
             case GroupRequest.ReadProgress read:
-                Effects.Reply(read.Token, ReadProgress());
+                Effects.Reply(read.Token, ReadProgress(nowMs));
                 break;
             case GroupRequest request:
                 OnMembers(request, nowMs);
@@ -341,6 +368,38 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
         }
     }
 
+    private void Commit(GroupRequest.CommitOffsets commit, long nowMs)
+    {
+        if (stored.Steering is not null && steerer.Fences(commit, Steerable, nowMs))
+        {
+            // A transactional producer treats REBALANCE_IN_PROGRESS as fatal, and aborts on ILLEGAL_GENERATION.
+            var error = commit.Transaction is null ? CoordinatorError.RebalanceInProgress : CoordinatorError.IllegalGeneration;
+            Effects.Reply(commit.Token, GroupReply.Refuse(commit, error));
+            return;
+        }
+
+        if (commit.GenerationId < 0 && HasHadMembers && HasNoMembers)
+        {
+            steerer.Outside = new(nowMs, steerer.Outside?.LastMs);
+        }
+
+        offsets.Commit(commit, Rules, nowMs);
+    }
+
+    private SteeredGroup ToSteered(long nowMs) => new(
+        modern?.Type ?? GroupType.Classic, Steerable, modern?.CommittedTopics ?? group.Topics ?? [], HasHadMembers, !HasNoMembers, () =>
+        {
+            history.IsSteered = !HasNoMembers;
+            return modern is null ? membership.BeginSteering(nowMs) : [];
+        });
+
+    private ModernGroup Create(ModernGroupKind kind)
+    {
+        var created = kind.Create(Id, Effects);
+        created.Withheld = () => stored.Withheld;
+        return created;
+    }
+
     /// <summary>A request of a member, or about members, goes to the type that the group has, or is about to have.</summary>
     private void OnMembers(GroupRequest request, long nowMs)
     {
@@ -354,7 +413,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
                 break;
             case GroupConversion.ToModern:
                 (group, membership, classicRules) = NewClassic();
-                modern = living = conversions.Find(((ModernGroupRequest)request).Type)!.Create(Id, Effects);
+                modern = living = Create(conversions.Find(((ModernGroupRequest)request).Type)!);
                 modern.On(request, nowMs);
                 break;
             case GroupConversion.ToClassic:
@@ -453,7 +512,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
     private static GroupReply AnswerOfDeletedGroup(GroupRequest request) => request switch
     {
         GroupRequest.Describe or GroupRequest.Delete or GroupRequest.DeleteOffsets or GroupRequest.FetchOffsets => AbsentGroup.ReplyTo(request)!,
-        GroupRequest.ReadProgress => AbsentGroup.ReplyTo(request)!,
+        GroupRequest.ReadProgress or GroupRequest.Steer => AbsentGroup.ReplyTo(request)!,
         _ => GroupReply.Refuse(request, CoordinatorError.CoordinatorNotAvailable),
     };
 
@@ -471,6 +530,11 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
 
     private void DropExpired(long nowMs)
     {
+        if (steerer.IsActive)
+        {
+            return; // a pause keeps the offsets, however long it lasts
+        }
+
         var expired = settings.IsOwned?.Invoke(Id) == true ? [] : offsets.Expired(Rules, nowMs);
         var nothingRemains = HasNoMembers && modern is not { IsForgottenWhenEmpty: false } && group.PendingMembers.Count == 0
             && expired.Count == stored.Offsets.Count && Undecided.IsEmpty && !Effects.HasWritesInFlight;
@@ -497,6 +561,11 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
         if (modern is { IsStored: true })
         {
             records.AddRange(modern.Tombstones());
+        }
+
+        if (steerer.IsActive)
+        {
+            records.Add(new GroupRecord.Steering(Id, null));
         }
 
         if (records.Count > 0)
@@ -526,7 +595,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
         ? new GroupExplanation(GroupType.Classic, group.State, group.Generation, ClassicExplanation.Of(group, membership.RebalanceDeadlineMs), history.Rebalances) { Departures = history.Departures }
         : new GroupExplanation(modern.Type, modern.Progress, modern.Epoch, modern.Explain(), history.Rebalances) { Departures = history.Departures, Obstacle = modern.Obstacle };
 
-    private GroupReply.Progress ReadProgress()
+    private GroupReply.Progress ReadProgress(long nowMs)
     {
         var subscribed = stored.Offsets.Keys.Select(static partition => partition.Topic).Distinct().Where(Rules.IsSubscribed).ToHashSet();
         var positions = stored.Offsets.Select(one =>
@@ -535,6 +604,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
         return new(CoordinatorError.None, type, modern?.State ?? group.State, [.. positions], history.Rebalances)
         {
             Topics = [.. modern?.CommittedTopics ?? group.Topics ?? []],
+            Steering = stored.Steering is null ? null : steerer.Describe(ToSteered(nowMs), nowMs),
         };
     }
 

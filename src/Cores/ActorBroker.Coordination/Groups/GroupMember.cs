@@ -38,6 +38,9 @@ internal sealed class GroupMember(string memberId, string? groupInstanceId, stri
     /// </summary>
     public int? EarlierGeneration { get; set; }
 
+    /// <summary>Gets or sets the latest generation in which the member has sent a sync or a heartbeat to this coordinator.</summary>
+    public int? ConfirmedGeneration { get; set; }
+
     /// <summary>When the member is taken for dead unless heard of; milliseconds since 1970.</summary>
     public long SessionDeadlineMs { get; set; } = long.MaxValue;
 

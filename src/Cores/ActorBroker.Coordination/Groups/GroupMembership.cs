@@ -39,6 +39,7 @@ internal sealed class GroupMembership
         if (error == CoordinatorError.None)
         {
             HeardOf(member!, nowMs);
+            member!.ConfirmedGeneration = request.GenerationId;
             if (group.State == GroupState.PreparingRebalance)
             {
                 error = CoordinatorError.RebalanceInProgress;
@@ -111,6 +112,7 @@ internal sealed class GroupMembership
             return;
         }
 
+        member!.ConfirmedGeneration = request.GenerationId;
         if (group.State == GroupState.Stable)
         {
             HeardOf(member!, nowMs);
@@ -120,9 +122,10 @@ internal sealed class GroupMembership
         {
             requests.AnswerSync(member!, GroupReply.Sync.Failed(CoordinatorError.RebalanceInProgress));
             member!.AwaitingSync = request.Token;
-            if (group.IsLeader(member) && !IsAssignmentInFlight())
+            if (group.IsLeader(member) && !IsAssignmentInFlight() && !effects.InFlight.OfType<GroupRecord.Steering>().Any())
             {
-                effects.Write([new GroupRecord.Metadata(group.GroupId, group.Snapshot(request.Assignments))], []);
+                var assignments = ClassicSteering.Restrict(group, request.Assignments, stored.Withheld);
+                effects.Write([new GroupRecord.Metadata(group.GroupId, group.Snapshot(assignments))], []);
             }
         }
 
@@ -182,6 +185,27 @@ internal sealed class GroupMembership
         }
 
         if (group.IsBetweenGenerations || group.Count > settings.MaxSize)
+        {
+            rebalance.Begin(nowMs);
+        }
+    }
+
+    /// <summary>Starts a rebalance for a change of the withheld partitions, and returns the record that must be written with it.</summary>
+    public IEnumerable<GroupRecord> BeginSteering(long nowMs)
+    {
+        if (group.State is GroupState.Stable or GroupState.CompletingRebalance)
+        {
+            rebalance.Begin(nowMs);
+        }
+
+        return group.SnapshotBetweenGenerations() is { Members.Count: > 0 } snapshot ? [new GroupRecord.Metadata(group.GroupId, snapshot)] : [];
+    }
+
+    /// <summary>Repeats a rebalance whose assignment was not accepted because a steering record was being written.</summary>
+    public void EndSteering(long nowMs)
+    {
+        if (group is { State: GroupState.CompletingRebalance, LeaderId: { } leader } && group.Find(leader)!.AwaitingSync is not null
+            && !IsAssignmentInFlight())
         {
             rebalance.Begin(nowMs);
         }

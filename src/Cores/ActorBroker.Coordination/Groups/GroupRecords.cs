@@ -14,6 +14,10 @@ public abstract record GroupRecord(string GroupId)
     public sealed record OffsetCommit(string GroupId, TopicPartition Partition, CommittedOffset Offset) : GroupRecord(GroupId);
 
     public sealed record OffsetTombstone(string GroupId, TopicPartition Partition) : GroupRecord(GroupId);
+
+    /// <summary>The group's pause and pending move. Kafka has no such record.</summary>
+    /// <param name="Value">Null in a tombstone.</param>
+    internal sealed record Steering(string GroupId, GroupSteering? Value) : GroupRecord(GroupId);
 }
 
 /// <param name="ProtocolType">Empty for none.</param>

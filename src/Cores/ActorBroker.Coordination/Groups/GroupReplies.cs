@@ -63,6 +63,15 @@ public abstract record GroupReply
     {
         /// <summary>Gets the topics for which the members are expected to commit offsets.</summary>
         public IReadOnlyList<string> Topics { get; init; } = [];
+
+        public GroupSteering? Steering { get; init; }
+    }
+
+    /// <param name="Status">Null if the request has not reached the group.</param>
+    internal sealed record Steered(CoordinatorError Error, string? Message = null, SteeringStatus? Status = null) : GroupReply
+    {
+        /// <summary>Gets whether the request has changed the stored state.</summary>
+        public bool IsChanged { get; init; }
     }
 
     /// <param name="IsSubscribed">Whether a member reads the topic.</param>
@@ -82,6 +91,7 @@ public abstract record GroupReply
         GroupRequest.Describe => new Describe(error, GroupState.Dead, "", "", []),
         GroupRequest.Explain => new Explain(error, null),
         GroupRequest.ReadProgress => new Progress(error, GroupType.Classic, GroupState.Dead, [], []),
+        GroupRequest.Steer => new Steered(error),
         ModernGroupRequest modern => modern.Refuse(error),
         _ => throw new ArgumentOutOfRangeException(nameof(request), request, "Not a request to a group."),
     };
@@ -92,6 +102,7 @@ public abstract record GroupReply
         CommitOffsets commit => new CommitOffsets([.. commit.Errors.Select(error => error == CoordinatorError.None ? outcome.ForOffsets() : error)]),
         DeleteOffsets => new DeleteOffsets(outcome.ForOffsets(), []),
         Delete => new Delete(outcome.ForOffsets()),
+        Steered => new Steered(outcome.ForOffsets()),
         Leave leave => leave with { Error = outcome.ForDepartures() },
         Join join => Join.Failed(join.MemberId, outcome.ForMembers()),
         Sync => Sync.Failed(outcome.ForMembers()),

@@ -114,6 +114,20 @@ public abstract record GroupRequest : CoordinatorEvent.Request
 
     /// <summary>Reads what the node needs to judge the group's lag.</summary>
     internal sealed record ReadProgress(RequestToken Token) : GroupRequest(Token);
+
+    /// <summary>Pauses, resumes or moves the group, or reads how far that has come.</summary>
+    /// <param name="Partitions">For a step of a move, its partitions.</param>
+    internal sealed record Steer(RequestToken Token, SteeringAction Action, PartitionSelection Partitions, PendingMove? Move = null)
+        : GroupRequest(Token)
+    {
+        /// <summary>Gets the ids of the move's topics.</summary>
+        public IReadOnlyDictionary<string, TopicId> TopicIds { get; init; } = new Dictionary<string, TopicId>();
+
+        public override bool IsBoundedWrite => true;
+
+        /// <summary>A replaced coordinator would report partitions as released, or a move as pending, when they are not.</summary>
+        public override bool MustBeCurrent => true;
+    }
 }
 
 /// <summary>An assignment protocol that a member offers (for consumers: an assignor), with its own opaque metadata.</summary>

@@ -1,4 +1,5 @@
 using ActorBroker.Coordination.Explanations;
+using ActorBroker.Model;
 
 namespace ActorBroker.Coordination.Groups;
 
@@ -31,6 +32,12 @@ internal abstract class ModernGroup : IOffsetRules
     public abstract int Epoch { get; }
 
     public abstract MemberList Members { get; }
+
+    /// <summary>Gets or sets the source of the partitions that no member may have.</summary>
+    public Func<PartitionSelection> Withheld { get; set; } = static () => PartitionSelection.None;
+
+    /// <summary>Gets the members as they are now; null if this type does not apply <see cref="Withheld"/>.</summary>
+    public virtual ISteerableMembers? Steerable => null;
 
     /// <summary>Says of each member whether others wait for it, and for whom it waits.</summary>
     public abstract IReadOnlyList<MemberExplanation> Explain();

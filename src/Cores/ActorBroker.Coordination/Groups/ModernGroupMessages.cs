@@ -39,3 +39,6 @@ public abstract record ModernGroupReply(CoordinatorError Error, string? Message 
 
 /// <summary>Something else that happens to a group that the coordinator assigns: what a task found, for example.</summary>
 public abstract record ModernGroupEvent : CoordinatorEvent;
+
+/// <summary>The partitions that an operator withholds from the group have changed.</summary>
+internal sealed record WithheldChanged : ModernGroupEvent;

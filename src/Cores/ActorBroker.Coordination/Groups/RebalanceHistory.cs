@@ -22,6 +22,9 @@ internal sealed class RebalanceHistory
     private GroupState state = GroupState.Empty;
     private int epoch;
 
+    /// <summary>Gets or sets whether the next change of the group follows from a pause or a resume.</summary>
+    public bool IsSteered { get; set; }
+
     /// <summary>Newest first.</summary>
     public IReadOnlyList<PastRebalance> Rebalances => [.. rebalances.Select(Explain)];
 
@@ -64,7 +67,10 @@ internal sealed class RebalanceHistory
         if (begins)
         {
             End(nowMs, isInterrupted: true);
-            rebalances.AddFirst(new Rebalance(type, members, membersNow, happened is CoordinatorEvent.Loaded, (happened as GroupRequest.Join)?.MemberId, [.. gone.Take(MaxMemberIds)], nowMs, null, false, membersNow.Count));
+            rebalances.AddFirst(new Rebalance(type, members, membersNow, happened is CoordinatorEvent.Loaded, (happened as GroupRequest.Join)?.MemberId, [.. gone.Take(MaxMemberIds)], nowMs, null, false, membersNow.Count)
+            {
+                IsSteered = IsSteered,
+            });
             if (rebalances.Count > Kept)
             {
                 rebalances.RemoveLast();
@@ -75,6 +81,7 @@ internal sealed class RebalanceHistory
             Add(gone, nowMs);
         }
 
+        IsSteered = false;
         (state, epoch, members) = (stateNow, epochNow, membersNow);
         if (stateNow is GroupState.Stable or GroupState.Empty or GroupState.Dead)
         {
@@ -90,6 +97,7 @@ internal sealed class RebalanceHistory
             : joined.Length > 0 ? (RebalanceCause.MemberJoined, joined)
             : rebalance.Gone is [var first, ..] ? (first.Cause, [.. rebalance.Gone.Where(one => one.Cause == first.Cause).Select(static one => one.MemberId)])
             : left.Length > 0 ? (RebalanceCause.MemberLeft, left)
+            : rebalance.IsSteered ? (RebalanceCause.Steered, [])
             : rebalance.Type == GroupType.Streams ? (RebalanceCause.TasksReassigned, [])
             : rebalance.Type != GroupType.Classic ? (RebalanceCause.TopicsChanged, [])
             : rebalance.Rejoined is { } memberId ? (RebalanceCause.MemberChanged, [memberId])
@@ -114,5 +122,8 @@ internal sealed class RebalanceHistory
     /// <param name="Rejoined">The member whose request began it; null for none.</param>
     /// <param name="Gone">Some of those who went when it began.</param>
     private sealed record Rebalance(
-        GroupType Type, MemberList Before, MemberList After, bool IsOfLoad, string? Rejoined, IReadOnlyList<Departure> Gone, long BeganMs, long? EndedMs, bool IsInterrupted, int Members);
+        GroupType Type, MemberList Before, MemberList After, bool IsOfLoad, string? Rejoined, IReadOnlyList<Departure> Gone, long BeganMs, long? EndedMs, bool IsInterrupted, int Members)
+    {
+        public bool IsSteered { get; init; }
+    }
 }

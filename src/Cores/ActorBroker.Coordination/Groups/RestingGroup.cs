@@ -48,6 +48,8 @@ internal sealed class RestingGroup : RestingCore<GroupRecord, GroupReply>
         }
     }
 
+    public OutsideCommits? Outside { get; set; }
+
     public GroupType Type => modern?.Type ?? GroupType.Classic;
 
     public override CoordinatorOverview Overview => new GroupOverview(
@@ -90,7 +92,11 @@ internal sealed class RestingGroup : RestingCore<GroupRecord, GroupReply>
         return modern is { HasDeletedTopics: true };
     }
 
-    public override void Trim(long nowMs) => history = nowMs - history?.LastChangeMs > HistoryRetentionMs ? null : history;
+    public override void Trim(long nowMs)
+    {
+        history = nowMs - history?.LastChangeMs > HistoryRetentionMs ? null : history;
+        Outside = Outside?.IsRecent(nowMs) == true ? Outside : null;
+    }
 
     public override void Restore(CoordinatorCore<GroupRecord, GroupReply> core, long shiftMs)
     {
@@ -104,7 +110,7 @@ internal sealed class RestingGroup : RestingCore<GroupRecord, GroupReply>
             core.Apply(new GroupRecord.OffsetCommit(Id, offset.Partition, offset.Unpack().Shift(shiftMs)));
         }
 
-        ((GroupCore)core).Restore(modern, history);
+        ((GroupCore)core).Restore(modern, history, Outside);
     }
 
     /// <summary>A topic's name and id, which all groups share.</summary>

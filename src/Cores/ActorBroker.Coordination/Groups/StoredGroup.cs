@@ -12,7 +12,13 @@ public sealed class StoredGroup
 
     public IReadOnlyDictionary<TopicPartition, CommittedOffset> Offsets => offsets;
 
-    public bool IsEmpty => offsets.Count == 0 && Snapshot is null or { Generation: 0, ProtocolType.Length: 0, Members.Count: 0 };
+    public bool IsEmpty =>
+        offsets.Count == 0 && Steering is null && Snapshot is null or { Generation: 0, ProtocolType.Length: 0, Members.Count: 0 };
+
+    internal GroupSteering? Steering { get; private set; }
+
+    /// <summary>Gets the partitions that no member may have.</summary>
+    internal PartitionSelection Withheld { get; private set; } = PartitionSelection.None;
 
     /// <exception cref="ArgumentException">The members of a generation contradict each other: none of them is believed.</exception>
     internal void Apply(GroupRecord record)
@@ -31,6 +37,10 @@ public sealed class StoredGroup
                 break;
             case GroupRecord.OffsetTombstone tombstone:
                 offsets.Remove(tombstone.Partition);
+                break;
+            case GroupRecord.Steering steering:
+                Steering = steering.Value;
+                Withheld = Steering?.FindWithheld() ?? PartitionSelection.None;
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(record), record, "Not a record of a group.");

@@ -123,7 +123,7 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
             if (value != before.GetValueOrDefault(edit.Name) || IsOwnerSetting(resource, edit.Name))
             {
                 if ((SchemaValidationSupport.ProblemOf(image, edit.Name, value) ?? BrokerModeRules.ProblemOf(image, edit.Name, value)
-                    ?? ProblemOfMqttRules(image, edit.Name, value)) is { } unsupported)
+                    ?? ProblemOfMqttRules(image, edit.Name, value) ?? ProblemOfPause(image, edit.Name, value)) is { } unsupported)
                 {
                     return new Verdict(MetadataError.InvalidConfig, unsupported);
                 }
@@ -156,6 +156,12 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
     private static string? ProblemOfMqttRules(ClusterImage image, string name, string? value) =>
         name == MqttRule.Config && value is not null && image.LevelOf(Feature.ServicesVersion) < 1
             ? $"Cannot set {name} at run time before the upgrade is finalized. Raise the feature services.version to 1."
+            : null;
+
+    /// <summary>A broker with 1.0.0 would keep delivering.</summary>
+    private static string? ProblemOfPause(ClusterImage image, string name, string? value) =>
+        name == GroupConfigs.Paused && value is not null && image.LevelOf(Feature.ServicesVersion) < 2
+            ? $"Cannot set {name} before the upgrade is finalized. Run actorbroker features finalize."
             : null;
 
     private static bool IsOwnerSetting(ConfigResource resource, string name) =>

@@ -150,6 +150,7 @@ internal static class QueueApi
         view["policy"] = policy?.Name.Name;
         view["effective_policy_definition"] = EntityJson.Of(policy?.Settings ?? FieldTable.Empty);
         view["topic"] = queue.Topic;
+        view["paused"] = call.Service.Shared.IsPaused(queue);
         if (queue.Kind.HasBusOperations)
         {
             view["service_bus"] = ServiceBusJson.Of(call, queue, stats);

@@ -43,6 +43,9 @@ internal sealed class BusCore
         Locks = new(store, Counters, random);
     }
 
+    /// <summary>Gets or sets whether an operator has paused the deliveries. Dead letters can still be received.</summary>
+    public bool IsDeliveryPaused { get; set; }
+
     /// <inheritdoc cref="QueueCore.HasMemory"/>
     public Func<int, int, bool> HasMemory { get; init; } = static (_, _) => true;
 
@@ -302,7 +305,8 @@ internal sealed class BusCore
     private long CreditOf(Subqueue part) => rotations[(int)part].SumCredit(BusReservation.MaxCount);
 
     private bool IsDeliverable(BusEntry entry, long nowMs) =>
-        store.Index.MayLeave(entry, nowMs) && store.Index.LockedCount < maxLocks && HasMemory(entry.Size, store.Index.LockedCount);
+        !(IsDeliveryPaused && entry.Part == Subqueue.Main)
+        && store.Index.MayLeave(entry, nowMs) && store.Index.LockedCount < maxLocks && HasMemory(entry.Size, store.Index.LockedCount);
 
     private void Expire(BusConsumer consumer)
     {

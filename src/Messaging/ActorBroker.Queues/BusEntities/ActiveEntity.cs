@@ -72,6 +72,8 @@ internal sealed class ActiveEntity : IActiveQueue
 
     public bool IsRetired { get; private set; }
 
+    public bool IsDeliveryPaused { get => core.IsDeliveryPaused; set => core.IsDeliveryPaused = value; }
+
     public bool HasRecordsToFree => log.StartOffset < store.StartOffset || store.RetainedOffset < store.Ledger.End;
 
     public QueueStats Stats

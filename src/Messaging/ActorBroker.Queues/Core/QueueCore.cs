@@ -73,6 +73,9 @@ internal sealed class QueueCore : IProgressSource
     /// <summary>Gets or sets whether no message may leave, because the next one is not known yet or the node is stopping.</summary>
     public bool IsPaused { get; set; }
 
+    /// <summary>Gets or sets whether an operator has paused the deliveries. Messages still expire and overflow.</summary>
+    public bool IsDeliveryPaused { get; set; }
+
     /// <summary>Gets or sets whether there is memory for a delivery of a size, given the number of held messages.</summary>
     public Func<int, int, bool> HasMemory { get; set; } = static (_, _) => true;
 
@@ -101,7 +104,7 @@ internal sealed class QueueCore : IProgressSource
 
     public QueueEntry? Head => ready.Peek();
 
-    public bool HasMessageToGet => ready.Count > 0 && HeldCount < maxHeld;
+    public bool HasMessageToGet => ready.Count > 0 && MayHandOut;
 
     /// <summary>Gets the ready entries in no particular order.</summary>
     public IEnumerable<QueueEntry> Ready => ready.All;
@@ -114,6 +117,8 @@ internal sealed class QueueCore : IProgressSource
 
     /// <summary>Gets the time at which the head expires, if that can be acted on.</summary>
     public long NextExpiryMs => Head is { } head && DeadLetters.Count < MaxDying ? ExpiryOf(head) : long.MaxValue;
+
+    private bool MayHandOut => HeldCount < maxHeld && !IsDeliveryPaused;
 
     /// <summary>Returns whether further messages would exceed a length limit.</summary>
     public bool WouldOverflow(long count, long bytes) =>
@@ -302,7 +307,7 @@ internal sealed class QueueCore : IProgressSource
 
             // A message with a TTL of 0 is delivered if a consumer is waiting for it.
             var expiryMs = ExpiryOf(head);
-            if (expiryMs >= offeredMs && HeldCount < maxHeld && consumers.Peek() is { } consumer && HasMemory(head.Size, HeldCount))
+            if (expiryMs >= offeredMs && MayHandOut && consumers.Peek() is { } consumer && HasMemory(head.Size, HeldCount))
             {
                 if (Reservation?.MayDeliver(head) == false)
                 {
@@ -326,13 +331,13 @@ internal sealed class QueueCore : IProgressSource
     /// <summary>Returns whether the counts are about to change, because <see cref="Advance"/> waits for a load or a write.</summary>
     public bool IsSettling(long nowMs) => IsPaused || NeedsMessages || (Head is { } head && (IsDue(head, nowMs)
         ? DeadLetters.Count < MaxDying
-        : HeldCount < maxHeld && consumers.Peek() is not null && HasMemory(head.Size, HeldCount)));
+        : MayHandOut && consumers.Peek() is not null && HasMemory(head.Size, HeldCount)));
 
     /// <summary>Returns whether <see cref="TryGet"/> must wait for a write or for more messages to be loaded.</summary>
     /// <param name="count">The number of messages that the write should allow.</param>
     public bool MustWait(long nowMs, int count = 1)
     {
-        if (!IsPaused && !NeedsMessages && Head is { } next && Reservation?.MayDeliver(next) == false)
+        if (!IsPaused && !IsDeliveryPaused && !NeedsMessages && Head is { } next && Reservation?.MayDeliver(next) == false)
         {
             Reservation.Request(count);
             return true;
@@ -344,7 +349,7 @@ internal sealed class QueueCore : IProgressSource
     /// <summary>Hands the head to a client that is not a consumer.</summary>
     public bool TryGet(Guid id, bool isAutoAck, long nowMs, DeliveryHandler deliver)
     {
-        if (MustWait(nowMs) || Head is not { } head || ExpiryOf(head) <= nowMs || (!isAutoAck && HeldCount >= maxHeld))
+        if (IsDeliveryPaused || MustWait(nowMs) || Head is not { } head || ExpiryOf(head) <= nowMs || (!isAutoAck && HeldCount >= maxHeld))
         {
             return false;
         }

@@ -57,6 +57,9 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
 
     public QueueTotals Totals { get; } = new();
 
+    /// <summary>Returns whether an operator has paused a queue's deliveries.</summary>
+    public bool IsPaused(QueueDefinition queue) => queue.Topic is { } topic && !queue.Kind.IsInternal && context.Node.IsQueuePaused(topic);
+
     /// <summary>Returns whether a log of this size may be trimmed now, and counts that trim.</summary>
     public bool TryReserveTrim(long logBytes) => trimBudget.TrySpend(logBytes, topology.State.QueuesByTopic.Count, context.Time.NowMs());
 

@@ -14,6 +14,9 @@ internal interface IActiveQueue
     /// <summary>Gets whether the queue must be deleted, and accepts no more requests.</summary>
     bool IsRetired { get; }
 
+    /// <summary>Gets or sets whether clients get no messages. Publishes, settlements and expiry continue.</summary>
+    bool IsDeliveryPaused { get; set; }
+
     QueueStats Stats { get; }
 
     /// <summary>Gets whether finished records are still in the log.</summary>

@@ -29,6 +29,7 @@ internal sealed class QueueHost
     private volatile bool isRetired;
     private volatile bool needsMaintenance;
     private volatile bool hasRecordsToFree;
+    private volatile bool wasPaused;
     private volatile bool hasSpaceToFree;
     private int idleSweeps;
     private bool isReleased;
@@ -91,12 +92,12 @@ internal sealed class QueueHost
         return channel;
     }
 
-    /// <summary>Does the periodic work. An idle queue gets a turn only if its policies or its role have changed.</summary>
+    /// <summary>Does the periodic work. An idle queue gets a turn only if its policies, its pause or its role have changed.</summary>
     public void Maintain(bool havePoliciesChanged)
     {
         idleSweeps = needsMaintenance ? 0 : idleSweeps + 1;
         var isTrimDue = hasSpaceToFree || (hasRecordsToFree && idleSweeps % SweepsBetweenTrims == SweepsToFirstTrim);
-        if (needsMaintenance || isTrimDue || havePoliciesChanged || log?.IsServing == false)
+        if (needsMaintenance || isTrimDue || havePoliciesChanged || log?.IsServing == false || (wasPaused && !services.IsPaused(Queue)))
         {
             mailbox.Post(() =>
             {
@@ -126,6 +127,7 @@ internal sealed class QueueHost
             if (stopReason is null && log?.IsServing != false)
             {
                 active = loading.GetAwaiter().GetResult()();
+                active.IsDeliveryPaused = services.IsPaused(Queue);
                 channels.ForEach(channel => channel.Notify(new QueueOpened(AcceptsClaims: true, active.ReceiptEnd)));
             }
         });
@@ -160,6 +162,8 @@ internal sealed class QueueHost
 
         if (active is { IsRetired: false })
         {
+            wasPaused = services.IsPaused(Queue);
+            active.IsDeliveryPaused = wasPaused;
             active.EndTurn();
             Report(active.Stats);
             if (mailbox.Memory.EndTurn(Stats!.Unacknowledged))

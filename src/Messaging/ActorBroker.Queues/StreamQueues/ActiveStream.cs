@@ -35,6 +35,8 @@ internal sealed class ActiveStream : IActiveQueue
 
     public bool IsRetired { get; private set; }
 
+    public bool IsDeliveryPaused { get; set; }
+
     public bool HasRecordsToFree => false;
 
     public QueueStats Stats => new(
@@ -99,11 +101,11 @@ internal sealed class ActiveStream : IActiveQueue
         }
 
         var held = Stats.Unacknowledged;
-        var hasMemory = true;
+        var mayDeliver = !IsDeliveryPaused;
         foreach (var (holder, cursor) in cursors)
         {
-            hasMemory = hasMemory && (!cursor.CanDeliver || mailbox.Memory.MayDeliver(cursor.ChunkSize, held));
-            if (hasMemory && cursor.CanDeliver && cursor.Take() is { Notes.Count: > 0 } batch)
+            mayDeliver = mayDeliver && (!cursor.CanDeliver || mailbox.Memory.MayDeliver(cursor.ChunkSize, held));
+            if (mayDeliver && cursor.CanDeliver && cursor.Take() is { Notes.Count: > 0 } batch)
             {
                 mailbox.Memory.OnDelivered(cursor.Channel, holder, (int)batch.Bytes);
                 counters.Delivered += batch.Notes.Count;
@@ -116,7 +118,7 @@ internal sealed class ActiveStream : IActiveQueue
 
         Maintain(isIdle: !mailbox.Memory.TryCache(cursors.Values.Sum(static cursor => cursor.CachedBytes)));
         log.Watch(wake);
-        if (hasMemory && cursors.Values.Any(static cursor => cursor.CanDeliver))
+        if (mayDeliver && cursors.Values.Any(static cursor => cursor.CanDeliver))
         {
             mailbox.Post();
         }

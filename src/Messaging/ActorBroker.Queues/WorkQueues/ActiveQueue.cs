@@ -65,6 +65,8 @@ internal sealed partial class ActiveQueue : IActiveQueue
     /// <summary>Gets whether the queue must be deleted, and accepts no more requests.</summary>
     public bool IsRetired { get; private set; }
 
+    public bool IsDeliveryPaused { get => core.IsDeliveryPaused; set => core.IsDeliveryPaused = value; }
+
     public QueueStats Stats => new(
         queue.Id, services.Context.NodeId, core.ReadyCount, core.ReadyBytes, core.HeldCount, core.DyingCount, core.ConsumerCount,
         core.Head?.EnqueuedMs, core.Counters with { },

@@ -13,7 +13,7 @@ namespace ActorBroker.WebConsole.Groups;
 internal static class DeadLetterReturn
 {
     /// <summary>Of the headers that tell where a dead letter comes from.</summary>
-    private const string Prefix = "__dlq.errors.";
+    private const string Prefix = Model.DeadLetterHeaders.Prefix;
 
     public static async Task<ResentMessage> SendAsync(ConsoleRequest request, ResendBody body)
     {

@@ -39,6 +39,11 @@ public sealed class DeclaredNeedsTests
         (BackupApis.ControlKey, AclOperation.Write, ResourceType.Topic),
         (BackupApis.BatchesKey, AclOperation.Alter, ResourceType.Cluster),
         (BackupApis.BatchesKey, AclOperation.Write, ResourceType.Topic),
+        (SteerGroupApi.Key, AclOperation.AlterConfigs, ResourceType.Group),
+        (SteerGroupApi.Key, AclOperation.Describe, ResourceType.Group),
+        (SteerGroupApi.Key, AclOperation.Describe, ResourceType.Topic),
+        (SteerGroupApi.Key, AclOperation.Read, ResourceType.Topic),
+        (SteerGroupApi.Key, AclOperation.Write, ResourceType.Topic),
     ];
 
     private static readonly IApiHandler[] Handlers =
