@@ -49,6 +49,7 @@ def clients(a, kafka):
         "frameworks": (["dotnet", built("Frameworks")], None),  # with nodes of its own
         "actorbroker": (["dotnet", built("ActorBrokerClient")], None),
         "kafkajs": (["node", program("kafkajs.js")], None),
+        "steering": ([PYTHON, program("steering/steering.py"), *(["--short"] if a.short else [])], None),
         "kcat": ([PYTHON, program("kcat.py")], None),
         "logins": ([PYTHON, program("logins.py")], None),
         "kafka-security": ([PYTHON, program("kafka_security.py")], absent or whole),

@@ -87,6 +87,25 @@ public sealed class GroupRecordCodecTests
     }
 
     [Fact]
+    public void A_steering_record_keeps_its_bytes()
+    {
+        var key = Convert.FromHexString("03e8" + "000167");
+        byte[] value =
+        [
+            0, 0,
+            .. """{"paused":"* !t:1","move":{"id":"01020304-0506-0708-090a-0b0c0d0e0f10","request":"skip","offsets":[{"partition":"""u8,
+            .. """{"topic":"t","partition":3},"offset":6,"expected":5}],"isApplied":true,"copyTopic":"d","copyStart":9},"""u8,
+            .. "\"changedAt\":\"2027-01-09T10:00:00+00:00\"}"u8,
+        ];
+
+        var written = Bytes(GroupRecordCodec.Instance.Decode(key, (ReadOnlyMemory<byte>)value)!);
+
+        Assert.Equal(key, written.Key);
+        Assert.Equal(value, written.Value);
+        Assert.Null(Bytes(GroupRecordCodec.Instance.Decode(key, null)!).Value);
+    }
+
+    [Fact]
     public void Records_of_newer_kinds_of_groups_are_left_alone() =>
         Assert.Null(GroupRecordCodec.Instance.Decode(Convert.FromHexString("0018" + "000167"), (ReadOnlyMemory<byte>)new byte[] { 0, 0 }));
 

@@ -302,6 +302,8 @@ export interface components {
             why: string[];
             /** Format: int64 */
             catchUpMs?: null | number;
+            paused?: null | string;
+            pendingMove?: null | string;
             findings?: string[];
             group: string;
             type: string;
@@ -845,6 +847,13 @@ export interface components {
         PartitionsBody: {
             partitions?: null | components["schemas"]["NamedPartition"][];
         };
+        PauseBody: {
+            partitions?: null | string;
+        };
+        PauseResult: {
+            group: string;
+            paused: string;
+        };
         Place: {
             topic: string;
             /** Format: int32 */
@@ -1001,6 +1010,7 @@ export interface components {
             };
             /** @default false */
             dryRun: boolean;
+            live?: boolean;
         };
         ResetRow: {
             topic: string;
@@ -1093,6 +1103,8 @@ export interface components {
             why: string[];
             /** Format: int64 */
             catchUpMs?: null | number;
+            paused?: null | string;
+            pendingMove?: null | string;
             findings?: string[];
             group: string;
             type: string;
@@ -1136,6 +1148,28 @@ export interface components {
             bytes: number;
             cut: boolean;
             schema?: null | string;
+        };
+        SkipBody: {
+            topic: string;
+            /** Format: int32 */
+            partition: number;
+            /** Format: int64 */
+            through?: null | number;
+            to?: null | string;
+            /** Format: int64 */
+            from?: null | number;
+            /** @default false */
+            dryRun: boolean;
+        };
+        SkipResult: {
+            /** Format: int64 */
+            from: number;
+            /** Format: int64 */
+            newOffset: number;
+            /** Format: int64 */
+            count: number;
+            offsets: number[];
+            isInterrupted: boolean;
         };
         StoredMessage: {
             /** Format: int32 */

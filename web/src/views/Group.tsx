@@ -10,6 +10,7 @@ import { DeleteDialog, Facts, Page, Section, Show, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
 import { causeTag } from "./lagCauses";
 import { ResetOffsets } from "./ResetOffsets";
+import { PauseButtons, SkipDialog } from "./Steering";
 import { StreamsTasks } from "./StreamsTasks";
 import { Topology } from "./Topology";
 
@@ -18,31 +19,51 @@ type Row = Answer["offsets"][number];
 /** A group: who is in it, what it has read, and what happened to it. */
 export function Group({ name }: { name: string }): JSX.Element {
     const loaded = useApi<Answer>(route("groups", name), 5000);
-    const [dialog, setDialog] = useState<"reset" | "delete" | null>(null);
+    const [dialog, setDialog] = useState<"reset" | "skip" | "delete" | null>(null);
     const [partition, setPartition] = useState<Row | undefined>();
-    const reset = (row?: Row): void => {
+    const open = (which: "reset" | "skip", row?: Row): void => {
         setPartition(row);
-        setDialog("reset");
+        setDialog(which);
+    };
+    const close = (): void => {
+        setDialog(null);
+        loaded.reload();
     };
     const group = loaded.data;
     const actions = group && (
         <>
-            {has("POST", "/groups/{group}/reset") && group.offsets.length > 0 && <button type="button" onClick={() => reset()}>Reset offsets</button>}
+            <PauseButtons group={group} changed={loaded.reload} />
+            {has("POST", "/groups/{group}/reset") && group.offsets.length > 0 && <button type="button" onClick={() => open("reset")}>Reset offsets</button>}
             {has("DELETE", "/groups/{group}") && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}
         </>
     );
     return (
         <Page title={name} under={<><a href="/groups">Groups</a>{group && ` · ${group.type}`}</>} actions={actions}>
-            <Show of={loaded}>{(data) => <Details group={data} reset={reset} />}</Show>
-            {group && dialog === "reset" && <ResetOffsets group={group} partition={partition} onClose={() => { setDialog(null); loaded.reload(); }} />}
+            <Show of={loaded}>{(data) => <Details group={data} open={open} />}</Show>
+            {group && dialog === "reset" && <ResetOffsets group={group} partition={partition} onClose={close} />}
+            {partition && dialog === "skip" && (
+                <SkipDialog group={name} topic={partition.topic} partition={partition.partition} onClose={close} />
+            )}
             {dialog === "delete" && <DeleteDialog kind="group" name={name} then="/groups" onClose={() => setDialog(null)} loses="This deletes the group's committed offsets. The group must have no active members." work={() => request("DELETE", route("groups", name))} />}
         </Page>
     );
 }
 
-function Details({ group, reset }: { group: Answer; reset: (row: Row) => void }): JSX.Element {
-    const action: Column<Row> = { id: "reset", head: "Action", width: 5.5, from: "medium", cell: (one) => (
-        <button type="button" class="small" aria-label={`Reset ${one.topic} ${one.partition}`} onClick={() => reset(one)}>Reset</button>
+function Details({ group, open }: { group: Answer; open: (dialog: "reset" | "skip", row: Row) => void }): JSX.Element {
+    const maySkip = (group.type === "classic" || group.type === "consumer") && has("POST", "/groups/{group}/skip");
+    const action: Column<Row> = { id: "reset", head: "Action", width: maySkip ? 9 : 5.5, from: "medium", cell: (one) => (
+        <>
+            <button type="button" class="small" aria-label={`Reset ${one.topic} ${one.partition}`} onClick={() => open("reset", one)}>
+                Reset
+            </button>
+            {" "}
+            {maySkip && (
+                <button type="button" class="small" aria-label={`Skip in ${one.topic} ${one.partition}`}
+                    disabled={one.committed === null || !one.lag} onClick={() => open("skip", one)}>
+                    Skip
+                </button>
+            )}
+        </>
     ) };
     const columns = has("POST", "/groups/{group}/reset") ? [...offsets, action] : offsets;
     const uncommitted = group.type === "share" ? 0 : group.offsets.filter((row) => row.committed === null).length;

@@ -1,6 +1,6 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { request } from "../api/client";
+import { has, request } from "../api/client";
 import { forget, useApi } from "../api/hooks";
 import {
     type Consumer, fieldsText, managementPath, mayChangeQueues, type Named, type Queue, queueLink, type Replay, type Subqueue, typeOf,
@@ -19,6 +19,7 @@ import { QueueMessages } from "./QueueMessages";
 export function QueueState({ queue }: { queue: Queue }): JSX.Element {
     return queue.state === "down" ? <Tag level="critical">down</Tag>
         : queue.state === "flow" ? <Tag level="critical">blocked</Tag>
+        : queue.paused ? <Tag level="warning">paused</Tag>
         : queue.problem ? <Tag level="warning">problem</Tag>
         : <Tag level="ok">running</Tag>;
 }
@@ -27,7 +28,7 @@ export function QueueState({ queue }: { queue: Queue }): JSX.Element {
 export function QueuePage({ vhost, name }: Named): JSX.Element {
     const path = managementPath("queues", vhost, name);
     const loaded = useApi<Queue>(path, 2000);
-    const [dialog, setDialog] = useState<"replay" | "purge" | "delete" | null>(null);
+    const [dialog, setDialog] = useState<"pause" | "replay" | "purge" | "delete" | null>(null);
     const [changes, setChanges] = useState(0);
     const [part, setPart] = useState<Subqueue>("");
     const close = () => setDialog(null);
@@ -43,6 +44,7 @@ export function QueuePage({ vhost, name }: Named): JSX.Element {
         "dead-letters": { noun: "dead letter", count: entity?.counts?.dead_letters },
         "transfer-dead-letters": { noun: "transfer dead letter", count: entity?.counts?.transfer_dead_letters },
     }[part];
+    const verb = queue?.paused ? "Resume" : "Pause";
     const under = (
         <>
             <a href="/queues">Queues</a> · virtual host {visible(vhost)}
@@ -55,6 +57,9 @@ export function QueuePage({ vhost, name }: Named): JSX.Element {
                 <DialogButton label="Publish" kind="primary">
                     {(done) => <PublishDialog subject={{ vhost, name, kind: "queue" }} changed={changed} onClose={done} />}
                 </DialogButton>
+            )}
+            {queue.topic && entity?.kind !== "topic" && has("POST", "/groups/{group}/pause") && (
+                <button type="button" onClick={() => setDialog("pause")}>{verb}</button>
             )}
             <button type="button" disabled={!(entity ? entity.counts?.dead_letters : queue.messages_ready)}
                 onClick={() => setDialog("replay")}>
@@ -75,6 +80,12 @@ export function QueuePage({ vhost, name }: Named): JSX.Element {
                     </Details>
                 )}
             </Show>
+            {dialog === "pause" && (
+                <ActionDialog title={`${verb} queue ${visible(name)}`} act={verb} done={`${verb}d queue ${name}`} onClose={close}
+                    work={() => request("POST", route("groups", queue?.topic ?? "", verb.toLowerCase()), {}).then(changed)}>
+                    <p>While the queue is paused, it accepts messages and acknowledgements, and delivers nothing. Messages still expire.</p>
+                </ActionDialog>
+            )}
             {dialog === "replay" && <ReplayDialog path={path} name={name} isEntity={Boolean(entity)} changed={changed} onClose={close} />}
             {dialog === "purge" && (
                 <ActionDialog title={`Purge queue ${visible(name)}`} act="Purge" danger done={`Purged queue ${name}`} onClose={close}

@@ -45,12 +45,14 @@ export function ResetOffsets({ group, partition: initial, onClose }: Props): JSX
     const partitions = group.offsets.filter((one) => one.topic === topic).map((one) => one.partition).sort((a, b) => a - b);
     const path = `${route("groups", group.group)}/reset`;
 
+    const live = group.members > 0 && (group.type === "classic" || group.type === "consumer");
+
     // The reset uses the same point in time as its preview.
     const body = useMemo(() => {
         const to = targetOf(kind, text, unit);
         return to && { to, ...(topic === "" ? {} : { topics: { [topic]: partition === "" ? null : [Number(partition)] } }) };
     }, [topic, partition, kind, text, unit]);
-    const { data: rows, problem } = usePreview<ResetRow[]>(body && path, { ...body, dryRun: true });
+    const { data: rows, problem } = usePreview<ResetRow[]>(body && path, { ...body, live, dryRun: true });
     const moved = (rows ?? []).filter((row) => row.error === null && (row.moves !== 0 || row.from === null));
     const total = (sign: number) => moved.reduce((sum, row) => sum + Math.max(0, sign * row.moves), 0);
     const [skipped, repeated] = [total(1), total(-1)];
@@ -66,8 +68,9 @@ export function ResetOffsets({ group, partition: initial, onClose }: Props): JSX
     return (
         <ActionDialog title={`Reset offsets for ${group.group}`} act="Reset" wide danger={skipped > 0} ready={moved.length > 0}
             onClose={onClose} done={`Reset the offsets of ${group.group} in ${plural(moved.length, "partition")}`}
-            work={() => changePartitions("POST", path, { ...body, dryRun: false })}>
-            {group.members > 0 && (
+            work={() => changePartitions("POST", path, { ...body, live, dryRun: false })}>
+            {live && <p>The group has {plural(group.members, "active member")}. They are paused for the reset, and keep running.</p>}
+            {group.members > 0 && !live && (
                 <p class="is-warning">
                     The group has {plural(group.members, "active member")}. Stop all consumers first, or they would overwrite the new
                     offsets.

@@ -10,6 +10,7 @@ import { ActionDialog, DeleteDialog, Field, Page, Section, Show } from "../ui/pa
 import { type Column, Search, Table } from "../ui/Table";
 import { GroupHead, Members, Timeline } from "./Group";
 import { groupColumns } from "./Groups";
+import { PauseButtons } from "./Steering";
 
 /** Groups whose members share partitions record by record, or one of them. */
 export const ShareGroups = (): JSX.Element => (parts.value[1] === undefined ? <List /> : <One key={parts.value[1]} name={parts.value[1]} />);
@@ -37,6 +38,7 @@ function One({ name }: { name: string }): JSX.Element {
     return (
         <Page title={name} under={<a href="/share-groups">Share groups</a>} actions={(
             <>
+                {loaded.data && <PauseButtons group={loaded.data} changed={loaded.reload} />}
                 {letters && has("POST", "/share-groups/{group}/resend") && <button type="button" onClick={() => setDialog("resend")}>Resend a dead letter</button>}
                 {has("DELETE", "/groups/{group}") && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}
             </>

@@ -9,6 +9,7 @@ const labels: Record<string, string> = {
     OpenTransaction: "open transaction",
     RebalanceLoop: "rebalance loop",
     StuckRebalance: "stuck rebalance",
+    Paused: "paused",
 };
 
 /** Shows why a group or a partition is behind. */

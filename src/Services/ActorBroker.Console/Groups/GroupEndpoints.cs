@@ -35,8 +35,9 @@ internal static class GroupEndpoints
             static () => PreviewJson.Default.ChangePreview, static async request => new ChangePreview(
                 await new DeletionPreview(request.User.Admin, request.Cancellation)
                     .OfGroupAsync(request.Route("group")).ConfigureAwait(false)));
-        routes.Ask("/groups/{group}/reset", "Resets the offsets of an empty group. Set dryRun to preview the result.",
+        routes.Ask("/groups/{group}/reset", "Resets a group's offsets. Set live if it has members, and dryRun to preview the result.",
             static () => GroupJson.Default.ResetBody, static () => GroupJson.Default.IReadOnlyListResetRow, ResetAsync);
+        SteeringEndpoints.Map(routes);
     }
 
     /// <summary>A group with its offsets.</summary>
@@ -118,10 +119,15 @@ internal static class GroupEndpoints
         }
 
         var target = TargetOf(body.To);
+        if (body.Live)
+        {
+            return await ResetLiveAsync(request, body, target).ConfigureAwait(false);
+        }
+
         var group = (await FindAsync(request).ConfigureAwait(false)).Description;
         if (group.Members.Count > 0 && !body.DryRun)
         {
-            throw ProblemException.Conflict($"Group '{group.GroupId}' has active members ({group.Members.Count}).", "Stop the group's consumers before resetting its offsets.");
+            throw ProblemException.Conflict($"Group '{group.GroupId}' has active members ({group.Members.Count}).", "Stop the group's consumers, or set live.");
         }
 
         var moves = new OffsetMoves(request.User.Admin);
@@ -131,6 +137,16 @@ internal static class GroupEndpoints
                 .Where(static one => !one.Succeeded).ToDictionary(static one => one.Item, static one => $"{one.Error.KafkaName()}: {one.Message ?? one.Error.Message()}");
         request.Watch().GroupsChanged();
         return [.. plan.Select(one => new ResetRow(one.Partition.Topic, one.Partition.Partition, one.From, one.To, one.To - (one.From ?? one.To), errors.GetValueOrDefault(one.Partition)))];
+    }
+
+    private static async Task<IReadOnlyList<ResetRow>> ResetLiveAsync(ConsoleRequest request, ResetBody body, OffsetTarget target)
+    {
+        var partitions = body.Topics is null ? null : await PartitionsAsync(request, body.Topics).ConfigureAwait(false);
+        var reset = request.User.Admin.Steering.CreateReset(request.Route("group"), partitions, target, target.Describe());
+        var plan = await (body.DryRun ? reset.PlanAsync(request.Cancellation) : SteeringEndpoints.WaitAsync(request, reset.RunAsync))
+            .ConfigureAwait(false);
+        return [.. plan.Select(static one =>
+            new ResetRow(one.Partition.Topic, one.Partition.Partition, one.From, one.To, one.To - (one.From ?? one.To), null))];
     }
 
     private static OffsetTarget TargetOf(ResetTarget? to)

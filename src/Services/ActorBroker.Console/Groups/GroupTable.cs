@@ -39,6 +39,8 @@ internal static class GroupTable
             LagMs = row.LagMs,
             Cause = row.Cause,
             CatchUpMs = Milliseconds(group.Report.CatchUpTime),
+            Paused = group.Report.Steering is { Paused.IsEmpty: false } steering ? $"{steering.Paused}" : null,
+            PendingMove = group.Report.Steering?.Move?.Request,
             Findings = [.. group.Findings.Select(static finding => OverviewReader.Capital($"{finding}"))],
         };
     }

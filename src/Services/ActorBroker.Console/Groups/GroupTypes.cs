@@ -28,6 +28,12 @@ public record GroupDetails(
     /// <summary>Gets the estimated time until the group has caught up; null unless its lag shrinks.</summary>
     public long? CatchUpMs { get; init; }
 
+    /// <summary>Gets the paused partitions, such as <c>orders:0,1</c>, or <c>*</c> for all; null for none.</summary>
+    public string? Paused { get; init; }
+
+    /// <summary>Gets the live reset or skip that has not finished; null for none.</summary>
+    public string? PendingMove { get; init; }
+
     /// <summary>Gets what <c>doctor</c> reports about the group, with its advice.</summary>
     public IReadOnlyList<string> Findings { get; init; } = [];
 }
@@ -55,7 +61,11 @@ public sealed record OffsetRow(string Topic, int Partition, long? Committed, lon
 
 /// <param name="Topics">Some partitions of each topic, or null for all of them; null for everything that the group has offsets of.</param>
 /// <param name="DryRun">Only says what would be done.</param>
-public sealed record ResetBody(ResetTarget To, IReadOnlyDictionary<string, IReadOnlyList<int>?>? Topics = null, bool DryRun = false);
+public sealed record ResetBody(ResetTarget To, IReadOnlyDictionary<string, IReadOnlyList<int>?>? Topics = null, bool DryRun = false)
+{
+    /// <summary>Gets whether to pause a running group, move it, and resume it.</summary>
+    public bool Live { get; init; }
+}
 
 /// <summary>One of these.</summary>
 /// <param name="Time">Milliseconds since 1970.</param>

@@ -39,6 +39,7 @@ internal static class ShareGroupEndpoints
             LagMs = details.LagMs,
             Cause = details.Cause,
             CatchUpMs = details.CatchUpMs,
+            Paused = details.Paused,
             Findings = details.Findings,
         };
     }

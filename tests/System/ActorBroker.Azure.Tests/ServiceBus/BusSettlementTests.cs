@@ -7,6 +7,27 @@ public sealed class BusSettlementTests(AzureClusters clusters)
 {
     private static readonly ServiceBusReceiverOptions DeadLetters = new() { SubQueue = SubQueue.DeadLetter };
 
+    [Fact]
+    public async Task A_paused_queue_settles_its_locks_and_delivers_after_the_resume()
+    {
+        var queue = await clusters.Single.CreateAsync();
+        var admin = clusters.Single.Kafka.Admin;
+        await using var client = clusters.Single.CreateClient();
+        await client.SendAsync(queue, "first");
+        var receiver = client.CreateReceiver(queue);
+        var first = await receiver.NextAsync();
+        var topic = (await admin.ListTopicsAsync(includeInternal: true)).Single(one => one.Name.Contains(queue)).Name;
+
+        await admin.Steering.PauseAsync(topic);
+        await client.SendAsync(queue, "second");
+        await receiver.CompleteMessageAsync(first);
+
+        Assert.Null(await receiver.ReceiveMessageAsync(TimeSpan.FromMilliseconds(200)));
+        Assert.Equal(["second"], await client.PeekAsync(queue));
+        await admin.Steering.ResumeAsync(topic);
+        Assert.Equal("second", (await receiver.NextAsync()).Body.ToString());
+    }
+
     /// <param name="losesLink">Whether the messages are settled on another connection, which uses the management node.</param>
     [Theory]
     [InlineData(1, false)]

@@ -20,6 +20,7 @@ public sealed class OneNodeTests(OneNode node) : IClassFixture<OneNode>
 
         var overview = await browser.GetAsync("/overview");
 
+        Assert.True(overview.GetProperty("problems").GetArrayLength() == 0, $"{overview.GetProperty("problems")}");
         Assert.Equal("ok", overview.GetProperty("level").GetString());
         Assert.StartsWith("The cluster is healthy: 1 node", overview.GetProperty("sentence").GetString());
         Assert.Equal(1, overview.GetProperty("controller").GetInt32());

@@ -39,6 +39,33 @@ public sealed class GroupEndpointTests(RunningConsole console)
     }
 
     [Fact]
+    public async Task A_running_group_is_paused_moved_and_resumed()
+    {
+        var (topic, group) = (await FilledAsync(4), console.NewName("group"));
+        await using var consumer = new KafkaConsumer(new ConsumerOptions
+        {
+            BootstrapServers = console.Bootstrap,
+            GroupId = group,
+            HeartbeatIntervalMs = 100,
+        });
+        await consumer.SubscribeAsync(topic);
+        var first = consumer.ConsumeAsync().AsTask();
+        await Eventually.Holds(() => consumer.Assignment.Count == 1);
+
+        await console.SendAsync("POST", $"/groups/{group}/pause", new { });
+        var topics = new Dictionary<string, int[]?> { [topic] = null };
+        await console.SendAsync("POST", $"/groups/{group}/reset", new { to = new { offset = 1 }, topics, live = true });
+        var skip = await console.SendAsync("POST", $"/groups/{group}/skip", new { topic, partition = 0, from = 1 });
+        var repeated = await console.TryAsync("POST", $"/groups/{group}/skip", new { topic, partition = 0, from = 1 });
+
+        var shown = await console.GetAsync($"/groups/{group}");
+        Assert.Equal((2, 409), ((int)skip["newOffset"]!, repeated.Status));
+        Assert.Equal(("*", "Paused", false), ($"{shown["paused"]}", $"{shown["cause"]}", first.IsCompleted));
+        await console.SendAsync("POST", $"/groups/{group}/resume", new { });
+        Assert.Equal(2, (await first.WaitAsync(Eventually.Deadline)).Offset);
+    }
+
+    [Fact]
     public async Task Uncommitted_partitions_lag_by_their_retained_records()
     {
         var (topic, group) = (await console.NewTopicAsync(3), console.NewName("group"));

@@ -10,6 +10,12 @@ if (args is ["logins"])
     return;
 }
 
+if (args is ["steered", var steeredTopic, .. var settings])
+{
+    await SteeredConsumer.RunAsync(steeredTopic, settings);
+    return;
+}
+
 const int Partitions = 3;
 var bootstrap = Environment.GetEnvironmentVariable("INTEROP_BOOTSTRAP")!;
 var replication = short.Parse(Environment.GetEnvironmentVariable("INTEROP_REPLICATION")!);
