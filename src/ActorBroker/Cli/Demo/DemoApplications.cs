@@ -1,14 +1,16 @@
+using System.Globalization;
 using System.Net.Mail;
 using System.Text.Json.Nodes;
 using ActorBroker.Client;
 
 namespace ActorBroker.Cli.Demo;
 
-/// <summary>The shop's two applications. They are ordinary Kafka clients, and run until they are cancelled.</summary>
+/// <summary>The shop's applications. They are ordinary Kafka clients, and run until they are cancelled.</summary>
 internal sealed class DemoApplications(string bootstrapServer)
 {
     // The checkout writes about ten orders a second.
     private static readonly TimeSpan BillingTime = TimeSpan.FromMilliseconds(160);
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(500);
 
     private readonly TaskCompletionSource firstOrder = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -35,6 +37,35 @@ internal sealed class DemoApplications(string bootstrapServer)
             var invoice = new JsonObject { ["to"] = order.KeyText, ["invoice"] = order.Offset + 1 };
             await producer.ProduceAsync(new ProducerRecord(DemoShop.Invoices, order.KeyText, invoice.ToJsonString()), cancellation);
             await Task.Delay(BillingTime, cancellation);
+        }
+    }
+
+    /// <summary>Reads the refunds, after writing the first. It retries one that is not an amount, until an operator steps in.</summary>
+    public async Task AccountAsync(CancellationToken cancellation)
+    {
+        await using (var producer = new KafkaProducer(new ProducerOptions { BootstrapServers = bootstrapServer, ClientId = "shop" }))
+        {
+            await producer.ProduceAsync(new ProducerRecord(DemoShop.Refunds, null, "12.50"), cancellation);
+        }
+
+        await using var consumer = new KafkaConsumer(new ConsumerOptions
+        {
+            BootstrapServers = bootstrapServer,
+            ClientId = DemoShop.Accounting,
+            GroupId = DemoShop.Accounting,
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            AutoCommitIntervalMs = 1_000,
+            HeartbeatIntervalMs = 1_000,
+            AllowAutoCreateTopics = false,
+        });
+        await consumer.SubscribeAsync([DemoShop.Refunds], null, cancellation);
+        await foreach (var refund in consumer.ConsumeAllAsync(cancellation))
+        {
+            if (!decimal.TryParse(refund.ValueText, CultureInfo.InvariantCulture, out _))
+            {
+                consumer.Seek(refund.Partition, refund.Offset);
+                await Task.Delay(RetryBackoff, cancellation);
+            }
         }
     }
 

@@ -86,15 +86,17 @@ internal sealed class DemoCommand(CommandContext context)
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         var applications = new DemoApplications(addresses.BootstrapServer);
         var (billing, mailer) = (applications.BillAsync(stop.Token), applications.MailAsync(stop.Token));
+        var accounting = applications.AccountAsync(stop.Token);
         try
         {
             var started = DemoShop.StartServicesAsync(addresses, applications.FirstOrder, stop.Token);
-            await await Task.WhenAny(started, billing, mailer, node.Ended).WaitAsync(StartTimeout, stopping);
+            await await Task.WhenAny(started, billing, mailer, accounting, node.Ended).WaitAsync(StartTimeout, stopping);
             onReady();
 
             // The user may delete a topic or a group. That stops an application, but not the demo.
             _ = WarnOnFailureAsync(DemoShop.Billing, billing, stop.Token);
             _ = WarnOnFailureAsync(DemoShop.Mailer, mailer, stop.Token);
+            _ = WarnOnFailureAsync(DemoShop.Accounting, accounting, stop.Token);
             await node.Ended.WaitAsync(stopping);
         }
         catch (TimeoutException)
@@ -105,7 +107,7 @@ internal sealed class DemoCommand(CommandContext context)
         finally
         {
             await stop.CancelAsync();
-            await Task.WhenAll(billing, mailer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(billing, mailer, accounting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

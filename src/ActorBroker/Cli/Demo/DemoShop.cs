@@ -14,6 +14,8 @@ internal static class DemoShop
     public const string DeadLetters = "dlq.invoices";
     public const string Billing = "billing";
     public const string Mailer = "mailer";
+    public const string Refunds = "refunds";
+    public const string Accounting = "accounting";
     public const string Sink = "archive";
 
     private const string Statements = $"""
@@ -63,6 +65,7 @@ internal static class DemoShop
         [
             new(Orders, 1),
             new(Invoices, 1),
+            new(Refunds, 1),
             new(DemoTill.Topic, 1),
             new(DeadLetters, 1) { Configs = new Dictionary<string, string?> { ["errors.deadletterqueue.group.enable"] = "true" } },
         ];

@@ -22,6 +22,8 @@ public class SteeredConsumer {
         for (var setting : List.of(args).subList(1, args.length)) {
             properties.put(setting.split("=", 2)[0], setting.split("=", 2)[1]);
         }
+        // With the consumer protocol, an automatic commit can overtake the seek.
+        properties.put("enable.auto.commit", "false");
         var crashes = "crash".equals(properties.remove("on.poison"));
         var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of(args[0]), new ConsumerRebalanceListener() {
@@ -46,8 +48,10 @@ public class SteeredConsumer {
                     System.out.println(record.partition() + " " + record.offset());
                 }
             }
-            if (failed && crashes) {
+            if (!records.isEmpty()) {
                 commit(consumer);
+            }
+            if (failed && crashes) {
                 Runtime.getRuntime().halt(3);
             }
             Thread.sleep(failed ? 100 : 0);
