@@ -106,13 +106,16 @@ internal static class LagFindings
             group, $"group {group.GroupId} is paused for {steering.Paused.Describe()}, but its consumers may still read: {obstacle}",
             $"Stop the consumers instead, and run actorbroker groups resume {Argument(group.GroupId)}")
         : Create(
-            group, $"group {group.GroupId} is paused for {steering.Paused.Describe()}{(group.Records > 0 ? $", and is {Distance(group)}" : "")}",
+            group,
+            $"group {group.GroupId} is paused for {steering.Paused.Describe()}{(group.Records > 0 ? $", and is {Distance(group)}" : "")}",
             $"When it should continue, run actorbroker groups resume {Argument(group.GroupId)}");
 
     public static Finding? OfMove(GroupLagReport group) => group.Steering?.Move is not { } move ? null : Create(
         group,
         $"group {group.GroupId} has an unfinished '{move.Request}': "
-        + (move.IsApplied ? "its offsets have moved, and its partitions are resumed" : $"{move.ToSelection().Describe()} stays paused until it moves"),
+        + (move.IsApplied
+            ? "its offsets have moved, and its partitions are resumed"
+            : $"{move.ToSelection().Describe()} stays paused until it moves"),
         $"Unless that command is still running, run it again to finish it. actorbroker groups resume {Argument(group.GroupId)} "
         + (move.IsApplied ? "also clears it" : "cancels it"));
 

@@ -87,7 +87,8 @@ internal static class SteeringEvents
             var letters = await cluster.Client.ConsumeAsync(group.DeadLetterTopic);
             var copied = letters.ConvertAll(static letter =>
                 long.Parse(letter.Headers.Single(static header => header.Key == "__dlq.errors.offset").Value!.Value.Span, null));
-            Expect(isSkipped && copied.SequenceEqual(skipped), $"skipped {string.Join(", ", skipped)}, and copied {string.Join(", ", copied)}");
+            Expect(isSkipped && copied.SequenceEqual(skipped),
+                $"skipped {string.Join(", ", skipped)}, and copied {string.Join(", ", copied)}");
             group.History.Deliver(letters[^1].ValueText!);
         }
 

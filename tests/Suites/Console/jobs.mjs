@@ -120,6 +120,29 @@ export async function jobs({ browser, work, check, eventually, get: getFrom }) {
         await button("Delete").click();
         await dialog.getByText("Group billing loses its position in 3 partitions").waitFor();
 
+        node.leave("consume", "orders", "-g", "billing", "--command-property", "heartbeat.interval.ms=500");
+        await eventually(() => get("/groups/billing"), (group) => group.members === 1 && group.lag === 0);
+        const confirm = async (name) => {
+            await inspect(name.toLowerCase());
+            await button(name, dialog).click();
+            await dialog.waitFor({ state: "detached" });
+            return get("/groups/billing");
+        };
+        await page.goto("/groups/billing");
+        await button("Pause").click();
+        check("a running group can be paused", (await confirm("Pause")).paused === "*");
+        await button("Reset offsets").click();
+        await dialog.getByText("They are paused for the reset, and keep running.").waitFor();
+        await dialog.getByText("The group will read up to 40 records again.").waitFor();
+        check("a running group can be rewound", (await confirm("Reset")).lag === 40);
+        await button("Skip in orders 0").click();
+        await dialog.getByText("The group will skip 1 record and continue").waitFor();
+        check("a running group can skip a record", (await confirm("Skip")).lag === 39);
+        await button("Resume").click();
+        await confirm("Resume");
+        check("a resumed group catches up",
+            Boolean(await eventually(() => get("/groups/billing"), ({ lag, paused }) => lag === 0 && !paused)));
+
         await page.goto("/topics");
         await link(longName).waitFor();
         check("a long topic name is shown whole",

@@ -36,6 +36,11 @@ foreach (var release in Release.All.Prepend(Release.FirstLosses).Where(static re
     await LossFixture.CheckAsync(program, work, release, report);
 }
 
+foreach (var release in Release.All.Prepend(Release.FirstSteering).Where(static release => release.HasSteering))
+{
+    await SteeringFixture.CheckAsync(program, work, release, report);
+}
+
 foreach (var release in Release.All)
 {
     await suite.OpenAsync(release);

@@ -25,6 +25,10 @@ internal sealed record Release(string Name, short Level, bool HasCommitLog, bool
     public static Release FirstLosses { get; } =
         new("losses-first", 33, HasCommitLog: false, HasLinks: false, HasQueues: false) { HasLosses = true };
 
+    /// <summary>Gets the first build with paused groups and deleted topics. Its fixture has only those.</summary>
+    public static Release FirstSteering { get; } =
+        new("steering-first", 33, HasCommitLog: false, HasLinks: false, HasQueues: false) { HasSteering = true };
+
     public static IReadOnlyList<Release> All { get; } =
     [
         .. File.ReadLines("tests/Suites/Upgrade/versions").Where(static line => !line.StartsWith('#')).Select(static line => line.Split(' '))
@@ -39,6 +43,7 @@ internal sealed record Release(string Name, short Level, bool HasCommitLog, bool
                 HasTenants = words.Contains("tenants"),
                 HasImports = words.Contains("imports"),
                 HasLosses = words.Contains("losses"),
+                HasSteering = words.Contains("steering"),
             }),
     ];
 
@@ -63,9 +68,12 @@ internal sealed record Release(string Name, short Level, bool HasCommitLog, bool
     /// <summary>Gets whether its fixture has a record of losses, and the held messages of a stopped binding.</summary>
     public bool HasLosses { get; private init; }
 
+    /// <summary>Gets whether its fixture has paused groups, an unfinished live reset, and a deleted and a protected topic.</summary>
+    public bool HasSteering { get; private init; }
+
     public string Fixture => $"tests/Suites/Upgrade/kept/{Name}.tar.gz";
 
     public static Release Find(string name) =>
-        All.Concat([FirstQueues, FirstMqtt, FirstImports, FirstLosses]).FirstOrDefault(release => release.Name == name)
+        All.Concat([FirstQueues, FirstMqtt, FirstImports, FirstLosses, FirstSteering]).FirstOrDefault(release => release.Name == name)
         ?? throw new ArgumentException($"tests/Suites/Upgrade/versions does not list {name}.");
 }

@@ -33,7 +33,9 @@ export function Group({ name }: { name: string }): JSX.Element {
     const actions = group && (
         <>
             <PauseButtons group={group} changed={loaded.reload} />
-            {has("POST", "/groups/{group}/reset") && group.offsets.length > 0 && <button type="button" onClick={() => open("reset")}>Reset offsets</button>}
+            {has("POST", "/groups/{group}/reset") && group.offsets.length > 0 && (
+                <button type="button" onClick={() => open("reset")}>Reset offsets</button>
+            )}
             {has("DELETE", "/groups/{group}") && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}
         </>
     );

@@ -22,7 +22,9 @@ export function PauseButtons({ group, changed }: { group: Group; changed: () => 
     };
     return (
         <>
-            {(group.paused || group.pendingMove) && <button type="button" class="primary" onClick={() => setAction("resume")}>Resume</button>}
+            {(group.paused || group.pendingMove) && (
+                <button type="button" class="primary" onClick={() => setAction("resume")}>Resume</button>
+            )}
             {group.paused !== "*" && <button type="button" onClick={() => setAction("pause")}>Pause</button>}
             {action && <PauseDialog group={group} isPause={action === "pause"} onClose={close} />}
         </>

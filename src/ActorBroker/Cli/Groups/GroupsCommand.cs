@@ -143,7 +143,8 @@ internal sealed class GroupsCommand(CommandContext context, string? onlyType)
             return action == steering.Pause ? await run.PauseAsync(id, topics, cancellation)
                 : action == steering.Resume ? await run.ResumeAsync(id, topics, cancellation)
                 : action == steering.Skip ? await run.SkipAsync(id, topics, arguments.GetValue(reset.DryRun), isSure, cancellation)
-                : await new OffsetReset(context, admin, reset, arguments).RunLiveAsync(id, run, arguments.GetValue(json), isSure, cancellation);
+                : await new OffsetReset(context, admin, reset, arguments)
+                    .RunLiveAsync(id, run, arguments.GetValue(json), isSure, cancellation);
         }
 
         var ids = await IdsAsync(admin, arguments, isTopology ? StreamsType : onlyType, cancellation);

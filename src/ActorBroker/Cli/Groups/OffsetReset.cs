@@ -261,7 +261,8 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
         }
         else
         {
-            context.Table(["GROUP", "TOPIC", "#PARTITION", "#NEW-OFFSET"], planned.Select(one => (string[])[one.Group, one.Partition.Topic, $"{one.Partition.Partition}", $"{one.Offset}"]));
+            context.Table(["GROUP", "TOPIC", "#PARTITION", "#NEW-OFFSET"],
+                planned.Select(one => (string[])[one.Group, one.Partition.Topic, $"{one.Partition.Partition}", $"{one.Offset}"]));
         }
     }
 }

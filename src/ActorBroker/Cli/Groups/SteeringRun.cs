@@ -12,15 +12,18 @@ internal sealed class SteeringOptions
 {
     public const int DefaultWaitMs = 360_000;
 
-    public Option<bool> Pause { get; } = CommonOptions.Flag("--pause", "Stop delivering to a group, or some partitions, while its consumers run.");
+    public Option<bool> Pause { get; } = CommonOptions.Flag(
+        "--pause", "Stop delivering to a group, or some partitions, while its consumers run.");
 
     public Option<bool> Resume { get; } = CommonOptions.Flag("--resume", "End a pause, and cancel an unfinished live reset or skip.");
 
     public Option<bool> Skip { get; } = CommonOptions.Flag("--skip", "Pass over the record at a running group's committed offset.");
 
-    public Option<bool> Live { get; } = CommonOptions.Flag("--live", "With --reset-offsets: pause a running group, move it, and resume it.");
+    public Option<bool> Live { get; } = CommonOptions.Flag(
+        "--live", "With --reset-offsets: pause a running group, move it, and resume it.");
 
-    public Option<long?> Through { get; } = CommonOptions.LongNumber("--through", "offset", "With --skip: skip all records up to this offset.");
+    public Option<long?> Through { get; } = CommonOptions.LongNumber(
+        "--through", "offset", "With --skip: skip all records up to this offset.");
 
     public Option<string?> To { get; } = CommonOptions.Text("--to", "topic", "With --skip: first copy the records to this existing topic.");
 
@@ -52,7 +55,8 @@ internal sealed class SteeringOptions
 }
 
 /// <summary>Steers one running group.</summary>
-internal sealed class SteeringRun(CommandContext context, KafkaAdmin admin, SteeringOptions options, ParseResult arguments) : IProgress<string>
+internal sealed class SteeringRun(CommandContext context, KafkaAdmin admin, SteeringOptions options, ParseResult arguments)
+    : IProgress<string>
 {
     private const int MaxShownBytes = 200;
 
@@ -190,7 +194,8 @@ internal sealed class SteeringRun(CommandContext context, KafkaAdmin admin, Stee
     {
         context.Table(["#OFFSET", "KEY", "VALUE"], plan.Records.Select(static record => (string[])
         [
-            record.Offset.ToString(CultureInfo.InvariantCulture), Printable(Excerpt(record.Key) ?? "-"), Printable(Excerpt(record.Value) ?? "-"),
+            record.Offset.ToString(CultureInfo.InvariantCulture), Printable(Excerpt(record.Key) ?? "-"),
+            Printable(Excerpt(record.Value) ?? "-"),
         ]));
         if (plan.Count > plan.Records.Count)
         {

@@ -107,7 +107,9 @@ internal sealed class LagMonitor(GroupCoordinators groups, PositionReader positi
     private static GroupLagReport Restrict(GroupLagReport report, Visibility visible)
     {
         var all = report.Partitions.Select(static one => one.Partition).Concat(report.UncommittedPartitions);
-        var steered = report.Steering is { } steering ? steering.Paused.Union(steering.Move?.ToSelection() ?? PartitionSelection.None) : null;
+        var steered = report.Steering is { } steering
+            ? steering.Paused.Union(steering.Move?.ToSelection() ?? PartitionSelection.None)
+            : null;
         all = all.Concat(steered?.Named.Select(static named => new TopicPartition(named.Topic, 0)) ?? []);
         var hidden = all.Select(static partition => partition.Topic).Distinct().Where(topic => !visible.Topic(topic)).ToHashSet();
         if (hidden.Count == 0)

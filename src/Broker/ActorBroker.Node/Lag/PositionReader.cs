@@ -52,7 +52,8 @@ internal sealed class PositionReader(ClusterState cluster, GroupCoordinators gro
     }
 
     private GroupSteering? FindSharedPause(string groupId) =>
-        GroupConfigs.PausedOf(cluster.Image.ConfigOf(ConfigResource.Group(groupId))) is { IsEmpty: false } paused ? new() { Paused = paused } : null;
+        GroupConfigs.PausedOf(cluster.Image.ConfigOf(ConfigResource.Group(groupId))) is { IsEmpty: false } paused
+            ? new() { Paused = paused } : null;
 
     private TopicPartition[] FindUncommitted(GroupProgress group, IReadOnlyList<string> topics)
     {

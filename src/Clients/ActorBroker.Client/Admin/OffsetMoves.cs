@@ -87,7 +87,8 @@ public sealed class OffsetMoves(KafkaAdmin admin)
     }
 
     internal async Task<IReadOnlyList<OffsetMove>> PlanAsync(
-        Dictionary<TopicPartition, long> committed, IReadOnlyCollection<TopicPartition>? partitions, Func<TopicPartition, OffsetTarget> targetOf,
+        Dictionary<TopicPartition, long> committed, IReadOnlyCollection<TopicPartition>? partitions,
+        Func<TopicPartition, OffsetTarget> targetOf,
         CancellationToken cancellation)
     {
         partitions ??= committed.Keys;
@@ -119,7 +120,8 @@ public sealed class OffsetMoves(KafkaAdmin admin)
     private async Task<Dictionary<TopicPartition, long>> OffsetsAsync(
         IReadOnlyCollection<TopicPartition> partitions, Func<TopicPartition, OffsetSpec> specOf, CancellationToken cancellation)
     {
-        var found = await admin.ListOffsetsAsync(partitions.Distinct().ToDictionary(static one => one, specOf), cancellation: cancellation).ConfigureAwait(false);
+        var found = await admin.ListOffsetsAsync(partitions.Distinct().ToDictionary(static one => one, specOf), cancellation: cancellation)
+            .ConfigureAwait(false);
         return found.ToDictionary(static one => one.Partition, static one => one.Error == ErrorCode.None ? one.Offset : throw new KafkaException(one.Error, one.Partition.ToString()));
     }
 }

@@ -55,7 +55,8 @@ public sealed class PartitionSelection : IEquatable<PartitionSelection>
     /// <summary>Parses the text of a selection.</summary>
     /// <exception cref="FormatException">A term is not valid.</exception>
     public static PartitionSelection Parse(string text) => text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Aggregate(
-        None, static (selection, term) => term is ['!', .. var rest] ? selection.Except(ParseTerm(rest)) : selection.Union(ParseTerm(term)));
+        None, static (selection, term) =>
+            term is ['!', .. var rest] ? selection.Except(ParseTerm(rest)) : selection.Union(ParseTerm(term)));
 
     /// <summary>Returns whether a partition is selected.</summary>
     public bool Contains(TopicPartition partition) =>

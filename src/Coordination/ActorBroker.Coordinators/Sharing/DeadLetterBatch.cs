@@ -131,7 +131,8 @@ internal sealed class DeadLetterBatch(DeadLetterOrigin origin, DeadLetters lette
         return [.. headers];
     }
 
-    private static void Add(List<RecordHeader> headers, string name, string value) => headers.Add(new RecordHeader(name, Encoding.UTF8.GetBytes(value)));
+    private static void Add(List<RecordHeader> headers, string name, string value) =>
+        headers.Add(new RecordHeader(name, Encoding.UTF8.GetBytes(value)));
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -27,7 +27,9 @@ internal sealed class ConsumerGroupSteering(ConsumerGroupLog group, ITopicCatalo
     }
 
     public IEnumerable<TopicPartition> HeldBy(string? memberId) =>
-        memberId is null ? Present.SelectMany(PartitionsOf) : group.Members.TryGetValue(memberId, out var member) ? PartitionsOf(member) : [];
+        memberId is null ? Present.SelectMany(PartitionsOf)
+        : group.Members.TryGetValue(memberId, out var member) ? PartitionsOf(member)
+        : [];
 
     private IEnumerable<TopicPartition> PartitionsOf(ConsumerMember member) =>
         ToNames(member.Current.Assigned.Concat(member.Current.Revoking))

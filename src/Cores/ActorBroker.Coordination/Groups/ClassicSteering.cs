@@ -46,7 +46,8 @@ internal sealed class ClassicSteering(ClassicGroup group) : ISteerableMembers
         }
 
         // A static member stays in a generation that it has missed, with the subscription of an earlier one.
-        return group.Members.FirstOrDefault(member => member.ConfirmedGeneration != group.Generation || PartitionsOf(member).Any(partitions.Contains))
+        return group.Members.FirstOrDefault(member =>
+            member.ConfirmedGeneration != group.Generation || PartitionsOf(member).Any(partitions.Contains))
             is { } holder ? $"{NameOf(holder)} to give up its partitions" : null;
     }
 

@@ -198,7 +198,9 @@ internal sealed class GroupMembership
             rebalance.Begin(nowMs);
         }
 
-        return group.SnapshotBetweenGenerations() is { Members.Count: > 0 } snapshot ? [new GroupRecord.Metadata(group.GroupId, snapshot)] : [];
+        return group.SnapshotBetweenGenerations() is { Members.Count: > 0 } snapshot
+            ? [new GroupRecord.Metadata(group.GroupId, snapshot)]
+            : [];
     }
 
     /// <summary>Repeats a rebalance whose assignment was not accepted because a steering record was being written.</summary>

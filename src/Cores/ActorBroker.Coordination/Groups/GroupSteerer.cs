@@ -66,7 +66,10 @@ internal sealed class GroupSteerer(
             records.AddRange(group.BeginRebalance());
         }
 
-        var status = StatusOf(request.Partitions, group, nowMs) with { Steering = value, ReleaseBlocker = "the rebalance", IsAssigned = false };
+        var status = StatusOf(request.Partitions, group, nowMs) with
+        {
+            Steering = value, ReleaseBlocker = "the rebalance", IsAssigned = false,
+        };
         effects.Write(records, request.Token, new GroupReply.Steered(CoordinatorError.None, null, status) { IsChanged = true });
     }
 
@@ -74,7 +77,8 @@ internal sealed class GroupSteerer(
     /// <remarks>Some applications commit every offset that they have ever seen, also those of revoked partitions.</remarks>
     public bool Fences(GroupRequest.CommitOffsets commit, ISteerableMembers? members, long nowMs)
     {
-        if (stored.Steering?.Move is null || (Written is { } written ? written.Value : stored.Steering) is not { Move.IsApplied: true } latest
+        if (stored.Steering?.Move is null
+            || (Written is { } written ? written.Value : stored.Steering) is not { Move.IsApplied: true } latest
             || nowMs - latest.ChangedAt?.ToUnixTimeMilliseconds() > MaxFenceMs || members is null
             || commit is { GenerationId: < 0, Transaction: null })
         {

@@ -67,7 +67,8 @@ internal sealed class RebalanceHistory
         if (begins)
         {
             End(nowMs, isInterrupted: true);
-            rebalances.AddFirst(new Rebalance(type, members, membersNow, happened is CoordinatorEvent.Loaded, (happened as GroupRequest.Join)?.MemberId, [.. gone.Take(MaxMemberIds)], nowMs, null, false, membersNow.Count)
+            rebalances.AddFirst(new Rebalance(type, members, membersNow, happened is CoordinatorEvent.Loaded,
+                (happened as GroupRequest.Join)?.MemberId, [.. gone.Take(MaxMemberIds)], nowMs, null, false, membersNow.Count)
             {
                 IsSteered = IsSteered,
             });
@@ -122,7 +123,8 @@ internal sealed class RebalanceHistory
     /// <param name="Rejoined">The member whose request began it; null for none.</param>
     /// <param name="Gone">Some of those who went when it began.</param>
     private sealed record Rebalance(
-        GroupType Type, MemberList Before, MemberList After, bool IsOfLoad, string? Rejoined, IReadOnlyList<Departure> Gone, long BeganMs, long? EndedMs, bool IsInterrupted, int Members)
+        GroupType Type, MemberList Before, MemberList After, bool IsOfLoad, string? Rejoined, IReadOnlyList<Departure> Gone, long BeganMs,
+        long? EndedMs, bool IsInterrupted, int Members)
     {
         public bool IsSteered { get; init; }
     }

@@ -127,7 +127,8 @@ internal static class GroupEndpoints
         var group = (await FindAsync(request).ConfigureAwait(false)).Description;
         if (group.Members.Count > 0 && !body.DryRun)
         {
-            throw ProblemException.Conflict($"Group '{group.GroupId}' has active members ({group.Members.Count}).", "Stop the group's consumers, or set live.");
+            throw ProblemException.Conflict(
+                $"Group '{group.GroupId}' has active members ({group.Members.Count}).", "Stop the group's consumers, or set live.");
         }
 
         var moves = new OffsetMoves(request.User.Admin);

@@ -16,7 +16,8 @@ internal sealed record PauseResult(string Group, string Paused);
 /// <param name="Through">The last offset to skip; null for only the next record.</param>
 /// <param name="To">The topic that gets a copy of each record.</param>
 /// <param name="From">The committed offset of the preview. Nothing is skipped if the group has moved since.</param>
-internal sealed record SkipBody(string Topic, int Partition, long? Through = null, string? To = null, long? From = null, bool DryRun = false);
+internal sealed record SkipBody(
+    string Topic, int Partition, long? Through = null, string? To = null, long? From = null, bool DryRun = false);
 
 /// <param name="Offsets">The offsets of the first ten records.</param>
 /// <param name="IsInterrupted">Whether the request finishes an earlier skip.</param>
@@ -70,7 +71,8 @@ internal static class SteeringEndpoints
     {
         var group = request.Route("group");
         var partitions = body.Partitions is null ? null : Parse(body.Partitions);
-        return new(group, $"{await WaitAsync(request, (progress, token) => operation(group, partitions, progress, token)).ConfigureAwait(false)}");
+        return new(
+            group, $"{await WaitAsync(request, (progress, token) => operation(group, partitions, progress, token)).ConfigureAwait(false)}");
     }
 
     private static PartitionSelection Parse(string text)
@@ -104,7 +106,8 @@ internal static class SteeringEndpoints
             .PlanSkipAsync(request.Route("group"), new(body.Topic, body.Partition), body.Through, body.To, request.Cancellation)
             .ConfigureAwait(false);
         if ((body.From ?? plan.From) != plan.From
-            || !(body.DryRun || await WaitAsync(request, (progress, token) => steering.SkipAsync(plan, progress, token)).ConfigureAwait(false)))
+            || !(body.DryRun
+                || await WaitAsync(request, (progress, token) => steering.SkipAsync(plan, progress, token)).ConfigureAwait(false)))
         {
             throw ProblemException.Conflict(
                 "Nothing was skipped, because the committed offset has moved.", "Check whether the group is still stuck.");

@@ -59,6 +59,11 @@ internal static class Keeper
             await LossFixture.KeepAsync(program, work, release, kept);
         }
 
+        if (release.HasSteering)
+        {
+            await SteeringFixture.KeepAsync(program, work, release, kept);
+        }
+
         await using var file = File.Create(release.Fixture);
         await using var compressed = new GZipStream(file, CompressionLevel.SmallestSize);
         await using var archive = new TarWriter(compressed);

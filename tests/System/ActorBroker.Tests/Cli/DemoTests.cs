@@ -63,6 +63,7 @@ public sealed class DemoTests : IDisposable
             await PrintsAsync($"{station.GetProperty("action")}", "42.*grinder");
         }
 
+        await FollowIncidentGuideAsync($"{broker}");
         await PrintsAsync(actions[4], "^$");
         await PrintsAsync($"actorbroker doctor --watch-ms 1 -b {broker}", "connector archive has failed");
 
@@ -86,6 +87,28 @@ public sealed class DemoTests : IDisposable
         await demo.WaitForExitAsync();
         Assert.Equal(1, demo.ExitCode);
         Assert.Empty(scratch.GetFileSystemInfos());
+    }
+
+    /// <summary>Runs each command of the guide, and looks for the text of its comment in the output.</summary>
+    private async Task FollowIncidentGuideAsync(string broker)
+    {
+        var guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs/guides/incidents.md"));
+        var steps = Regex.Matches(guide, "^    (?<command>.*actorbroker .*?)(?: +# (?<output>.*))?$", RegexOptions.Multiline);
+        Assert.NotEmpty(steps);
+        foreach (Match step in steps)
+        {
+            var (command, expected) = ($"{step.Groups["command"]} -b {broker}", step.Groups["output"].Value);
+            if (Regex.IsMatch(command, "doctor|describe|consume|list"))
+            {
+                await PrintsAsync(command, Regex.Escape(expected));
+                continue;
+            }
+
+            var process = Start($"{command} 2>&1");
+            var output = await process.StandardOutput.ReadToEndAsync().WaitAsync(Deadline);
+            await process.WaitForExitAsync();
+            Assert.True(process.ExitCode == 0 && output.Contains(expected, StringComparison.Ordinal), $"{command}: {output}");
+        }
     }
 
     private async Task PrintsAsync(string command, string pattern)

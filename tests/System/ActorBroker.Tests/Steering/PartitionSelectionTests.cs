@@ -8,7 +8,8 @@ public sealed class PartitionSelectionTests
     public void Any_sequence_of_changes_selects_what_a_plain_set_would_and_survives_its_text()
     {
         var random = new Random(1);
-        TopicPartition[] all = [.. from topic in (string[])["a", "-b", "c"] from index in Enumerable.Range(0, 4) select new TopicPartition(topic, index)];
+        TopicPartition[] all =
+            [.. from topic in (string[])["a", "-b", "c"] from index in Enumerable.Range(0, 4) select new TopicPartition(topic, index)];
         string[] terms = ["*", "a", "-b", "a:0", "a:1,2", "-b:0,2"];
         var selection = PartitionSelection.None;
         HashSet<TopicPartition> expected = [];

@@ -24,7 +24,8 @@ internal sealed class RunningGroup(TestKafka kafka, string style, string? user) 
     /// <summary>Gets or sets the number of records after which a consumer commits.</summary>
     public int CommitEvery { get; set; } = 1;
 
-    public static async Task<RunningGroup> StartAsync(string style = "range", Action<TestKafkaOptions>? configure = null, string? user = null)
+    public static async Task<RunningGroup> StartAsync(
+        string style = "range", Action<TestKafkaOptions>? configure = null, string? user = null)
     {
         var group = new RunningGroup(
             await TestKafka.StartAsync(options =>
@@ -84,7 +85,9 @@ internal sealed class RunningGroup(TestKafka kafka, string style, string? user) 
             GroupId = Name,
             GroupInstanceId = style.EndsWith("static", StringComparison.Ordinal) ? $"instance-{index}" : null,
             GroupProtocol = style.StartsWith("consumer", StringComparison.Ordinal) ? GroupProtocol.Consumer : GroupProtocol.Classic,
-            Assignors = [style.StartsWith("cooperative", StringComparison.Ordinal) ? PartitionAssignor.CooperativeSticky : PartitionAssignor.Range],
+            Assignors = [style.StartsWith("cooperative", StringComparison.Ordinal)
+                ? PartitionAssignor.CooperativeSticky
+                : PartitionAssignor.Range],
             AutoOffsetReset = AutoOffsetReset.Earliest,
             EnableAutoCommit = false,
             HeartbeatIntervalMs = 100,

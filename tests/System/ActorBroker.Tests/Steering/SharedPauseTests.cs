@@ -77,6 +77,7 @@ public sealed class SharedPauseTests
         Assert.Equal("Resumed queue jobs.\n", (await QueuesAsync("resume")).Out);
         await Eventually.Holds(() => deliveries.Count == 2);
 
-        Task<CommandRun> QueuesAsync(string verb) => kafka.RunAsync("queues", verb, "jobs", "--management-url", $"{kafka.AmqpManagementAddress}");
+        Task<CommandRun> QueuesAsync(string verb) =>
+            kafka.RunAsync("queues", verb, "jobs", "--management-url", $"{kafka.AmqpManagementAddress}");
     }
 }

@@ -12,7 +12,8 @@ public sealed class SteeringAccessTests
     {
         await using var group = await RunningGroup.StartAsync(user: "admin", configure: static options => options
             .User("admin", "secret").User("oncall", "secret").Config("audit.topic", "audit")
-            .Acl(Allow(AclResourceType.Topic, "orders", AclOperation.Describe)).Acl(Allow(AclResourceType.Topic, "dlq.orders", AclOperation.Describe)));
+            .Acl(Allow(AclResourceType.Topic, "orders", AclOperation.Describe))
+            .Acl(Allow(AclResourceType.Topic, "dlq.orders", AclOperation.Describe)));
         var kafka = group.Kafka;
         await group.ProduceAsync(0, "a", "poison");
         await group.AwaitCommittedAsync(0, 1);
@@ -30,7 +31,8 @@ public sealed class SteeringAccessTests
         await SkipAsync();
 
         await group.AwaitCommittedAsync(0, 2);
-        string[] changes = ["paused: all partitions", "resumed: all partitions", "offsets set: orders-0 to 1", "skipped: orders-0 from 1 to 2"];
+        string[] changes = ["paused: all partitions", "resumed: all partitions", "offsets set: orders-0 to 1",
+            "skipped: orders-0 from 1 to 2"];
         await Eventually.Holds(async () =>
         {
             List<string> entries = [];

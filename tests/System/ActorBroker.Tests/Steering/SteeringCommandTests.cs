@@ -8,7 +8,8 @@ namespace ActorBroker.Tests.Steering;
 
 public sealed class SteeringCommandTests
 {
-    public static TheoryData<string> Styles => ["range", "range-static", "cooperative", "cooperative-static", "consumer", "consumer-static"];
+    public static TheoryData<string> Styles =>
+        ["range", "range-static", "cooperative", "cooperative-static", "consumer", "consumer-static"];
 
     [Theory]
     [MemberData(nameof(Styles))]
@@ -20,7 +21,8 @@ public sealed class SteeringCommandTests
 
         Assert.Equal("Group billing is paused for orders:0.\n", await group.OkAsync("groups pause billing -t orders:0"));
         group.AddMember();
-        await Eventually.Holds(async () => (await group.Kafka.Admin.DescribeGroupsAsync(["billing"]))[0] is { State: "Stable", Members.Count: 2 });
+        await Eventually.Holds(async () =>
+            (await group.Kafka.Admin.DescribeGroupsAsync(["billing"]))[0] is { State: "Stable", Members.Count: 2 });
         await group.ProduceAsync(0, "b");
         await group.ProduceAsync(1, "c");
         await group.AwaitCommittedAsync(1, 1);
@@ -44,7 +46,8 @@ public sealed class SteeringCommandTests
         await group.AwaitCommittedAsync(0, 3);
         await group.AwaitCommittedAsync(1, 1);
 
-        Assert.Matches(@"billing +orders +0 +1\n", await group.OkAsync("groups reset-offsets billing -t orders:0 --shift-by -2 --live --execute"));
+        Assert.Matches(
+            @"billing +orders +0 +1\n", await group.OkAsync("groups reset-offsets billing -t orders:0 --shift-by -2 --live --execute"));
         await Eventually.Holds(() => group.OffsetsOf(0).Length == 5);
         await group.AwaitCommittedAsync(0, 3);
         var skip = await group.OkAsync("groups skip billing -t orders:0 --to dlq.orders");
@@ -83,7 +86,8 @@ public sealed class SteeringCommandTests
         group.Revocation = release.Task;
 
         var interrupted = await group.RunAsync("groups skip billing -t orders:0 --to dlq.orders --wait-ms 1000");
-        await Eventually.Holds(async () => (await group.RunAsync("groups describe billing")).Error.Contains("unfinished 'skip -t orders:0"));
+        await Eventually.Holds(async () =>
+            (await group.RunAsync("groups describe billing")).Error.Contains("unfinished 'skip -t orders:0"));
         var other = await group.RunAsync("groups reset-offsets billing -t orders:0 --to-latest --live --execute");
         release.SetResult();
 

@@ -120,7 +120,8 @@ public sealed class GroupSteererTests
         {
             [member] = (byte[])[.. SteeredConsumer.Assignment([0, 1])[..^4], .. UserData],
         };
-        return group.Call<GroupReply.Sync>(token => new GroupRequest.Sync(token, group.Core.Generation, member, null, null, null, assignments))
+        return group.Call<GroupReply.Sync>(token =>
+            new GroupRequest.Sync(token, group.Core.Generation, member, null, null, null, assignments))
             .Assignment.ToArray();
     }
 }

@@ -120,7 +120,8 @@ internal sealed class SteeredConsumer(SteeringSimulation simulation, int index, 
         isInTransaction |= isTransactional;
         ProducerIdentity? transaction = isTransactional ? new(producer, default) : null;
         Send<GroupReply.CommitOffsets>(
-            token => new GroupRequest.CommitOffsets(token, generation, memberId, instance, null, offsets, transaction) { KnowsMemberEpochs = true },
+            token => new GroupRequest.CommitOffsets(
+                token, generation, memberId, instance, null, offsets, transaction) { KnowsMemberEpochs = true },
             _ => then());
     }
 
@@ -170,7 +171,8 @@ internal sealed class SteeredConsumer(SteeringSimulation simulation, int index, 
         var topic = simulation.Topics.Find(Topic)!.Id;
         var owned = PartitionSet.Of(Owned.Select(partition => new TopicIdPartition(topic, partition)));
         Send<ConsumerHeartbeatReply>(
-            token => new ConsumerHeartbeat(token, memberId, mustJoin ? 0 : generation, instance, null, "client", "/host", 20_000, [Topic], null, null, owned),
+            token => new ConsumerHeartbeat(
+                token, memberId, mustJoin ? 0 : generation, instance, null, "client", "/host", 20_000, [Topic], null, null, owned),
             reply =>
             {
                 OnError(reply.Error);
@@ -192,7 +194,8 @@ internal sealed class SteeredConsumer(SteeringSimulation simulation, int index, 
             {
                 memberId = joined.MemberId;
                 generation = joined.GenerationId;
-                Send<GroupReply.Sync>(token => new GroupRequest.Sync(token, generation, memberId, instance, null, null, Lead(joined)), OnSynced);
+                Send<GroupReply.Sync>(token =>
+                    new GroupRequest.Sync(token, generation, memberId, instance, null, null, Lead(joined)), OnSynced);
             }
         });
     }

@@ -41,7 +41,8 @@ internal sealed class SteeringSimulation
     {
         Random = new(seed);
         Topics.Set(Topic, Partitions);
-        kinds = [new ConsumerGroupKind(Topics, [new UniformAssignor()], static _ => ConsumerGroupSettings.Default with { SessionTimeoutMs = 10_000 })];
+        kinds = [new ConsumerGroupKind(Topics, [new UniformAssignor()], static _ =>
+            ConsumerGroupSettings.Default with { SessionTimeoutMs = 10_000 })];
         core = NewCore();
         consumers = [.. Enumerable.Range(0, 3).Select(index =>
             new SteeredConsumer(this, index, style, isStatic: Random.Next(3) == 0, isTransactional: Random.Next(3) == 0))];
@@ -87,7 +88,8 @@ internal sealed class SteeringSimulation
         Settle();
         Assert.Null(core.Stored.Steering);
         Assert.Equal(Enumerable.Range(0, Partitions), consumers.SelectMany(static consumer => consumer.Owned).Order());
-        Assert.All(consumers, consumer => Assert.All(consumer.Owned, partition => Assert.Equal(moves[partition], consumer.MovesSeen(partition))));
+        Assert.All(consumers, consumer =>
+            Assert.All(consumer.Owned, partition => Assert.Equal(moves[partition], consumer.MovesSeen(partition))));
     }
 
     public void Send<T>(Func<RequestToken, GroupRequest> request, Action<T> onReply)
@@ -181,14 +183,16 @@ internal sealed class SteeringSimulation
             var partition = commit.Partition.Partition;
             if (write.Records[0] is GroupRecord.Steering)
             {
-                Assert.DoesNotContain(core.Undecided.All, open => open is GroupRecord.OffsetCommit other && other.Partition == commit.Partition);
+                Assert.DoesNotContain(core.Undecided.All, open =>
+                    open is GroupRecord.OffsetCommit other && other.Partition == commit.Partition);
                 moves[partition]++;
                 operatorOnCall.OnApplied(partition);
                 continue;
             }
 
             Assert.False(Released.Contains(partition), $"Partition {partition} was committed after it had been released.");
-            Assert.True(commit.Offset.Metadata == $"{moves[partition]}", $"A commit from before a move has undone it in partition {partition}.");
+            Assert.True(
+                commit.Offset.Metadata == $"{moves[partition]}", $"A commit from before a move has undone it in partition {partition}.");
         }
 
         log.AddRange(write.Records.Select(record => ((GroupRecord?)record, write.Transaction?.Id, false)));

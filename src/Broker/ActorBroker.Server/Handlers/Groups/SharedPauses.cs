@@ -29,7 +29,8 @@ internal sealed class SharedPauses(Broker broker, GroupCoordinators groups)
         var resource = ConfigResource.Group(arguments.Group);
         var settings = broker.Cluster.Image.ConfigOf(resource);
         var before = GroupConfigs.PausedOf(settings);
-        var topics = arguments.Partitions.Named.Select(static named => named.Topic).Except(before.Named.Select(static named => named.Topic));
+        var topics = arguments.Partitions.Named.Select(static named => named.Topic)
+            .Except(before.Named.Select(static named => named.Topic));
         if (arguments.Action != SteeringAction.Describe && topics.Any()
             && topics.Except(isQueue ? [arguments.Group] : await ListTopicsAsync(arguments.Group).ConfigureAwait(false)).FirstOrDefault()
                 is { } unknown)

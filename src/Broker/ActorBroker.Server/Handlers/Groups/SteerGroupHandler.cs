@@ -35,7 +35,8 @@ internal sealed class SteerGroupHandler(Broker broker, GroupCoordinators groups)
     {
         if (Parse(request.Json) is not { } arguments)
         {
-            return Failed(ErrorCode.InvalidRequest, $"The arguments are not valid, or exceed {MaxArgumentBytes} bytes or {MaxTerms} topics.");
+            return Failed(
+                ErrorCode.InvalidRequest, $"The arguments are not valid, or exceed {MaxArgumentBytes} bytes or {MaxTerms} topics.");
         }
 
         if ((Authorize(context, arguments) ?? CheckLevel(arguments)) is { } rejection)
@@ -53,7 +54,9 @@ internal sealed class SteerGroupHandler(Broker broker, GroupCoordinators groups)
 
         if (!isQueue && coordinator != broker.NodeId)
         {
-            return coordinator == NodeId.None ? Failed(ErrorCode.CoordinatorNotAvailable, null) : Succeeded(new() { Coordinator = coordinator.Value });
+            return coordinator == NodeId.None
+                ? Failed(ErrorCode.CoordinatorNotAvailable, null)
+                : Succeeded(new() { Coordinator = coordinator.Value });
         }
 
         var reply = isQueue ? null : await AskAsync(arguments with { Action = SteeringAction.Describe }).ConfigureAwait(false);
@@ -89,14 +92,17 @@ internal sealed class SteerGroupHandler(Broker broker, GroupCoordinators groups)
     {
         try
         {
-            var arguments = json.Length > MaxArgumentBytes ? null : JsonSerializer.Deserialize(json, SteeringJson.Default.SteeringArguments);
+            var arguments = json.Length > MaxArgumentBytes
+                ? null
+                : JsonSerializer.Deserialize(json, SteeringJson.Default.SteeringArguments);
             return arguments switch
             {
                 null => null,
                 { Action: SteeringAction.Describe or SteeringAction.Pause or SteeringAction.Resume } =>
                     arguments.Partitions.Named.Count() <= MaxTerms ? arguments with { Move = null } : null,
                 { Move: { Request.Length: <= MaxRequestLength, Offsets: [_, ..] offsets } move }
-                    when Enum.IsDefined(arguments.Action) && offsets.All(static one => one is { Offset: >= 0, Partition.Topic: not null }) =>
+                    when Enum.IsDefined(arguments.Action)
+                        && offsets.All(static one => one is { Offset: >= 0, Partition.Topic: not null }) =>
                     arguments with { Partitions = move.ToSelection() },
                 _ => null,
             };

@@ -66,7 +66,9 @@ public sealed partial class GroupSteeringAdmin
         return PausedIn(status);
     }
 
-    /// <summary>Pauses partitions, sets their offsets, and waits until the members have them again. It needs Describe on the topics.</summary>
+    /// <summary>
+    /// Pauses partitions, sets their offsets, and waits until the members have them again. It needs Describe on the topics.
+    /// </summary>
     /// <param name="partitions">Null for all partitions in which the group has offsets.</param>
     /// <param name="target">A shift applies to the offsets that the members commit as they give up their partitions.</param>
     /// <param name="progress">Receives what the operation is waiting for.</param>
@@ -77,20 +79,22 @@ public sealed partial class GroupSteeringAdmin
         CreateReset(groupId, partitions, target, target.Describe()).RunAsync(progress, cancellation);
 
     /// <summary>Pauses partitions, sets each to its own offset, and waits until the members have them again.</summary>
-    /// <inheritdoc cref="ResetOffsetsAsync(string, IReadOnlyCollection{TopicPartition}, OffsetTarget, IProgress{string}, CancellationToken)"/>
+    /// <inheritdoc cref="ResetOffsetsAsync"/>
     public Task<IReadOnlyList<OffsetMove>> SetOffsetsAsync(
         string groupId, IReadOnlyDictionary<TopicPartition, long> offsets, IProgress<string>? progress = null,
         CancellationToken cancellation = default) =>
         CreateReset(groupId, offsets).RunAsync(progress, cancellation);
 
     /// <param name="description">Identifies the target across runs, which a time before now would not.</param>
-    internal LiveReset CreateReset(string groupId, IReadOnlyCollection<TopicPartition>? partitions, OffsetTarget target, string description) =>
+    internal LiveReset CreateReset(
+        string groupId, IReadOnlyCollection<TopicPartition>? partitions, OffsetTarget target, string description) =>
         new(admin, cluster, groupId, partitions, _ => target, description);
 
     internal LiveReset CreateReset(string groupId, IReadOnlyDictionary<TopicPartition, long> offsets)
     {
         var sum = offsets.Aggregate(0L, static (sum, offset) => unchecked(sum + (offset.Value * (offset.Key.Partition + 1))));
-        return new(admin, cluster, groupId, [.. offsets.Keys], partition => OffsetTarget.At(offsets[partition]), $"to given offsets ({sum:x})");
+        return new(
+            admin, cluster, groupId, [.. offsets.Keys], partition => OffsetTarget.At(offsets[partition]), $"to given offsets ({sum:x})");
     }
 
     private static PartitionSelection PausedIn(SteeringStatus status) => status.Steering?.Paused ?? PartitionSelection.None;

@@ -35,7 +35,8 @@ internal sealed class LiveReset(
         return plan;
     }
 
-    private static PendingOffset[] OffsetsOf(IEnumerable<OffsetMove> plan) => [.. plan.Select(static one => new PendingOffset(one.Partition, one.To))];
+    private static PendingOffset[] OffsetsOf(IEnumerable<OffsetMove> plan) =>
+        [.. plan.Select(static one => new PendingOffset(one.Partition, one.To))];
 
     private async Task<(PendingMove? Pending, IReadOnlyList<OffsetMove> Plan)> PrepareAsync(LiveMove steps, CancellationToken cancellation)
     {
@@ -64,7 +65,9 @@ internal sealed class LiveReset(
             : (null, plan);
     }
 
-    /// <summary>A time is looked up only once, so that a later attempt rewinds as far. Other targets follow the group and the log.</summary>
+    /// <summary>
+    /// A time is looked up only once, so that a later attempt rewinds as far. Other targets follow the group and the log.
+    /// </summary>
     private Task<IReadOnlyList<OffsetMove>> PlanAsync(SteeringStatus status, PendingMove? move, CancellationToken cancellation)
     {
         if (move is { IsApplied: true })
@@ -77,6 +80,7 @@ internal sealed class LiveReset(
         var stored = move?.Offsets.ToDictionary(static one => one.Partition, static one => one.Offset);
         return new OffsetMoves(admin).PlanAsync(
             committed, stored?.Keys ?? partitions,
-            partition => stored is not null && targetOf(partition).IsTime ? OffsetTarget.At(stored[partition]) : targetOf(partition), cancellation);
+            partition => stored is not null && targetOf(partition).IsTime ? OffsetTarget.At(stored[partition]) : targetOf(partition),
+            cancellation);
     }
 }

@@ -45,7 +45,8 @@ internal sealed class SkippedRecords(KafkaAdmin admin, ClientOptions access, str
     public async Task<int> CountPartitionsAsync(string name)
     {
         var topic = (await admin.DescribeTopicsAsync([name], cancellation).ConfigureAwait(false))[0];
-        KafkaException.ThrowIf(topic.Error, topic.Error == ErrorCode.UnknownTopicOrPartition ? $"Topic {name} does not exist." : $"topic {name}");
+        KafkaException.ThrowIf(
+            topic.Error, topic.Error == ErrorCode.UnknownTopicOrPartition ? $"Topic {name} does not exist." : $"topic {name}");
         return topic.Partitions.Count;
     }
 

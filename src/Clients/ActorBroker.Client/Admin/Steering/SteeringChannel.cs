@@ -16,7 +16,8 @@ internal sealed class SteeringChannel(ClusterClient cluster, string group, IProg
     public async Task<SteeringStatus> SendAsync(SteeringAction action, PartitionSelection partitions, PendingMove? move = null)
     {
         var arguments = new SteeringArguments(group, action, partitions, move);
-        var request = new SteerGroupRequest { Json = JsonSerializer.SerializeToUtf8Bytes(arguments, SteeringJson.Default.SteeringArguments) };
+        var request =
+            new SteerGroupRequest { Json = JsonSerializer.SerializeToUtf8Bytes(arguments, SteeringJson.Default.SteeringArguments) };
         var response = await cluster.RetryAsync(token => AttemptAsync(request, token), cancellation).ConfigureAwait(false);
         KafkaException.ThrowIf(response.ErrorCode, response.ErrorMessage);
         return Parse(response);
@@ -87,7 +88,8 @@ internal sealed class SteeringChannel(ClusterClient cluster, string group, IProg
         var connection = node is { } id
             ? await cluster.ConnectAsync(id, ConnectionPurpose.General, token).ConfigureAwait(false)
             : await cluster.ConnectAnyAsync(token).ConfigureAwait(false);
-        if (!connection.Versions.Features.Any(static feature => feature is { Name: SteerGroupApi.Feature, MaxLevel: >= SteerGroupApi.Level }))
+        if (!connection.Versions.Features.Any(static feature =>
+            feature is { Name: SteerGroupApi.Feature, MaxLevel: >= SteerGroupApi.Level }))
         {
             throw new KafkaException(
                 ErrorCode.UnsupportedVersion, "The broker cannot steer groups. It is not ActorBroker, or it must be upgraded.");

@@ -36,6 +36,10 @@ class Group:
         self.name = f"{RUN}-steering-{name.replace(' ', '-')}"
         self.processed = [collections.Counter() for _ in range(PARTITIONS)]
         self.processes, self.ends = [], [0] * PARTITIONS
+        self.last, self.jumps = {}, []
+        # In any incremental rebalance, librdkafka fetches its retained partitions again from the application's position. That races
+        # with the poll that advances the position, so the record in flight may come twice in a row.
+        self.may_stutter = client == "librdkafka" and any(word in name for word in ("cooperative", "consumer"))
         self.producer, self.lock = Producer({**CONNECT, "enable.idempotence": True}), threading.Lock()
         self.is_open = self.is_producing = True
         command("topics", "create", self.name, f"dlq.{self.name}", "-p", str(PARTITIONS), "--replication-factor", str(REPLICATION))
@@ -50,7 +54,11 @@ class Group:
             self.processes.append(process)
             for line in process.stdout:
                 partition, offset = map(int, line.split())
-                self.processed[partition][offset] += 1
+                previous, self.last[partition] = self.last.get(partition, -1), offset
+                if offset != previous + 1:
+                    self.jumps.append(f"{partition}: {previous} to {offset}")
+                if offset != previous or not self.may_stutter:
+                    self.processed[partition][offset] += 1
             process.wait()
 
     def produce(self, partition, value="ok", age_seconds=0):
@@ -72,7 +80,8 @@ class Group:
         return len(members) == 2 and all(m["assignment"] for m in members) and sum(len(m["assignment"]) for m in members) == PARTITIONS
 
     def committed(self):
-        return {row["partition"]: row["currentOffset"] for row in json.loads(command("groups", "describe", self.name, "--json"))[0]["offsets"]}
+        rows = json.loads(command("groups", "describe", self.name, "--json"))[0]["offsets"]
+        return {row["partition"]: row["currentOffset"] for row in rows}
 
     def await_end(self):
         """Waits until each partition's next record is processed."""
@@ -130,7 +139,7 @@ def audit(group, poison, crashes):
         counts = counts.copy()
         equal(sorted(set(range(max(counts))) - set(counts)), [poison] if partition == 0 else [], f"missing in partition {partition}")
         repeated = sorted(offset for offset, count in counts.items() if count > 1)
-        equal(repeated[:1], [OLD_RECORDS], f"the first repeated offset of partition {partition}")
+        equal(repeated[:1], [OLD_RECORDS], f"the first repeat in partition {partition}, after the jumps {group.jumps}")
         if not crashes:
             equal(repeated, list(range(OLD_RECORDS, OLD_RECORDS + len(repeated))), f"repeated in partition {partition}")
             equal(max(counts.values()), 2, f"the most deliveries in partition {partition}")
