@@ -21,7 +21,10 @@ internal static class LogCensus
             foreach (var partition in topic.Partitions.Where(partition => partition.Replicas.Contains(node)))
             {
                 var name = new TopicPartition(topic.Name, partition.Index);
-                var log = logs.Find(name) is { } found && (found.TopicId == topic.Id || found.TopicId == TopicId.Zero) ? found : null;
+                var names = image.NamesOf(topic).Select(one => new TopicPartition(one, partition.Index)).ToList();
+                var log = logs.Find(name) is { } found && found.TopicId == TopicId.Zero
+                    ? found
+                    : names.Select(logs.Find).FirstOrDefault(one => one?.TopicId == topic.Id);
                 var isInNewDirectory = log is not null && !previous.Contains(log.Directory.Id.Value);
                 var hasRecords = log?.View.LogEndOffset > Offset.Zero;
                 if (LostPartitions.FindBroker(image, topic, partition) == node)
@@ -29,7 +32,8 @@ internal static class LogCensus
                     // The empty log that replaced the lost one has had no leader to write to it.
                     returned.AddRange(hasRecords || isInNewDirectory ? [$"{name}"] : []);
                 }
-                else if (log is null ? IsGone(logs, name, hasOtherDirectories) : hasLostDirectory && isInNewDirectory && !hasRecords)
+                else if (log is null ? names.Exists(one => IsGone(logs, one, hasOtherDirectories)) && !Exists(logs, name)
+                    : hasLostDirectory && isInNewDirectory && !hasRecords)
                 {
                     missing.Add($"{name}");
                 }
@@ -44,5 +48,8 @@ internal static class LogCensus
         (hasOtherDirectories || logs.Directories.Select(directory => directory.SavedState(name))
             .Any(static saved => saved.RecoveryPoint > Offset.Zero || saved.HighWatermark > Offset.Zero))
         && logs.IsComplete
-        && !logs.Directories.Any(one => one.State.FileSystem.DirectoryExists(Path.Combine(one.Path, LogFileNames.Directory(name))));
+        && !Exists(logs, name);
+
+    private static bool Exists(LogManager logs, TopicPartition name) =>
+        logs.Directories.Any(one => one.State.FileSystem.DirectoryExists(Path.Combine(one.Path, LogFileNames.Directory(name))));
 }

@@ -438,6 +438,7 @@ internal sealed class NodeIncarnation : IDisposable
                 .. mirroring.CreateHandlers(commits),
                 new Server.Handlers.RestoreTopicHandler(node.Broker),
                 new Server.Handlers.SteerGroupHandler(node.Broker, node.Groups),
+                new Server.Handlers.DeletedTopicsHandler(node.Broker),
             ],
         };
         await using var host = new ListenerHost(

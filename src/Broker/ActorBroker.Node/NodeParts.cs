@@ -157,6 +157,7 @@ internal sealed class NodeParts
         shares = await NodeShares.StartAsync(
             start.System, cluster, partitions, live, groups, new ShareTopics(() => broker.EnsureTopics([TopicName.ShareGroupState]), broker.EnsureDeadLetterTopic), clocks, start.StartPart).ConfigureAwait(false);
         shares.DeclareMetrics(start.Meters.Create(Metrics.CoordinatorMetrics.MeterName));
+        await start.StartPart(ActorProps.Of(() => new DeletedTopicsActor(broker, logs, clocks)), "deleted-topics").ConfigureAwait(false);
         if (options.Cluster.IsClustered)
         {
             await start.StartPart(ActorProps.Of(() => new LoadReporterActor(broker, controller)), "load").ConfigureAwait(false);
@@ -183,6 +184,7 @@ internal sealed class NodeParts
         Replication = ReplicationDefaults.Of(options),
         HasClusterProfile = options.ClusterAkkaHocon is not null,
         HasDefaultAudit = true,
+        HasDeletedRetention = true,
         DiskIgnoresCase = logs.IgnoresCase,
         Health = options.Cluster.Health,
         AutoLeaderRebalance = options.Cluster.AutoLeaderRebalance,

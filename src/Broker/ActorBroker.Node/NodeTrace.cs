@@ -105,6 +105,13 @@ internal static partial class NodeTrace
         "storage.max-open-files is {Configured}, but the process may open only {Limit} files; using {Used} instead")]
     public static partial void FewFiles(ILogger logger, int configured, int limit, int used);
 
+    [LoggerMessage(120, LogLevel.Information, "Destroyed the deleted topic {Topic} ({TopicId}), because topics.deleted-retention has passed")]
+    public static partial void DeletedTopicExpired(ILogger logger, string? topic, Model.TopicId topicId);
+
+    [LoggerMessage(121, LogLevel.Warning,
+        "Destroyed the deleted topic {Topic} ({TopicId}) before the end of topics.deleted-retention, because {Reason}")]
+    public static partial void DeletedTopicEvicted(ILogger logger, string? topic, Model.TopicId topicId, string reason);
+
     /// <summary>Akka.NET's own lines; actors of ours have ids for theirs.</summary>
     [LoggerMessage(EventId = 200, Message = "{Actor}: {Message}")]
     public static partial void Actor(ILogger logger, LogLevel level, Exception? exception, string actor, object message);

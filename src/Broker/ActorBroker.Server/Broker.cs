@@ -124,7 +124,7 @@ public sealed partial class Broker
     /// <inheritdoc cref="FindLeader"/>
     public ErrorCode FindReplica(string topic, int index, LeaderEpoch clientEpoch, out Partition? partition)
     {
-        partition = partitions.Find(topic, index);
+        partition = HiddenTopicName.Matches(topic) ? null : partitions.Find(topic, index);
         if (partition is null)
         {
             return PartitionOf(topic, index) is null ? ErrorCode.UnknownTopicOrPartition : ErrorCode.NotLeaderOrFollower;
@@ -147,10 +147,13 @@ public sealed partial class Broker
 
     /// <summary>A partition by the latest image; null when there is no such.</summary>
     public PartitionImage? PartitionOf(string topic, int index) =>
-        cluster.Image.FindTopic(topic) is { } image && index >= 0 && index < image.Partitions.Count ? image.Partitions[index] : null;
+        cluster.Image.FindTopic(topic) is { } image && index >= 0 && index < image.Partitions.Count && !HiddenTopicName.Matches(topic)
+            ? image.Partitions[index]
+            : null;
 
     /// <summary>The name of a topic that a client names by its id; null when there is no such.</summary>
-    public string? TopicNameOf(Guid id) => cluster.Image.TopicNames.GetValueOrDefault(new TopicId(id));
+    public string? TopicNameOf(Guid id) =>
+        cluster.Image.TopicNames.TryGetValue(new TopicId(id), out var name) && !HiddenTopicName.Matches(name) ? name : null;
 
     /// <summary>The brokers that are alive, with the addresses that a listener's clients can reach.</summary>
     /// <param name="withFenced">All that are registered, alive or not.</param>

@@ -60,6 +60,14 @@ internal sealed class PartitionMemory : IDisposable
         return null;
     }
 
+    /// <summary>Returns whether deleted topics fit into the memory that the others leave. They never deny a new partition.</summary>
+    public bool HasRoomFor(IEnumerable<TopicImage> deleted)
+    {
+        Count();
+        var sum = Sum(broker.Cluster.Image, deleted.Select(static topic => ((string?)null, ReplicasOf(topic, topic.Partitions.Count))));
+        return leases.Fits(MemoryBudget.Node, sum.Values.Sum());
+    }
+
     public void Dispose()
     {
         timer.Dispose();
@@ -110,7 +118,7 @@ internal sealed class PartitionMemory : IDisposable
             if (!ReferenceEquals(image, counted))
             {
                 counted = image;
-                leases.Set(Sum(image, image.Topics.Values.Where(static topic => topic.Partitions.Count > 0)
+                leases.Set(Sum(image, image.VisibleTopics.Where(static topic => topic.Partitions.Count > 0)
                     .Select(topic => (Recorded(image, image.CreatorOf(topic.Id)), ReplicasOf(topic, topic.Partitions.Count)))));
             }
         }

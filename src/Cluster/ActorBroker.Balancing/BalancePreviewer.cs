@@ -73,6 +73,11 @@ internal sealed class BalancePreviewer(KafkaAdmin admin, BalanceRequest request,
             warnings.Add($"The metadata quorum shrinks to {remaining} voter(s) and then tolerates no controller failure.");
         }
 
+        warnings.AddRange(
+            from topic in await admin.Deletions.TryListAsync(cancellation)
+            where topic.Brokers.Intersect(request.Brokers).Any()
+            select $"The replicas of the deleted topic {topic.Name} are not moved. If it is still needed, undelete it first.");
+
         // Changing the leader of a partition that moves between other brokers would mean waiting for that move.
         var unrelated = cluster.Running.Where(move => !move.Replicas.Intersect(request.Brokers).Any())
             .Select(static move => move.Partition).ToHashSet();

@@ -26,7 +26,7 @@ internal static class ClientCommands
         or AlterScram or CreateToken or RenewToken or ExpireToken or SweepTokens or ElectLeaders or AlterPartitionReassignments
         or UnregisterBroker or AllocateProducerIds or DescribeQuorum or AddQuorumVoter or RemoveQuorumVoter or SetControllerRegistration
         or MirrorCommand or TieringCommand
-        or TakeMutation;
+        or TakeMutation or UndeleteTopic or PurgeDeletedTopics;
 
     /// <summary>
     /// Returns the journal bytes of a decision, and the part of them that counts against the request's limit. Changes
@@ -44,7 +44,7 @@ internal static class ClientCommands
 
         var limited = command switch
         {
-            SweepTokens or AlterMirrors or TieringCommand or ElectLeaders { Partitions: null } => 0,
+            SweepTokens or PurgeDeletedTopics or AlterMirrors or TieringCommand or ElectLeaders { Partitions: null } => 0,
             AlterPartitionReassignments or ElectLeaders => total,
             _ => Includes(command) ? total - partitionChanges : 0,
         };

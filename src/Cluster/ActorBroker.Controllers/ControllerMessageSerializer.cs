@@ -32,7 +32,7 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
         typeof(AlterPartition), typeof(FailReplicas), typeof(ElectLeaders), typeof(AlterPartitionReassignments), typeof(BalanceLeaders),
         typeof(CreateAcls), typeof(DeleteAcls), typeof(CreateAclsReply), typeof(DeleteAclsReply),
         typeof(DescribeQuorum), typeof(AddQuorumVoter), typeof(RemoveQuorumVoter), typeof(SetControllerRegistration),
-        typeof(TakeMutation),
+        typeof(TakeMutation), typeof(UndeleteTopic), typeof(PurgeDeletedTopics),
         typeof(CreateTopicsReply), typeof(DeleteTopicsReply), typeof(CreatePartitionsReply), typeof(AlterConfigsReply), typeof(AlterQuotasReply), typeof(ProducerIdBlock),
         typeof(BrokerRegistration), typeof(BrokerHeartbeatReply), typeof(VerdictReply), typeof(ExpireSessionsReply), typeof(AlterPartitionReply),
         typeof(ElectLeadersReply), typeof(AlterPartitionReassignmentsReply), typeof(BalanceLeadersReply), typeof(QuorumDescription),
@@ -160,6 +160,8 @@ public sealed class ControllerMessageSerializer(ExtendedActorSystem system) : Se
 [JsonSerializable(typeof(DescribeQuorum))]
 [JsonSerializable(typeof(SetControllerRegistration))]
 [JsonSerializable(typeof(TakeMutation))]
+[JsonSerializable(typeof(UndeleteTopic))]
+[JsonSerializable(typeof(PurgeDeletedTopics))]
 [JsonSerializable(typeof(AddQuorumVoter))]
 [JsonSerializable(typeof(RemoveQuorumVoter))]
 [JsonSerializable(typeof(CreateTopicsReply))]

@@ -32,7 +32,7 @@ public sealed class ControllerMetrics
         var meter = meters.Create(MeterName);
         Balancer.Declare(meter, cluster);
         Gauge("kafka.controller.kafkacontroller.activecontrollercount", () => isActive ? 1 : 0, "1 on the node that is the controller");
-        Gauge("kafka.controller.kafkacontroller.globaltopiccount", () => cluster.Image.Topics.Count, "Topics in the cluster");
+        Gauge("kafka.controller.kafkacontroller.globaltopiccount", () => cluster.Image.VisibleTopics.Count(), "Topics in the cluster");
         Gauge("kafka.controller.kafkacontroller.globalpartitioncount", () => Count(static _ => true), "Partitions in the cluster");
         Gauge("kafka.controller.kafkacontroller.offlinepartitionscount", () => Count(static partition => partition.Leader == NodeId.None),
             "Partitions without a leader, which clients cannot read or write");
@@ -62,7 +62,7 @@ public sealed class ControllerMetrics
 
         void Gauge(string name, Func<long> value, string description) => meter.CreateObservableGauge(name, value, description: description);
 
-        long Count(Func<PartitionImage, bool> wanted) => cluster.Image.Topics.Values.Sum(topic => topic.Partitions.Count(wanted));
+        long Count(Func<PartitionImage, bool> wanted) => cluster.Image.VisibleTopics.Sum(topic => topic.Partitions.Count(wanted));
     }
 
     /// <summary>Also of brokers that were never lost: a counter that begins with its first event hides it from who looks for changes.</summary>

@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol;
 /// <summary>ActorBroker's own APIs, which are not in <see cref="ApiCatalog"/>.</summary>
 internal static class PrivateApis
 {
-    public const ApiKey MaxKey = SteerGroupApi.Key;
+    public const ApiKey MaxKey = DeletedTopicsApi.Key;
 
     public static bool IsPrivate(this ApiKey key) => key is >= ClusterLinksApi.Key and <= MaxKey;
 
@@ -15,6 +15,7 @@ internal static class PrivateApis
         BackupApis.ControlKey => BackupApis.ControlName,
         BackupApis.BatchesKey => BackupApis.BatchesName,
         SteerGroupApi.Key => SteerGroupApi.Name,
+        DeletedTopicsApi.Key => DeletedTopicsApi.Name,
         _ => key.ToString(),
     };
 
@@ -26,6 +27,7 @@ internal static class PrivateApis
         BackupApis.ControlKey => new BackupControlResponse(),
         BackupApis.BatchesKey => new RestoreBatchesResponse(),
         SteerGroupApi.Key => new SteerGroupResponse(),
+        DeletedTopicsApi.Key => new DeletedTopicsResponse(),
         _ => ApiCatalog.CreateResponse(key),
     };
 }

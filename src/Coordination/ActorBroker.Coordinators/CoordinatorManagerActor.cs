@@ -60,15 +60,25 @@ internal sealed class CoordinatorManagerActor<TRecord, TReply>(PartitionCoordina
     private void OnChanged(MetadataChanged changed)
     {
         HashSet<string>? deleted = null;
+        HashSet<string>? renamed = null;
         foreach (var change in changed.Events)
         {
             if (change is TopicDeleted topic && image.FindTopic(topic.Id) is { } gone)
             {
                 (deleted ??= []).Add(gone.Name);
             }
+            else if (change is TopicRenamed rename && image.FindTopic(rename.Id) is { } before)
+            {
+                (renamed ??= []).Add(before.Name);
+            }
         }
 
         Follow(changed.Image);
+        if (renamed is not null)
+        {
+            TellAll(new CoordinatorEvent.TopicsRenamed(renamed));
+        }
+
         if (deleted is not null)
         {
             TellAll(new CoordinatorEvent.TopicsDeleted(deleted));

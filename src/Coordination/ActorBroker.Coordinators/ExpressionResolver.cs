@@ -23,7 +23,8 @@ internal sealed class ExpressionResolver(ClusterState cluster)
         {
             if (TopicExpression.Parse(text, out _) is { } expression)
             {
-                found[text] = [.. image.Topics.Keys.Where(topic => expression.Matches(topic) && (task.MayDescribe?.Invoke(topic) ?? true)).Order(StringComparer.Ordinal)];
+                found[text] = [.. image.VisibleTopics.Select(static topic => topic.Name)
+                    .Where(topic => expression.Matches(topic) && (task.MayDescribe?.Invoke(topic) ?? true)).Order(StringComparer.Ordinal)];
             }
         }
 

@@ -32,6 +32,7 @@ public sealed class GroupCoordinators(ClusterState cluster, LocalPartitions part
         string[] ownedPrefixes = [options.Queues.FeedGroupPrefix, Inventory.QueryPrefixOf(options.Sql)];
         var limits = Settings(options.Groups) with
         {
+            Renames = new TopicRenames(cluster),
             IsOwned = id => Array.Exists(ownedPrefixes, prefix => id.StartsWith(prefix, StringComparison.Ordinal))
                 || cluster.Image.ConfigOf(ConfigResource.Group(id)).GetValueOrDefault(GroupConfigs.Owner) is { Length: > 0 },
         };

@@ -48,15 +48,16 @@ internal sealed class RestingCores<TRecord, TReply>(CoordinatorDirectory directo
     /// <summary>Queues an event for the ids that it may change.</summary>
     public void Offer(CoordinatorEvent happened, long nowMs)
     {
-        if (happened is not (CoordinatorEvent.Sweep or CoordinatorEvent.TopicsDeleted))
+        if (happened is not (CoordinatorEvent.Sweep or CoordinatorEvent.TopicsDeleted or CoordinatorEvent.TopicsRenamed))
         {
             return;
         }
 
         CoordinatorEvent[] single = [happened];
+        var topics = (happened as CoordinatorEvent.TopicsDeleted)?.Topics ?? (happened as CoordinatorEvent.TopicsRenamed)?.Topics;
         foreach (var resting in byId)
         {
-            if (happened is CoordinatorEvent.TopicsDeleted deleted ? resting.Uses(deleted.Topics) : TrimAndCheck(resting, nowMs))
+            if (topics is not null ? resting.Uses(topics) : TrimAndCheck(resting, nowMs))
             {
                 Queue(resting.Id, single);
             }

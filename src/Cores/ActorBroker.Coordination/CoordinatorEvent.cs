@@ -42,6 +42,9 @@ public abstract record CoordinatorEvent
 
     public sealed record TopicsDeleted(IReadOnlySet<string> Topics) : CoordinatorEvent;
 
+    /// <summary>Topics no longer have these names, because they were hidden at their deletion or have returned.</summary>
+    internal sealed record TopicsRenamed(IReadOnlySet<string> Topics) : CoordinatorEvent;
+
     /// <summary>The id's records are the oldest of a log that is not compacted. Writing its state again lets the log shrink.</summary>
     internal sealed record Rewrite : CoordinatorEvent;
 

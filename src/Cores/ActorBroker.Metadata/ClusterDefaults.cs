@@ -18,6 +18,11 @@ internal static class ClusterDefaults
     /// <summary>The entry of a cluster that has an audit log by default.</summary>
     public const string AuditKey = "default:audit.topic";
 
+    /// <summary>The entry of a cluster whose deleted topics can be undeleted by default.</summary>
+    public const string DeletedRetentionKey = "default:topics.deleted-retention";
+
+    public const long DefaultDeletedRetentionMs = 24 * 60 * 60 * 1000;
+
     private const string NoLimit = "9223372036854775807";
 
     public static ConfigResource Resource => BalancingLedger.Resource;
@@ -34,6 +39,13 @@ internal static class ClusterDefaults
     /// <summary>Returns the audit topic of a node; null if it has none.</summary>
     public static string? AuditTopic(BrokerOptions options, ClusterImage image) =>
         HasDefaultAudit(options, image) ? Inventory.DefaultAuditTopic : options.Audit.Topic;
+
+    /// <summary>Returns how long a topic that is deleted now can be undeleted; 0 if it is destroyed.</summary>
+    public static long DeletedRetentionMs(BrokerOptions options, ClusterImage image) =>
+        !UndeleteWindow.IsSupported(image) ? 0
+        : options.Topics.DeletedRetentionMs >= 0 ? options.Topics.DeletedRetentionMs
+        : long.TryParse(image.ConfigOf(Resource).GetValueOrDefault(DeletedRetentionKey), out var retentionMs) ? retentionMs
+        : 0;
 
     /// <summary>Returns the cluster's default of <c>flush.mode</c> on a node; null for that of a standalone node.</summary>
     public static string? FlushMode(BrokerOptions options, ClusterImage image) =>

@@ -35,14 +35,9 @@ internal static class ConfigEvents
 
     private static IEnumerable<MetadataEvent> Difference(ClusterImage before, ClusterImage after)
     {
-        foreach (var (resource, settings) in before.Configs)
+        var earlier = Carry(before, after);
+        foreach (var (resource, settings) in earlier)
         {
-            // The settings of a deleted topic went with it.
-            if (resource.Type == ConfigResourceType.Topic && before.FindTopic(resource.Name) is { } topic && after.FindTopic(topic.Id) is null)
-            {
-                continue;
-            }
-
             foreach (var name in settings.Keys.Except(after.ConfigOf(resource).Keys))
             {
                 yield return new ConfigChanged(resource, name, null);
@@ -51,10 +46,30 @@ internal static class ConfigEvents
 
         foreach (var (resource, settings) in after.Configs)
         {
-            foreach (var (name, value) in settings.Where(setting => before.ConfigOf(resource).GetValueOrDefault(setting.Key) != setting.Value))
+            var known = earlier.GetValueOrDefault(resource);
+            foreach (var (name, value) in settings.Where(setting => known?.GetValueOrDefault(setting.Key) != setting.Value))
             {
                 yield return new ConfigChanged(resource, name, value);
             }
         }
+    }
+
+    /// <summary>Returns the earlier settings after the events of topics: they go with a deleted topic, and follow a renamed one.</summary>
+    private static Dictionary<ConfigResource, ImmutableSortedDictionary<string, string>> Carry(ClusterImage before, ClusterImage after)
+    {
+        Dictionary<ConfigResource, ImmutableSortedDictionary<string, string>> carried = [];
+        foreach (var (resource, settings) in before.Configs)
+        {
+            if (resource.Type != ConfigResourceType.Topic || before.FindTopic(resource.Name) is not { } topic)
+            {
+                carried.TryAdd(resource, settings);
+            }
+            else if (after.FindTopic(topic.Id) is { } now)
+            {
+                carried[ConfigResource.Topic(now.Name)] = settings;
+            }
+        }
+
+        return carried;
     }
 }

@@ -55,6 +55,11 @@ public sealed record TopicReference(string? Name, TopicId TopicId);
 
 public sealed record DeleteTopics(ImmutableArray<TopicReference> Topics) : ControllerCommand, ITopicCommand
 {
+    /// <summary>Gets the period in which the topics can be undeleted; null to destroy them.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal UndeleteWindow? Window { get; init; }
+
     /// <inheritdoc/>
     public bool RespectsOwners { get; init; } = true;
 

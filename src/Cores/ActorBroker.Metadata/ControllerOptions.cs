@@ -79,4 +79,7 @@ public sealed record ControllerOptions(
 
     /// <summary>Gets whether a new cluster records that it has an audit log by default.</summary>
     internal bool HasDefaultAudit { get; init; }
+
+    /// <summary>Gets whether a new cluster records that its deleted topics can be undeleted by default.</summary>
+    internal bool HasDeletedRetention { get; init; }
 }

@@ -60,7 +60,8 @@ public sealed class EarlierReplicas
     {
         lock (gate)
         {
-            return topics.TryGetValue(topic, out var known) && known.Name == partition.Topic && known.Replicas.GetValueOrDefault(partition.Partition) < before;
+            return topics.TryGetValue(topic, out var known) && known.Names.Contains(partition.Topic)
+                && known.Replicas.GetValueOrDefault(partition.Partition) < before;
         }
     }
 
@@ -73,7 +74,7 @@ public sealed class EarlierReplicas
             {
                 if (image.FindTopic(id) is { } topic)
                 {
-                    known.Name = topic.Name;
+                    known.Names.UnionWith(image.NamesOf(topic));
                     foreach (var partition in topic.Partitions)
                     {
                         Note(known, partition.Index, partition.Replicas, image.Version, givesUp: true);
@@ -124,7 +125,10 @@ public sealed class EarlierReplicas
         switch (change)
         {
             case TopicCreated created when topics.TryGetValue(created.Id, out var known):
-                known.Name = created.Name;
+                known.Names.Add(created.Name);
+                break;
+            case TopicRenamed renamed when topics.TryGetValue(renamed.Id, out var known):
+                known.Names.UnionWith([renamed.Name, HiddenTopicName.Of(renamed.Id), .. renamed.History.Names.Select(static one => one.Name)]);
                 break;
             case PartitionCreated created when topics.TryGetValue(created.Topic, out var known):
                 Note(known, created.Partition.Index, created.Partition.Replicas, version, givesUp);
@@ -162,8 +166,8 @@ public sealed class EarlierReplicas
     /// <summary>A topic that has logs here.</summary>
     private sealed class Topic
     {
-        /// <summary>What the metadata calls it; null while the metadata is not known to have had it.</summary>
-        public string? Name { get; set; }
+        /// <summary>What the metadata has called it; empty while the metadata is not known to have had it.</summary>
+        public HashSet<string> Names { get; } = [];
 
         /// <summary>Of each partition that has a log here, the version of the metadata since which it is known to be this node's replica; null for none.</summary>
         public Dictionary<int, long?> Replicas { get; } = [];

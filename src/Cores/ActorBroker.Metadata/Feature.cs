@@ -37,7 +37,8 @@ public sealed record Feature(string Name, short MinLevel, short MaxLevel, short 
 
     /// <summary>
     /// Gets the feature whose level 1 allows the services' stored formats and messages that release 0.5.0 cannot read. Level 2 allows
-    /// longer leases than the workers of 1.0.0 wait for, the queues of stopped bindings, the owners of groups, and steering groups.
+    /// longer leases than the workers of 1.0.0 wait for, the queues of stopped bindings, the owners of groups, steering groups,
+    /// and undeleting and protecting topics.
     /// </summary>
     internal static Feature ServicesVersion { get; } = new("services.version", 0, 2, 0);
 

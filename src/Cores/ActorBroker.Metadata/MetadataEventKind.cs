@@ -46,6 +46,7 @@ public static class MetadataEventKinds
         .. BrokerEvents.Kinds,
         .. ControllerRegistrationEvents.Kinds,
         .. TopicEvents.Kinds,
+        RenameEvents.Kind,
         .. ConfigEvents.Kinds,
         .. ProducerIdEvents.Kinds,
         .. QuotaEvents.Kinds,

@@ -50,7 +50,8 @@ public sealed partial record ClusterImage
 
     /// <summary>Returns the current and former mirrors of a link, ordered by local name.</summary>
     internal IEnumerable<MirrorTopic> MirrorsOf(Guid linkId) =>
-        Mirrors.Values.Where(mirror => mirror.LinkId == linkId).OrderBy(mirror => TopicNames[mirror.Id], StringComparer.Ordinal);
+        Mirrors.Values.Where(mirror => mirror.LinkId == linkId && !IsDeleted(mirror.Id))
+            .OrderBy(mirror => TopicNames[mirror.Id], StringComparer.Ordinal);
 }
 
 /// <summary>Cluster links and their topics.</summary>

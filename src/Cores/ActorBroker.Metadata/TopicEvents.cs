@@ -74,7 +74,8 @@ internal static class TopicEvents
     public static ImmutableArray<MetadataEventKind> Kinds { get; } =
     [
         MetadataEventKind.Of<TopicDeleted>(Remove, Gone),
-        MetadataEventKind.Of<TopicCreated>(Add, Changed),
+        MetadataEventKind.Of<TopicCreated>(
+            Add, static (before, after) => RenameEvents.Vacate(before, after).Concat(Changed(before, after))),
         MetadataEventKind.Of<PartitionCreated>(AddPartition),
         MetadataEventKind.Of<PartitionChanged>(ChangePartition),
     ];
@@ -94,6 +95,7 @@ internal static class TopicEvents
             TopicNames = image.TopicNames.Remove(topic.Id),
             Configs = image.Configs.Remove(ConfigResource.Topic(topic.Name)),
             Mirrors = image.Mirrors.Remove(topic.Id),
+            Histories = image.Histories.Remove(topic.Id),
             PartitionCount = image.PartitionCount - topic.Partitions.Count,
         };
     }

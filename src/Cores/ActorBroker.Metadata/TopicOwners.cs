@@ -13,6 +13,12 @@ internal static class TopicOwners
 
     public static string OverrideKey(TopicId topic) => $"{OverridePrefix}{topic.Value}";
 
+    public static string ProtectionKey(TopicId topic) => $"protected:{topic.Value}";
+
+    /// <summary>Returns whether an operator has protected a topic, and with it its queue, against deletion.</summary>
+    public static bool IsDeletionProtected(this ClusterImage image, TopicId topic) =>
+        image.ConfigOf(BalancingLedger.Resource).ContainsKey(ProtectionKey(topic));
+
     /// <summary>Returns a topic's owner, or null. The queues of earlier releases are recognized even before their adoption.</summary>
     public static TopicOwner? OwnerOf(this ClusterImage image, string topic)
     {

@@ -14,11 +14,11 @@ internal static class UserLimits
     public static string? CreatorOf(this ClusterImage image, TopicId topic) =>
         image.ConfigOf(BalancingLedger.Resource).GetValueOrDefault(CreatorKey(topic));
 
-    /// <summary>Returns the topics that have a creator, or only those of one user.</summary>
+    /// <summary>Returns the topics that have a creator, or only those of one user. Deleted topics count against no limit.</summary>
     public static IEnumerable<(string User, TopicImage Topic)> CreatedTopics(this ClusterImage image, string? user = null) =>
         from entry in image.ConfigOf(BalancingLedger.Resource)
         where (user is null || entry.Value == user) && entry.Key.StartsWith(CreatorPrefix, StringComparison.Ordinal)
-        let topic = image.FindTopic(new TopicId(Guid.Parse(entry.Key.AsSpan(CreatorPrefix.Length))))
+        let topic = image.FindVisibleTopic(new TopicId(Guid.Parse(entry.Key.AsSpan(CreatorPrefix.Length))))
         where topic is not null
         select (entry.Value, topic);
 

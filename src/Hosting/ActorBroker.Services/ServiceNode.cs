@@ -94,7 +94,10 @@ internal sealed class ServiceNode(BrokerOptions options, ServiceEntry[] catalog,
     public bool IsQueuePaused(string topic) =>
         find()?.Image is { } image && GroupConfigs.PausedOf(image.ConfigOf(ConfigResource.Group(topic))).Contains(new(topic, 0));
 
-    public IEnumerable<string> Topics => find()?.Image?.Topics.Keys ?? [];
+    public IEnumerable<string> Topics => find()?.Image?.VisibleTopics.Select(static topic => topic.Name) ?? [];
+
+    public bool IsDeletionProtected(string topic) =>
+        find()?.Image is { } image && image.FindTopic(topic) is { } found && image.IsDeletionProtected(found.Id);
 
     public TopicOwner? OwnerOf(string topic) => find()?.Image?.OwnerOf(topic);
 

@@ -28,6 +28,7 @@ internal static class NodeSettings
     [
         "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
         "audit.default-topic=false",
+        "topics.deleted-retention=0",
     ];
 
     /// <summary>Those of all nodes alike.</summary>

@@ -147,6 +147,8 @@ public sealed class TestNode
     /// <summary>What the node knows of its cluster; null before it does.</summary>
     internal ClusterImage? Image => State?.Image;
 
+    internal Storage.LogManager? Logs => Parts?.Start.Logs;
+
     internal ClusterState? State => Parts?.Broker.Cluster;
 
     internal IReadOnlyList<MailboxLoad> MailboxLoads => Parts is { Start: var start } ? MailboxLoad.Of(start.System, start.Node) : [];

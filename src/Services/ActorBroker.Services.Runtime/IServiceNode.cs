@@ -90,6 +90,9 @@ internal interface IServiceNode
     /// <summary>Gets the names of all topics that this node knows.</summary>
     IEnumerable<string> Topics => [];
 
+    /// <summary>Returns whether an operator has protected a topic against deletion, without I/O.</summary>
+    bool IsDeletionProtected(string topic) => false;
+
     /// <summary>Returns a topic's owner, without I/O; null if it has none, or this node does not know the topic.</summary>
     TopicOwner? OwnerOf(string topic) => null;
 

@@ -71,6 +71,7 @@ public static class MetadataRecordCodec
         MetadataRecordKind.Of<MirrorPartitionSet, MirrorPartitionRecord>(MirrorRecords.Of, MirrorRecords.Read),
         MetadataRecordKind.Of<ProducerIdFloorRaised, ProducerIdFloorRecord>(
             static ids => (new() { Floor = ids.Floor }, 0), static record => new(record.Floor)),
+        RenameRecords.Kind,
         .. TieringRecords.Kinds,
     ];
 

@@ -47,7 +47,7 @@ internal static class ImageTranslation
 
     public static ClusterImage ToKafka(ClusterImage image, ExportTarget target, List<string> notes)
     {
-        image = WithoutTiering(WithoutLinks(image, notes), notes);
+        image = WithoutTiering(WithoutLinks(WithoutHistories(image), notes), notes);
         foreach (var (entity, quotas) in image.Quotas)
         {
             foreach (var key in QuotaKey.Limits.Where(key => quotas.ContainsKey(key.Name)))
@@ -97,6 +97,13 @@ internal static class ImageTranslation
             .Select(level => $"{level.Key} is lowered to {level.Value} for Kafka {target.Version}{UpgradeHint}"));
         return image with { IsFirstReleaseShutOut = false, Configs = configs, Features = levels };
     }
+
+    /// <summary>Kafka would serve a deleted topic under its hidden name.</summary>
+    private static ClusterImage WithoutHistories(ClusterImage image) => image.DeletedTopics.FirstOrDefault().History is { } deleted
+        ? throw new MigrationException(
+            $"the deleted topic {deleted.Last.Name} is retained, which Kafka does not support: start the cluster, and undelete or purge "
+            + "each topic of actorbroker topics list --deleted first")
+        : image with { Histories = image.Histories.Clear() };
 
     /// <summary>A mirror that was not switched may have open transactions, and producer ids that Kafka would assign again.</summary>
     private static ClusterImage WithoutLinks(ClusterImage image, List<string> notes)

@@ -185,6 +185,23 @@ public sealed class LogDirectory : IDisposable
         }
     }
 
+    /// <summary>Renames a log, so that a crash at any point leaves it with its own log start offset, and with no other log's offsets.</summary>
+    /// <param name="logs">Those of the directory.</param>
+    /// <param name="move">Renames the files, and replaces the log among <paramref name="logs"/>.</param>
+    internal void Rename(PartitionLog log, TopicPartition name, Func<IReadOnlyCollection<PartitionLog>> logs, Action move)
+    {
+        lock (checkpointGate)
+        {
+            MakeWayFor(name, logs);
+            if (log.Partition != name && log.View.LogStartOffset != log.View.FirstSegmentBaseOffset)
+            {
+                WriteCheckpoint(LogFileNames.LogStartOffsetCheckpoint, [.. LogStartOffsetsOf(logs()), new(name, log.View.LogStartOffset)]);
+            }
+
+            move();
+        }
+    }
+
     /// <summary>Runs a periodic checkpoint, unless no log has changed since its last run.</summary>
     internal void WriteIfChanged(DirectoryScans scan, Action<LogDirectory> write)
     {
@@ -222,11 +239,13 @@ public sealed class LogDirectory : IDisposable
         // Read and written under one lock, so that older offsets never replace newer ones.
         lock (checkpointGate)
         {
-            var advanced = logs.Where(log => log.View.LogStartOffset != log.View.FirstSegmentBaseOffset);
-            WriteCheckpoint(
-                LogFileNames.LogStartOffsetCheckpoint, [.. advanced.Select(log => KeyValuePair.Create(log.Partition, log.View.LogStartOffset))]);
+            WriteCheckpoint(LogFileNames.LogStartOffsetCheckpoint, [.. LogStartOffsetsOf(logs)]);
         }
     }
+
+    private static IEnumerable<KeyValuePair<TopicPartition, Offset>> LogStartOffsetsOf(IReadOnlyCollection<PartitionLog> logs) =>
+        logs.Where(static log => log.View.LogStartOffset != log.View.FirstSegmentBaseOffset)
+            .Select(static log => KeyValuePair.Create(log.Partition, log.View.LogStartOffset));
 
     /// <summary>Lists the logs under the lock, so that a recreated log never gets its predecessor's offset.</summary>
     internal void WriteCurrentLogStartOffsets(Func<IReadOnlyCollection<PartitionLog>> logs)

@@ -11,7 +11,7 @@ namespace ActorBroker.Storage;
 
 /// <summary>The logs of a node: opens its log directories, recovers what a crash left, creates and finds logs, and keeps the checkpoints. Safe for use
 /// from any thread; what is done to a single log is its writer's matter.</summary>
-public sealed class LogManager : IDisposable
+public sealed partial class LogManager : IDisposable
 {
     /// <summary>From so many logs on, one sync of the whole file system is cheaper than one of each.</summary>
     private const int ManyLogs = 32;

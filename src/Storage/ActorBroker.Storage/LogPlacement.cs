@@ -65,6 +65,11 @@ internal sealed class LogPlacement(DirectoryState state, PartitionDirectory dire
     private void MoveTo(string name)
     {
         var path = Path.Combine(state.Path, name);
+        if (path == directory.Path)
+        {
+            return;
+        }
+
         DirectoryRename.Run(state.FileSystem, directory.Path, path);
         directory.Path = path;
     }

@@ -516,7 +516,7 @@ public sealed class PartitionLog : ICommittable
     /// are not disturbed.</summary>
     public void Delete()
     {
-        if (!flusher.HasStopped)
+        if (!flusher.HasStopped || (IsLeftForRenaming && !published.IsDeleted))
         {
             closed = true;
             producers.Table.Memory = null;
@@ -569,6 +569,23 @@ public sealed class PartitionLog : ICommittable
             WasLastUsedByThisRelease = true,
         };
     }
+
+    /// <summary>Syncs and closes the log, and returns the state with which it opens under another name. It may be repeated.</summary>
+    internal OpenState CloseForRenaming()
+    {
+        if (!flusher.HasStopped)
+        {
+            Close();
+        }
+
+        IsLeftForRenaming = true;
+        return Leave();
+    }
+
+    /// <summary>Gives the directory of a closed log another partition's name.</summary>
+    internal void MoveTo(TopicPartition name) => new LogPlacement(state, directory, name, segments, flusher).TakeUsualName();
+
+    private bool IsLeftForRenaming { get; set; }
 
     private ManifestWriter Manifest => new(this, segments, offsets, epochs, flusher);
 

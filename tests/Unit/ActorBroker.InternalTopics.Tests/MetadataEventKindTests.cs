@@ -28,6 +28,7 @@ public sealed class MetadataEventKindTests
         new PartitionCreated(Orders, PartitionOf(1) with { Elr = [One], LastKnownElr = [One], Adding = [One], Removing = [One], LeaderRecoveryState = LeaderRecoveryState.Recovering }),
         new PartitionChanged(Orders, 0, [new(2)], new NodeId(2), LeaderRecoveryState.Recovering, [new(2), new(3)], [new(3)], [new(2)], [new(3)], [new(3)]),
         new TopicDeleted(Orders),
+        new TopicRenamed(Orders, $"__deleted_{Orders.Value:N}", new([new("first", 3), new("orders", 5)], ExpiresAtMs: 9)),
         new ConfigChanged(ConfigResource.Topic("orders"), "retention.ms", "5"),
         new ProducerIdsAllocated(One, Epoch, 3000),
         new FeatureLevelSet("metadata.version", 22),
@@ -120,7 +121,7 @@ public sealed class MetadataEventKindTests
     /// <summary>Everything that an image says, whatever parts it has; but not how many events made it.</summary>
     private static string Text(ClusterImage image) =>
         Text(new object[] { image with { Version = 0 }, image.ClusterLinks, image.Mirrors, image.ProducerIdFloor, image.HasDeletedLinks })
-        + Text(new object[] { image.RemoteTopics, image.RemoteSegmentCount, image.HasRemovedRemoteTopics });
+        + Text(new object[] { image.RemoteTopics, image.RemoteSegmentCount, image.HasRemovedRemoteTopics, image.Histories });
 
     private static string Text(object? value) => value switch
     {

@@ -60,6 +60,8 @@ internal sealed partial class QueuesCommand
         Add("--purge", "Delete a queue's ready messages.", PurgeAsync, queue, subqueue, yes);
         Add("--pause", "Stop delivering a durable queue's messages. Publishers continue.", call => SteerAsync(call, isPause: true), queue);
         Add("--resume", "Deliver a paused queue's messages again.", call => SteerAsync(call, isPause: false), queue);
+        Add("--protect", "Protect a durable queue against deletion.", call => ProtectAsync(call, isProtected: true), queue);
+        Add("--unprotect", "Lift a queue's protection against deletion.", call => ProtectAsync(call, isProtected: false), queue);
         Add("--peek", "Show a queue's oldest ready messages without consuming them.", PeekAsync, queue, subqueue, count);
         Add("--replay", "Move dead letters back to their queues. Exit with 1 if any stay.", ReplayAsync, queue, count, toQueue, yes);
         Add("--exchanges", "List the exchanges.", ListExchangesAsync);
@@ -226,6 +228,19 @@ internal sealed partial class QueuesCommand
             ? admin.Steering.PauseAsync(topic, cancellation: call.Cancellation)
             : admin.Steering.ResumeAsync(topic, cancellation: call.Cancellation));
         call.Print.Lines(new { Name = name, Paused = isPause }, $"{(isPause ? "Paused" : "Resumed")} queue {name}.");
+    }
+
+    /// <summary>A durable queue is protected through its topic.</summary>
+    private async Task ProtectAsync(QueuesCall call, bool isProtected)
+    {
+        var name = call.Required(queue);
+        var topic = (string?)(await call.GetAsync<JsonObject>(QueuePath(call)))["topic"]
+            ?? throw new CommandException($"queue {name} is not durable, so it cannot be protected.");
+        await using var admin = new Client.KafkaAdmin(access.Settings(call.Parsed).Admin());
+        await admin.Deletions.SetProtectionAsync(topic, isProtected, call.Cancellation);
+        call.Print.Lines(
+            new { Name = name, DeletionProtection = isProtected },
+            isProtected ? $"Protected queue {name} against deletion." : $"Queue {name} can be deleted again.");
     }
 
     private async Task PeekAsync(QueuesCall call)

@@ -24,13 +24,24 @@ internal sealed class TopicsCommand(CommandContext context)
     private readonly Option<bool> alter = CommonOptions.Flag("--alter", "Increase the number of partitions, or change the replication factor.");
     private readonly Option<bool> restore = CommonOptions.Flag(
         "--restore", "Rebuild a tiered topic from the remote store. Without --topic: list the topics in the store.");
+    private readonly Option<bool> undelete = CommonOptions.Flag(
+        "--undelete", "Bring back a deleted topic with its records, settings and its groups' positions.");
+    private readonly Option<bool> protect = CommonOptions.Flag("--protect", "Protect topics against deletion.");
+    private readonly Option<bool> unprotect = CommonOptions.Flag("--unprotect", "Lift the protection of topics against deletion.");
+    private readonly Option<bool> deleted = CommonOptions.Flag("--deleted", "With --list: list the deleted topics that can be undeleted.");
+    private readonly Option<bool> purge = CommonOptions.Flag(
+        "--purge", "With --delete: destroy the topic, and all deleted topics with its name, so that they cannot be undeleted.");
+    private readonly Option<string?> newName = CommonOptions.Text("--as", "topic", "With --undelete: the name under which the topic returns.");
+    private readonly Option<bool> allowOffline = CommonOptions.Flag(
+        "--allow-offline", "With --undelete: continue if some partitions have no complete copy online. They stay offline.");
     private readonly Option<bool> dryRun = CommonOptions.Flag(
         "--dry-run", "With --restore and --alter --replication-factor: show the result without changing anything.");
     private readonly BalanceArguments balancing = new("--alter --replication-factor, without --partitions");
     private readonly Option<string?> topic = CommonOptions.Text(
         "--topic", "topic",
         "The topic name. With --list, --describe, --delete and --alter: the option is a regular expression, unlike a name without it.");
-    private readonly Option<string?> topicId = CommonOptions.Text("--topic-id", "uuid", "With --describe and --restore: the topic's id.");
+    private readonly Option<string?> topicId = CommonOptions.Text(
+        "--topic-id", "uuid", "With --describe, --restore, --undelete and --delete --purge: the topic's id.");
     private readonly Option<int?> partitions = CommonOptions.Number(
         "--partitions", "The number of partitions. With --alter: the new total.");
     private readonly Option<int?> replicationFactor = CommonOptions.Number("--replication-factor", "The number of replicas per partition.");
@@ -62,6 +73,7 @@ internal sealed class TopicsCommand(CommandContext context)
         var command = new Command("topics", "Create, list, describe, alter and delete topics.")
         {
             self.create, self.list, self.describe, self.alter, self.delete, self.restore, self.dryRun,
+            self.undelete, self.protect, self.unprotect, self.deleted, self.purge, self.newName, self.allowOffline,
             self.balancing.Cancel, self.balancing.MaxMoves, self.balancing.Throttle, self.balancing.AllowFewerRacks,
             self.topic, self.topicId, self.partitions, self.replicationFactor, self.assignment,
             self.configs, self.ifExists, self.ifNotExists, self.excludeInternal, self.underReplicated, self.unavailable, self.underMinIsr, self.atMinIsr, self.withOverrides, self.lines, self.yes, self.access, self.json,
@@ -72,7 +84,10 @@ internal sealed class TopicsCommand(CommandContext context)
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        var action = CommonOptions.Single(arguments, create, list, describe, alter, delete, restore);
+        var action = CommonOptions.Single(arguments, create, list, describe, alter, delete, restore, undelete, protect, unprotect);
+        BalanceArguments.Reject(arguments, "requires --list", action == list ? [] : [deleted]);
+        BalanceArguments.Reject(arguments, "requires --delete", action == delete ? [] : [purge]);
+        BalanceArguments.Reject(arguments, "requires --undelete", action == undelete ? [] : [newName, allowOffline]);
         var newFactor = action == alter && arguments.GetValue(partitions) is null ? arguments.GetValue(replicationFactor) : null;
         if (newFactor is null)
         {
@@ -84,13 +99,21 @@ internal sealed class TopicsCommand(CommandContext context)
             throw CommandException.Usage("--dry-run can only be used with --restore, or with --alter --replication-factor alone.");
         }
 
-        if (action == create || action == delete || action == alter)
+        if (action == create || action == delete || action == alter || action == undelete || action == protect || action == unprotect)
         {
             CommonOptions.Required(arguments, topic);
         }
 
         await using var admin = access.Admin(arguments);
+        DeletedTopicActions Deletions() => new(context, admin, arguments.GetValue(topicId), cancellation);
+
         await (action == create ? CreateAsync(admin, arguments, cancellation)
+            : arguments.GetValue(deleted) ? Deletions().ListAsync(MatcherOf(arguments))
+            : arguments.GetValue(purge) ? PurgeAsync(admin, Deletions(), arguments, cancellation)
+            : action == undelete
+                ? Deletions().UndeleteAsync(arguments.GetValue(topic)!, arguments.GetValue(newName), arguments.GetValue(allowOffline))
+            : action == protect || action == unprotect
+                ? Deletions().ProtectAsync(await NamesAsync(admin, arguments, cancellation), isProtected: action == protect)
             : action == list ? ListAsync(admin, arguments, cancellation)
             : action == describe ? DescribeAsync(admin, arguments, cancellation)
             : newFactor is { } factor ? ChangeFactorAsync(admin, factor, arguments, cancellation)
@@ -339,6 +362,23 @@ internal sealed class TopicsCommand(CommandContext context)
         }
     }
 
+    private async Task PurgeAsync(KafkaAdmin admin, DeletedTopicActions actions, ParseResult arguments, CancellationToken cancellation)
+    {
+        var name = CommonOptions.Required(arguments, topic);
+        var existing = (await MatchingAsync(admin, arguments, cancellation)).Select(static found => found.Name).ToArray();
+        var literal = TopicName.Problem(name) is null ? name : null;
+        var purged = await actions.PurgeAsync(existing, MatcherOf(arguments), literal, arguments.GetValue(yes));
+        if (purged.Count == 0 && !arguments.GetValue(ifExists))
+        {
+            throw new CommandException($"there is no existing or deleted topic that matches '{name}'.");
+        }
+
+        if (arguments.GetValue(json))
+        {
+            context.Json(new { Deleted = purged });
+        }
+    }
+
     /// <summary>With <c>--delete --topic</c> in a script, the standard output stays empty, like that of kafka-topics.</summary>
     private void ReportDeletion(string name, ParseResult arguments)
     {
@@ -373,18 +413,24 @@ internal sealed class TopicsCommand(CommandContext context)
             all = [.. all.Where(static one => one is not { IsInternal: true, Name: Inventory.DefaultAuditTopic })];
         }
 
+        var matches = MatcherOf(arguments);
+        return [.. all.Where(one => matches(one.Name))];
+    }
+
+    private Func<string, bool> MatcherOf(ParseResult arguments)
+    {
         if (arguments.GetValue(topic) is not { } pattern)
         {
-            return all;
+            return static _ => true;
         }
 
-        if (PositionalSubject.FindTopicName(arguments) is { } name)
+        if (PositionalSubject.FindTopicName(arguments) is { } literal)
         {
-            return [.. all.Where(one => one.Name == name)];
+            return name => name == literal;
         }
 
         var expression = new Regex($"^(?:{pattern})$", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
-        return [.. all.Where(one => one.Name == pattern || expression.IsMatch(one.Name))];
+        return name => name == pattern || expression.IsMatch(name);
     }
 
     private Dictionary<int, IReadOnlyList<int>>? Assignments(ParseResult arguments)

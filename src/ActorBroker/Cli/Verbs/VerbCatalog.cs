@@ -21,12 +21,15 @@ internal static class VerbCatalog
         "topics" =>
         [
             new("create orders payments -p 3", "topic...", "partitions replication-factor replica-assignment config if-not-exists"),
-            new("list 'shop-.*'", "topic", "exclude-internal"),
+            new("list 'shop-.*'", "topic", "exclude-internal deleted"),
             new("describe orders", "topic...",
                 "topic-id if-exists exclude-internal under-replicated-partitions unavailable-partitions under-min-isr-partitions "
                 + "at-min-isr-partitions topics-with-overrides lines"),
             new("alter orders -p 6", "topic...", $"partitions replication-factor replica-assignment if-exists {Moves}"),
-            new("delete orders payments", "topic...", "if-exists topic-id exclude-internal yes"),
+            new("delete orders payments", "topic...", "if-exists topic-id exclude-internal purge yes"),
+            new("undelete orders --as orders-old", "topic", "topic-id as allow-offline"),
+            new("protect orders payments", "topic..."),
+            new("unprotect orders", "topic..."),
             new("restore orders --dry-run", "topic", "topic-id replication-factor config dry-run"),
         ],
         "groups" =>
@@ -169,6 +172,8 @@ internal static class VerbCatalog
             new("purge emails", "queue..."),
             new("pause emails", "queue..."),
             new("resume emails", "queue..."),
+            new("protect emails", "queue..."),
+            new("unprotect emails", "queue..."),
             new("peek emails --max-messages 3", "queue"),
             new("replay emails.dead", "queue"),
             new("exchanges"),

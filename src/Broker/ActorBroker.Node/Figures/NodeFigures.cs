@@ -139,7 +139,7 @@ internal sealed class NodeFigures : IAsyncDisposable
     {
         var counted = await source.Shares.Partitions.CountAcquiredAsync(group).ConfigureAwait(false);
         var image = source.Broker.Cluster.Image;
-        return [.. counted.Where(one => image.FindTopic(one.Partition.TopicId) is not null).Select(one => new AcquiredFigures(image.FindTopic(one.Partition.TopicId)!.Name, one.Partition.Partition, one.Records))];
+        return [.. counted.Where(one => image.FindVisibleTopic(one.Partition.TopicId) is not null).Select(one => new AcquiredFigures(image.FindTopic(one.Partition.TopicId)!.Name, one.Partition.Partition, one.Records))];
     }
 
     private IEnumerable<GroupFigures> GroupTotals() =>

@@ -78,6 +78,8 @@ internal static class AuditedChanges
             : []),
         Of<SteerGroupRequest, SteerGroupResponse>(static (_, response) =>
             response.Audit is var (group, change) ? [new AuditedChange($"group {AclText.Short(group)}", change, response.ErrorCode)] : []),
+        Of<DeletedTopicsRequest, DeletedTopicsResponse>(static (_, response) =>
+            response.Audit is var (topic, change) ? [new AuditedChange($"topic {AclText.Short(topic)}", change, response.ErrorCode)] : []),
         Of<BackupControlRequest, BackupControlResponse>(static (request, response) =>
             from topic in response.AuditedTopics
             let change = request.Action == BackupAction.Begin ? "restore started" : "restore finished"

@@ -21,6 +21,11 @@ public sealed partial class RequestContext
     /// <inheritdoc cref="Check"/>
     public bool Allows(AclOperation operation, Resource resource)
     {
+        if (resource.Type == ResourceType.Topic && Model.HiddenTopicName.Matches(resource.Name))
+        {
+            return false; // No client may reach a deleted topic under its hidden name.
+        }
+
         if (connection.Authorizer is not { } authorizer)
         {
             return true;
@@ -70,7 +75,7 @@ public sealed partial class RequestContext
     public List<T> TakeRefused<T>(List<T> asked, AclOperation operation, Func<T, Resource> resourceOf)
     {
         var refused = new List<T>();
-        if (IsRestricted)
+        if (IsRestricted || asked.Exists(part => Model.HiddenTopicName.Matches(resourceOf(part).Name)))
         {
             asked.RemoveAll(part =>
             {

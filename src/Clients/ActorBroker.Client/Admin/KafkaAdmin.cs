@@ -53,6 +53,9 @@ public sealed partial class KafkaAdmin : IAsyncDisposable, IDisposable
     /// <summary>Gets the operations that pause, resume and move groups while their consumers run.</summary>
     public GroupSteeringAdmin Steering => new(this, cluster);
 
+    /// <summary>Gets the operations that undelete, purge and protect topics.</summary>
+    public TopicDeletionAdmin Deletions => new(this, cluster);
+
     /// <summary>Gets the cluster link operations.</summary>
     internal ClusterLinkAdmin Links => new(cluster);
 

@@ -22,6 +22,12 @@ internal sealed class TransactionEnding(EndTransaction order, long since)
 
     /// <summary>Partitions that do not know of the end.</summary>
     public int Left { get; set; } = order.Task.Partitions.Count;
+
+    /// <summary>Gets or sets the partitions of deleted or undeleted topics that were added to the transaction's own.</summary>
+    public HashSet<TopicPartition>? Earlier { get; set; }
+
+    /// <summary>Gets or sets the last of the transaction's own partitions, which the owner learns of after all earlier ones.</summary>
+    public IReadOnlyList<TopicPartition>? Withheld { get; set; }
 }
 
 /// <summary>Some partitions of a transaction that ends.</summary>
@@ -40,6 +46,7 @@ internal sealed class TransactionEndActor(TransactionPeers peers) : NodeRequestA
     private static readonly TimeSpan UnknownTopicLimit = TimeSpan.FromSeconds(5);
 
     private readonly TransactionPeers peers = peers;
+    private readonly TopicRenames renames = new(peers.Cluster);
     private readonly Dictionary<IActorRef, TransactionEnding> endings = [];
     private readonly List<EndingPart> retries = [];
     private readonly ILogger logger = ActorLogger.Of(Context);
@@ -121,7 +128,7 @@ internal sealed class TransactionEndActor(TransactionPeers peers) : NodeRequestA
                     Ask(leader, part with { Partitions = some });
                 }
             }
-            else if (led.Key is null && peers.Time.GetElapsedTime(part.Ending.Since) >= UnknownTopicLimit)
+            else if (led.Key is null && (peers.Time.GetElapsedTime(part.Ending.Since) >= UnknownTopicLimit || led.All(IsRenamed)))
             {
                 Tell(part.Ending, [.. led]);
             }
@@ -130,6 +137,9 @@ internal sealed class TransactionEndActor(TransactionPeers peers) : NodeRequestA
                 TryLater(part with { Partitions = [.. led] });
             }
         }
+
+        bool IsRenamed(TopicPartition partition) =>
+            HiddenTopicName.Matches(partition.Topic) || renames.FindEarlier(partition, part.Ending.Order.Task.StartMs).Any();
     }
 
     /// <summary>Null when there is no such partition.</summary>
@@ -168,12 +178,41 @@ internal sealed class TransactionEndActor(TransactionPeers peers) : NodeRequestA
             return;
         }
 
-        ending.Order.Owner.Tell(new MarkerEvent.Written(ending.Order.Task.Producer, done), Self);
         ending.Left -= done.Count;
-        if (ending.Left == 0)
+        if (ending.Left > 0)
         {
+            if (ending.Withheld is null)
+            {
+                ending.Order.Owner.Tell(new MarkerEvent.Written(ending.Order.Task.Producer, done), Self);
+            }
+        }
+        else if (!TryFollowRenames(ending, done))
+        {
+            ending.Order.Owner.Tell(new MarkerEvent.Written(ending.Order.Task.Producer, ending.Withheld ?? done), Self);
             Forget(ending.Order.Owner);
         }
+    }
+
+    /// <summary>Continues with the topics that had the partitions' names, so that they return with the transaction's outcome.</summary>
+    private bool TryFollowRenames(TransactionEnding ending, IReadOnlyList<TopicPartition> last)
+    {
+        if (renames.Version is null)
+        {
+            return false;
+        }
+
+        var task = ending.Order.Task;
+        var marked = ending.Earlier ??= [];
+        var more = task.Partitions.SelectMany(partition => renames.FindEarlier(partition, task.StartMs)).Where(marked.Add).ToList();
+        if (more.Count == 0)
+        {
+            return false;
+        }
+
+        ending.Withheld ??= last;
+        ending.Left = more.Count;
+        Route(new EndingPart(ending, more));
+        return true;
     }
 
     private void OnFenced(TransactionEnding ending, TopicPartition partition)

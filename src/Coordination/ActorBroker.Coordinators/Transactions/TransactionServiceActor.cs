@@ -43,7 +43,7 @@ internal sealed class TransactionServiceActor(Func<TransactionEnd, TopicPartitio
         {
             case MetadataChanged changed:
                 // A new topic of the same name has none of them. And who went on to another leader does not ask here again: its next end, which may look the same, must not pass for written.
-                if (changed.Events.Any(static change => change is TopicDeleted or PartitionChanged { Leader: not null }))
+                if (changed.Events.Any(static change => change is TopicDeleted or TopicRenamed or PartitionChanged { Leader: not null }))
                 {
                     writes.Clear();
                 }

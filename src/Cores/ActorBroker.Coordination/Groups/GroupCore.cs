@@ -147,6 +147,11 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
             return;
         }
 
+        if (group.State != GroupState.Dead)
+        {
+            offsets.Renaming.OnWritten(records);
+        }
+
         gone = living?.GoneBy(records) ?? [];
         conversions.End(records);
         if (ReferenceEquals(living, modern))
@@ -314,8 +319,17 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
 
     private void OnAlive(CoordinatorEvent happened, long nowMs)
     {
+        if (happened is GroupRequest.CommitOffsets or GroupRequest.DeleteOffsets or GroupRequest.Steer or GroupRequest.ReadProgress
+            or CoordinatorEvent.Sweep or CoordinatorEvent.TopicsDeleted or CoordinatorEvent.TopicsRenamed)
+        {
+            offsets.Renaming.Follow();
+        }
+
         switch (happened)
         {
+            case CoordinatorEvent.TopicsRenamed:
+                modern?.DropDeletedTopics(nowMs);
+                break;
             case GroupRequest.CommitOffsets commit:
                 Commit(commit, nowMs);
                 break;
@@ -597,8 +611,9 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
 
     private GroupReply.Progress ReadProgress(long nowMs)
     {
-        var subscribed = stored.Offsets.Keys.Select(static partition => partition.Topic).Distinct().Where(Rules.IsSubscribed).ToHashSet();
-        var positions = stored.Offsets.Select(one =>
+        var visible = offsets.Renaming.Current.Where(static one => !HiddenTopicName.Matches(one.Key.Topic)).ToList();
+        var subscribed = visible.Select(static one => one.Key.Topic).Distinct().Where(Rules.IsSubscribed).ToHashSet();
+        var positions = visible.Select(one =>
             new GroupReply.OffsetProgress(one.Key, one.Value.Offset, subscribed.Contains(one.Key.Topic), one.Value.CommitTimestampMs));
         var type = modern?.Type ?? GroupType.Classic;
         return new(CoordinatorError.None, type, modern?.State ?? group.State, [.. positions], history.Rebalances)

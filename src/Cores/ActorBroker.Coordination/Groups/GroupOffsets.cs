@@ -9,6 +9,8 @@ namespace ActorBroker.Coordination.Groups;
 internal sealed class GroupOffsets(
     string groupId, StoredGroup stored, GroupSettings settings, CoordinatorEffects<GroupRecord, GroupReply> effects, UndecidedRecords<GroupRecord> undecided)
 {
+    public OffsetRenaming Renaming { get; } = new(groupId, stored, settings.Renames, effects, undecided);
+
     public void Commit(GroupRequest.CommitOffsets request, IOffsetRules rules, long nowMs)
     {
         var error = rules.CheckCommit(request, nowMs);
@@ -56,14 +58,17 @@ internal sealed class GroupOffsets(
             return;
         }
 
-        var partitions = request.Partitions
-            ?? [.. stored.Offsets.Keys.OrderBy(partition => partition.Topic, StringComparer.Ordinal).ThenBy(partition => partition.Partition)];
+        var current = Renaming.Current;
+        var partitions = request.Partitions ?? [.. current.Keys.Where(static partition => !HiddenTopicName.Matches(partition.Topic))
+            .OrderBy(partition => partition.Topic, StringComparer.Ordinal).ThenBy(partition => partition.Partition)];
         var offsets = new FetchedOffset[partitions.Count];
-        var unstable = request.RequireStable ? Partitions(effects.InFlightUndecided.Concat(undecided.All)) : [];
+        HashSet<TopicPartition> unstable = request.RequireStable
+            ? [.. effects.InFlightUndecided.Concat(undecided.All).OfType<GroupRecord.OffsetCommit>().Select(Renaming.PartitionOf)]
+            : [];
         for (var i = 0; i < offsets.Length; i++)
         {
             offsets[i] = unstable.Contains(partitions[i]) ? NothingCommitted(partitions[i]) with { Error = CoordinatorError.UnstableOffset }
-                : stored.Offsets.TryGetValue(partitions[i], out var committed)
+                : current.TryGetValue(partitions[i], out var committed)
                 ? new FetchedOffset(partitions[i], committed.Offset, committed.LeaderEpoch, committed.Metadata) { TopicId = committed.TopicId }
                 : NothingCommitted(partitions[i]);
         }
@@ -122,11 +127,13 @@ internal sealed class GroupOffsets(
     /// <summary>The offsets whose time is over.</summary>
     public List<TopicPartition> Expired(IOffsetRules rules, long nowMs)
     {
-        var expired = new List<TopicPartition>();
+        var expired = Renaming.FindOrphans().ToList();
         var pending = Pending();
         foreach (var (partition, offset) in stored.Offsets)
         {
-            if (!pending.Contains(partition) && rules.RetentionStartMs(partition.Topic, offset) is { } startMs
+            // A deleted topic has no subscribers, but its offsets must return with it.
+            if (!pending.Contains(partition) && !HiddenTopicName.Matches(partition.Topic)
+                && rules.RetentionStartMs(partition.Topic, offset) is { } startMs
                 && (offset.ExpireTimestampMs is { } expiresAtMs ? nowMs >= expiresAtMs : nowMs - startMs >= settings.OffsetsRetentionMs))
             {
                 expired.Add(partition);

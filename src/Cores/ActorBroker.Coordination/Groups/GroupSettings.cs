@@ -26,6 +26,9 @@ public sealed record GroupSettings
     /// <summary>Gets the check for whether a service stores its position in a group, whose offsets then do not expire.</summary>
     internal Func<string, bool>? IsOwned { get; init; }
 
+    /// <summary>Gets the names of deleted and undeleted topics; null where topics never change their names.</summary>
+    internal ITopicRenames? Renames { get; init; }
+
     /// <summary>How long a new member may wait for its first generation before it is given up; fixed in Kafka.</summary>
     public int NewMemberJoinTimeoutMs { get; init; } = 5 * 60 * 1000;
 }

@@ -58,7 +58,8 @@ internal sealed class RestingGroup : RestingCore<GroupRecord, GroupReply>
     /// <summary>Gets the time of the last commit, or 0.</summary>
     public long Recency { get; }
 
-    public IEnumerable<(TopicPartition Partition, Offset Offset)> Positions => offsets.Select(static one => (one.Partition, one.Offset));
+    public IEnumerable<(TopicPartition Partition, Offset Offset)> Positions =>
+        offsets.Where(static one => !HiddenTopicName.Matches(one.Topic)).Select(static one => (one.Partition, one.Offset));
 
     public int PositionCount => offsets.Length;
 

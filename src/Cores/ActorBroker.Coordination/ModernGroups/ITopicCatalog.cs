@@ -17,6 +17,9 @@ public interface ITopicCatalog
     /// <inheritdoc cref="Find(string)"/>
     CatalogTopic? Find(TopicId id);
 
+    /// <summary>Returns whether a topic is deleted but can return. <see cref="Find(TopicId)"/> does not find it.</summary>
+    bool CanReturn(TopicId id) => false;
+
     /// <summary>A number that differs when the topics do, or their partitions, or the racks of their replicas (KIP-1101); 0 for no topics.</summary>
     long HashOf(IEnumerable<CatalogTopic> topics);
 }

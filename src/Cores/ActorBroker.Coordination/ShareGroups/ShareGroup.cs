@@ -265,7 +265,7 @@ internal sealed class ShareGroup(string groupId, ShareGroupSettings settings, IT
     private sealed record IdleShareGroup(ShareGroupLog Stored, AddedPartitions Added, ITopicCatalog Topics)
         : IdleGroup(GroupType.Share, Stored)
     {
-        public override bool HasDeletedTopics => Stored.States.Names.Keys.Any(id => Topics.Find(id) is null);
+        public override bool HasDeletedTopics => Stored.States.Names.Keys.Any(id => Topics.Find(id) is null && !Topics.CanReturn(id));
 
         public override int Bytes => 800 + (300 * Stored.States.Names.Count);
     }

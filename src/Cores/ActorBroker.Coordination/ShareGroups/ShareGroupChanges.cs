@@ -144,21 +144,24 @@ internal sealed class ShareGroupChanges(string groupId, GroupDraft<ShareGroupLog
 
     public void DropDeletedTopics()
     {
-        if (WithoutDeletedTopics(Group.States, topics) is var remaining && !ReferenceEquals(remaining, Group.States))
+        if (WithoutDeletedTopics(Group.States, topics, keepsReturnable: true) is var remaining
+            && !ReferenceEquals(remaining, Group.States))
         {
             draft.Add(new ShareGroupRecord.States(groupId, remaining));
         }
     }
 
-    /// <summary>Returns the states of the topics that still exist, or the same instance if all of them do.</summary>
-    public static SharePartitionStates WithoutDeletedTopics(SharePartitionStates states, ITopicCatalog topics)
+    /// <summary>Returns the states of the topics that still exist under their current names, or the same instance.</summary>
+    /// <param name="keepsReturnable">Whether deleted topics that can return count as existing.</param>
+    public static SharePartitionStates WithoutDeletedTopics(SharePartitionStates states, ITopicCatalog topics, bool keepsReturnable = false)
     {
-        var deleted = states.Names.Keys.Where(id => topics.Find(id) is null).ToHashSet();
+        var deleted = states.Names.Keys.Where(id => topics.Find(id) is null && !(keepsReturnable && topics.CanReturn(id))).ToHashSet();
+        var names = states.Names.SetItems(states.Names.Select(one => KeyValuePair.Create(one.Key, topics.Find(one.Key)?.Name ?? one.Value)));
         bool Exists(TopicIdPartition partition) => !deleted.Contains(partition.TopicId);
 
-        return deleted.Count == 0
+        return deleted.Count == 0 && names.All(one => states.Names[one.Key] == one.Value)
             ? states
-            : Named(states.Begun.Where(Exists), states.Beginning.Where(Exists), states.Ending.Except(deleted), states.Names);
+            : Named(states.Begun.Where(Exists), states.Beginning.Where(Exists), states.Ending.Except(deleted), names);
     }
 
     private static SharePartitionStates Named(PartitionSet begun, PartitionSet beginning, ImmutableHashSet<TopicId> ending, ImmutableDictionary<TopicId, string> names)

@@ -408,7 +408,10 @@ public sealed class TransactionCore(string transactionalId, TransactionSettings 
             }
             else
             {
-                Effects.Start(new WriteMarkers(Id, new ProducerIdentity(current.ProducerId, current.Epoch), current.State == TransactionState.PrepareCommit, unmarked, current.ClientVersion));
+                Effects.Start(new WriteMarkers(Id, new ProducerIdentity(current.ProducerId, current.Epoch), current.State == TransactionState.PrepareCommit, unmarked, current.ClientVersion)
+                {
+                    StartMs = current.StartMs,
+                });
             }
         }
         else if (current.State == TransactionState.Ongoing)

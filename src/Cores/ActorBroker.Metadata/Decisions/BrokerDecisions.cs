@@ -43,6 +43,11 @@ internal sealed class BrokerDecisions(ControllerOptions options, PartitionRules 
             draft.SetConfig(ClusterDefaults.Resource, ClusterDefaults.ProfileKey, "1");
         }
 
+        if (isNewCluster && options.HasDeletedRetention && UndeleteWindow.IsSupported(draft.Image))
+        {
+            draft.SetConfig(ClusterDefaults.Resource, ClusterDefaults.DeletedRetentionKey, $"{ClusterDefaults.DefaultDeletedRetentionMs}");
+        }
+
         if (isNewCluster && options.HasDefaultAudit)
         {
             draft.SetConfig(ClusterDefaults.Resource, ClusterDefaults.AuditKey, "1");

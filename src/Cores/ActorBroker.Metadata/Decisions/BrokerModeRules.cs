@@ -98,5 +98,5 @@ internal static class BrokerModeRules
         && draft.Image.ConfigOf(BalancingLedger.Resource).ContainsKey(BalancingLedger.DrainedKey(id)) && !HasReplicas(draft.Image, id))];
 
     private static bool HasReplicas(ClusterImage image, NodeId broker) =>
-        image.Topics.Values.Any(topic => topic.Partitions.Exists(partition => partition.Replicas.Contains(broker)));
+        image.VisibleTopics.Any(topic => topic.Partitions.Exists(partition => partition.Replicas.Contains(broker)));
 }

@@ -123,7 +123,8 @@ internal sealed class ConfigDecisions(ControllerOptions options, PartitionRules 
             if (value != before.GetValueOrDefault(edit.Name) || IsOwnerSetting(resource, edit.Name))
             {
                 if ((SchemaValidationSupport.ProblemOf(image, edit.Name, value) ?? BrokerModeRules.ProblemOf(image, edit.Name, value)
-                    ?? ProblemOfMqttRules(image, edit.Name, value) ?? ProblemOfPause(image, edit.Name, value)) is { } unsupported)
+                    ?? ProblemOfMqttRules(image, edit.Name, value) ?? ProblemOfPause(image, edit.Name, value)
+                    ?? OwnerRules.LevelProblem(image, edit.Name, value)) is { } unsupported)
                 {
                     return new Verdict(MetadataError.InvalidConfig, unsupported);
                 }

@@ -53,6 +53,8 @@ public sealed class ControllerCore
     {
         CreateTopics create => topics.Decide(draft, create),
         DeleteTopics delete => topics.Decide(draft, delete),
+        UndeleteTopic undelete => topics.Decide(draft, undelete),
+        PurgeDeletedTopics purge => DeletionRules.Decide(draft, purge),
         CreatePartitions grow => topics.Decide(draft, grow),
         AlterConfigs alter => configs.Decide(draft, alter),
         AlterQuotas alter => QuotaDecisions.Decide(draft, alter),

@@ -55,6 +55,7 @@ internal static class LossRules
 
     private static List<(TopicImage Topic, PartitionImage Partition)> Find(Draft draft, NodeId broker, IEnumerable<string> partitions) =>
         partitions.ToHashSet() is { Count: > 0 } names
-            ? draft.PartitionsOf(broker, static _ => true).FindAll(one => names.Contains($"{one.Topic.Name}-{one.Partition.Index}"))
+            ? draft.PartitionsOf(broker, static _ => true)
+                .FindAll(one => draft.Image.NamesOf(one.Topic).Any(name => names.Contains($"{name}-{one.Partition.Index}")))
             : [];
 }

@@ -8,7 +8,14 @@ namespace ActorBroker.Metadata.Decisions;
 /// <summary>Records the owners of topics, and rejects the calls that would destroy what an owner stores.</summary>
 internal static class OwnerRules
 {
-    public static bool IsOwnerSetting(string name) => name is TopicOwner.Setting or TopicOwner.ProtectionSetting or LimitEntries.Creator;
+    public static bool IsOwnerSetting(string name) =>
+        name is TopicOwner.Setting or TopicOwner.ProtectionSetting or LimitEntries.Creator or DeletionProtection.Setting;
+
+    /// <summary>Returns why a setting must wait for an upgrade; null if it need not. A controller with 1.0.0 would delete the topic.</summary>
+    public static string? LevelProblem(ClusterImage image, string name, string? value) =>
+        name == DeletionProtection.Setting && IsTrue(value) && !UndeleteWindow.IsSupported(image)
+            ? $"Cannot set {name} before the upgrade is finalized. Run actorbroker features finalize."
+            : null;
 
     /// <summary>Returns why a value of an owner setting is invalid; null if it is valid.</summary>
     public static string? ProblemOf(string name, string? value) => name == TopicOwner.Setting
@@ -59,6 +66,7 @@ internal static class OwnerRules
     {
         TopicOwner.Setting => new(BalancingLedger.Resource, TopicOwners.OwnerKey(topic), change.Value),
         LimitEntries.Creator => new(BalancingLedger.Resource, UserLimits.CreatorKey(topic), change.Value),
+        DeletionProtection.Setting => new(BalancingLedger.Resource, TopicOwners.ProtectionKey(topic), IsTrue(change.Value) ? "true" : null),
         TopicOwner.ProtectionSetting =>
             new(BalancingLedger.Resource, TopicOwners.OverrideKey(topic), LiftsProtection(change) ? "true" : null),
         _ => change,
@@ -110,6 +118,8 @@ internal static class OwnerRules
             }
         }
     }
+
+    private static bool IsTrue(string? value) => bool.TryParse(value, out var isTrue) && isTrue;
 
     private static bool LiftsProtection(ConfigChanged change) =>
         change.Name == TopicOwner.ProtectionSetting && bool.TryParse(change.Value, out var isProtected) && !isProtected;

@@ -44,8 +44,11 @@ internal sealed class PartitionRules(ControllerOptions options)
     public int MinIsrOf(ClusterImage image, string topic) =>
         int.TryParse(TopicConfig(image, topic, MinIsrConfig), out var minIsr) ? Math.Max(minIsr, 1) : 1;
 
+    /// <summary>No client waits for a deleted topic, so nothing justifies losing its records.</summary>
     private LeaderElection ElectionOf(ClusterImage image, string topic) =>
-        bool.TryParse(TopicConfig(image, topic, UncleanElectionConfig), out var unclean) && unclean ? LeaderElection.Unclean : LeaderElection.Clean;
+        bool.TryParse(TopicConfig(image, topic, UncleanElectionConfig), out var unclean) && unclean && !HiddenTopicName.Matches(topic)
+            ? LeaderElection.Unclean
+            : LeaderElection.Clean;
 
     /// <summary>Begins a change of a partition, with the rules that hold for it.</summary>
     public PartitionChange Change(Draft draft, TopicImage topic, PartitionImage partition) => Change(draft, topic, partition, without: NodeId.None);
@@ -88,7 +91,7 @@ internal sealed class PartitionRules(ControllerOptions options)
         foreach (var (topic, partition) in draft.PartitionsOf(id, partition => IsCandidate(partition, id)))
         {
             var isConfiguredToSync = TopicConfig(draft.Image, topic.Name, FlushModeConfig) == GroupCommit;
-            var loss = restart?.Of(new TopicPartition(topic.Name, partition.Index), isConfiguredToSync) ?? RecordLoss.None;
+            var loss = restart?.Of(draft.Image.NamesOf(topic), partition.Index, isConfiguredToSync) ?? RecordLoss.None;
             Withdraw(draft, topic, partition, id, loss, mayStayInIsr: loss == RecordLoss.None);
         }
     }

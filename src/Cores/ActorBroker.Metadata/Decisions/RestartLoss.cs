@@ -12,21 +12,22 @@ internal sealed class RestartLoss(RegisterBroker command, BrokerImage previous)
     private readonly HashSet<string> truncated = [.. command.TruncatedPartitions];
 
     /// <param name="isConfiguredToSync">The controller's view, used for a broker that does not track its flush modes.</param>
-    public RecordLoss Of(TopicPartition partition, bool isConfiguredToSync)
+    /// <param name="names">The topic's names. A broker that was down reports a deleted or undeleted topic under an earlier one.</param>
+    public RecordLoss Of(IEnumerable<string> names, int index, bool isConfiguredToSync)
     {
         if (hasOtherDisk)
         {
             return RecordLoss.Everything;
         }
 
-        if (Matches(truncated, partition.ToString()))
+        if (names.Any(name => Matches(truncated, $"{new TopicPartition(name, index)}")))
         {
             return RecordLoss.Unflushed;
         }
 
         var synced = command.TrackedIncarnations.IsEmpty
             ? isConfiguredToSync
-            : command.TrackedIncarnations.Contains(previous.IncarnationId) && !Matches(unsynced, partition.Topic);
+            : command.TrackedIncarnations.Contains(previous.IncarnationId) && !names.Any(name => Matches(unsynced, name));
         return synced || command.PreviousEpoch == previous.Epoch ? RecordLoss.None : RecordLoss.Unflushed;
     }
 

@@ -56,7 +56,7 @@ internal sealed class TieringDecisions(ControllerOptions options, TopicDecisions
 
         if (!draft.Image.RemoteTopics.ContainsKey(partition.TopicId))
         {
-            draft.Add(new RemoteTopicAdded(partition.TopicId, name));
+            draft.Add(new RemoteTopicAdded(partition.TopicId, draft.Image.RemoteNameOf(partition.TopicId)!));
         }
 
         Set(draft, partition, log.Started, RemoteSegmentState.Deleting);

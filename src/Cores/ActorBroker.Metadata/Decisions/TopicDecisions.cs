@@ -84,31 +84,36 @@ internal sealed class TopicDecisions(ControllerOptions options)
         return !verdict.IsOk;
     }
 
-    private Verdict CheckNewTopic(ClusterImage image, NewTopic topic, CaseInsensitiveTopicNames? taken)
+    private static Verdict CheckName(ClusterImage image, string name, CaseInsensitiveTopicNames? taken)
     {
-        if (TopicName.Problem(topic.Name) is { } problem)
+        if (TopicName.Problem(name) is { } problem)
         {
             return new Verdict(MetadataError.InvalidTopicName, $"Topic name is invalid: {problem}");
         }
 
-        if (topic.Name == TopicName.ClusterMetadata)
+        if (name == TopicName.ClusterMetadata || HiddenTopicName.Matches(name))
         {
-            return new Verdict(MetadataError.InvalidRequest, $"Creation of internal topic {TopicName.ClusterMetadata} is prohibited.");
+            return new Verdict(MetadataError.InvalidRequest, $"Creation of internal topic {name} is prohibited.");
         }
 
-        if (image.FindTopic(topic.Name) is not null)
+        if (image.FindTopic(name) is not null)
         {
-            return new Verdict(MetadataError.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.");
+            return new Verdict(MetadataError.TopicAlreadyExists, $"Topic '{name}' already exists.");
         }
 
-        if (TopicCollisions.Find(image, topic.Name) is { } other)
+        if (TopicCollisions.Find(image, name) is { } other)
         {
-            return new Verdict(MetadataError.InvalidTopicName, $"Topic '{topic.Name}' collides with existing topic: {other}");
+            return new Verdict(MetadataError.InvalidTopicName, $"Topic '{name}' collides with existing topic: {other}");
         }
 
-        if (taken?.Check(topic.Name) is { IsOk: false } collision)
+        return taken?.Check(name) ?? Verdict.Ok;
+    }
+
+    private Verdict CheckNewTopic(ClusterImage image, NewTopic topic, CaseInsensitiveTopicNames? taken)
+    {
+        if (CheckName(image, topic.Name, taken) is { IsOk: false } rejection)
         {
-            return collision;
+            return rejection;
         }
 
         foreach (var (name, value) in topic.Configs)
@@ -119,7 +124,8 @@ internal sealed class TopicDecisions(ControllerOptions options)
             }
 
             var invalid = OwnerRules.IsOwnerSetting(name) ? OwnerRules.ProblemOf(name, value) : options.TopicConfigProblem(name, value);
-            if ((invalid ?? SchemaValidationSupport.ProblemOf(image, name, value)) is { } wrong)
+            if ((invalid ?? SchemaValidationSupport.ProblemOf(image, name, value) ?? OwnerRules.LevelProblem(image, name, value))
+                is { } wrong)
             {
                 return new Verdict(MetadataError.InvalidConfig, wrong);
             }
@@ -191,16 +197,14 @@ internal sealed class TopicDecisions(ControllerOptions options)
             foreach (var reference in group)
             {
                 var verdict = twice.Contains(reference) ? new Verdict(MetadataError.InvalidRequest, reference.Name is null ? "Duplicate topic id." : "Duplicate topic name.")
-                    : topic is not null ? OwnerRules.Check(image, command, topic.Name, TopicCall.Delete)
+                    : topic is not null ? OwnerRules.Check(image, command, topic.Name, TopicCall.Delete) ?? DeletionRules.Check(image, topic)
                         ?? quotas.Take(draft, command.Client, topic.Partitions.Count)
                     : reference.Name is null ? new Verdict(MetadataError.UnknownTopicId, "This server does not host this topic ID.")
                     : new Verdict(MetadataError.UnknownTopic, "This server does not host this topic-partition.");
                 replies.Add(topic is not null && !twice.Contains(reference) ? new DeletedTopic(topic.Name, topic.Id, verdict) : new DeletedTopic(reference.Name, reference.TopicId, verdict));
                 if (verdict.IsOk)
                 {
-                    draft.Add(new TopicDeleted(topic!.Id));
-                    TieringDecisions.Discard(draft, topic.Id);
-                    OwnerRules.OnDeleted(draft, topic.Id);
+                    DeletionRules.Delete(draft, command, topic!);
                 }
             }
         }
@@ -208,8 +212,14 @@ internal sealed class TopicDecisions(ControllerOptions options)
         return new DeleteTopicsReply(replies.ToImmutable());
     }
 
+    public ControllerReply Decide(Draft draft, UndeleteTopic command)
+    {
+        var taken = options.DiskIgnoresCase ? new CaseInsensitiveTopicNames(draft.Image) : null;
+        return new VerdictReply(DeletionRules.Decide(draft, command, name => CheckName(draft.Image, name, taken), options.Services));
+    }
+
     private static TopicImage? Find(ClusterImage image, TopicReference reference) =>
-        reference.Name is { } name ? image.FindTopic(name) : image.FindTopic(reference.TopicId);
+        image.FindVisibleTopic(reference.Name is { } name ? image.FindTopic(name)?.Id ?? TopicId.Zero : reference.TopicId);
 
     /// <param name="linkId">The cluster link that follows its source; null for a client.</param>
     public ControllerReply Decide(Draft draft, CreatePartitions command, Guid? linkId = null)

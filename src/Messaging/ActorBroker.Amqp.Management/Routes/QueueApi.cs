@@ -151,6 +151,7 @@ internal static class QueueApi
         view["effective_policy_definition"] = EntityJson.Of(policy?.Settings ?? FieldTable.Empty);
         view["topic"] = queue.Topic;
         view["paused"] = call.Service.Shared.IsPaused(queue);
+        view["deletion_protection"] = call.Service.Shared.IsProtected(queue);
         if (queue.Kind.HasBusOperations)
         {
             view["service_bus"] = ServiceBusJson.Of(call, queue, stats);

@@ -101,6 +101,13 @@ internal static class VirtualHostApi
             permissions.DemandQueue(AclOperation.Delete, name);
         }
 
+        // The permissions must survive a deletion that is going to be rejected.
+        if (call.State.Queues.Values.FirstOrDefault(one => one.Name.VirtualHost == call.VirtualHost && call.Service.Shared.IsProtected(one))
+            is { } kept)
+        {
+            throw QueueException.Protected(kept);
+        }
+
         foreach (var permission in call.State.Permissions.Values.Where(one => one.VirtualHost == call.VirtualHost))
         {
             await new RabbitAccounts(call).DeleteAsync(permission);

@@ -313,7 +313,7 @@ internal sealed class ActiveEntity : IActiveQueue
             || !parts.Writer.IsIdle || parts.Log.IsLoading || store.Totals.CountOf(BusState.Outgoing) > 0
             || state.SubscriptionsOf(queue.Name).Any() || (settings.ForwardTo is { } target && state.FindEntity(target) is not null);
         usedMs = isInUse ? nowMs : usedMs;
-        return usedMs + Math.Min(timeoutMs, long.MaxValue - usedMs);
+        return services.PostponeIfProtected(queue, usedMs + Math.Min(timeoutMs, long.MaxValue - usedMs), nowMs);
     }
 
     private bool Run(WaitingRequest call, Func<WaitingRequest, long, bool> serve)

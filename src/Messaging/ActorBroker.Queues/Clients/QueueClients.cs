@@ -90,6 +90,12 @@ internal sealed class QueueClients(ServiceContext context, TopologyStore topolog
     /// <exception cref="QueueException">A condition does not hold, or the definitions are unavailable.</exception>
     public async Task<long> DeleteAsync(QueueDefinition queue, StoreExit reason, bool ifUnused, bool ifEmpty)
     {
+        // A queue that has stopped for its deletion does not start again.
+        if (queue.Topic is { } topic && context.Node.IsDeletionProtected(topic))
+        {
+            throw QueueException.Protected(queue);
+        }
+
         foreach (var holding in ifEmpty ? HoldingFor(queue) : [])
         {
             if ((await holding.CallAsync(new DescribeQueue(IsUse: false)).ConfigureAwait(false)).Stats is [var stats]

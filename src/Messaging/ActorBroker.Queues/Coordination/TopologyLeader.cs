@@ -138,6 +138,7 @@ internal sealed class TopologyLeader(ServiceContext context, TopologyStore store
                 .Any(other => other != name && gateway.TopicNamesCollide(other, name)))
         {
             HasRestoredTopic = HasRestoredTopic,
+            IsProtected = context.Node.IsDeletionProtected,
             FindShortage = Memory.Admit,
             MaxQueuesOf = principal => (gateway as IUserGateway)?.MaxQueuesOf(principal),
             PolicyTimeMs = context.ServicesVersion >= 1 ? context.Time.GetUtcNow().ToUnixTimeMilliseconds() : null,

@@ -12,6 +12,8 @@ namespace ActorBroker.Queues.Hosting;
 /// <summary>What the queues of a node share. This class is thread-safe.</summary>
 internal sealed class HostServices(ServiceContext context, TopologyStore topology, MessageOutlets outlets, ILogger logger)
 {
+    private const int ProtectionCheckMs = 5_000;
+
     /// <summary>Each trim writes a checkpoint of all logs in its directory, so a node spaces them out.</summary>
     private static readonly TimeSpan TrimPause = TimeSpan.FromMilliseconds(50);
 
@@ -56,6 +58,13 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
     public ConcurrentDictionary<Guid, QueueDefinition> ExclusiveQueues { get; } = [];
 
     public QueueTotals Totals { get; } = new();
+
+    /// <summary>Returns whether an operator has protected a queue against deletion, which also suspends its own expiry.</summary>
+    public bool IsProtected(QueueDefinition queue) => queue.Topic is { } topic && context.Node.IsDeletionProtected(topic);
+
+    /// <summary>Returns when an unused queue is deleted. One that is overdue but protected is checked again after a while.</summary>
+    public long PostponeIfProtected(QueueDefinition queue, long endMs, long nowMs) =>
+        endMs <= nowMs && IsProtected(queue) ? nowMs + ProtectionCheckMs : endMs;
 
     /// <summary>Returns whether an operator has paused a queue's deliveries.</summary>
     public bool IsPaused(QueueDefinition queue) => queue.Topic is { } topic && !queue.Kind.IsInternal && context.Node.IsQueuePaused(topic);

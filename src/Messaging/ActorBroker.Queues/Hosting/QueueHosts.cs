@@ -97,7 +97,7 @@ internal sealed class QueueHosts(HostServices services, QueueHome home, QueueLoa
             }
 
             var exists = !haveQueuesChanged || services.Topology.State.Contains(host.Queue);
-            if (!exists || host.IsReplaceable)
+            if (!exists || host.IsReplaceable || (host.IsRetired && services.IsProtected(host.Queue)))
             {
                 lock (gate)
                 {

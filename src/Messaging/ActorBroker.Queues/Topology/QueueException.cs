@@ -52,5 +52,8 @@ internal sealed class QueueException(QueueError kind, string message)
         ? new(QueueError.Full, $"Cannot create the {entity.Description}: {reason}")
         : Invalid($"cannot declare {queue.Name.AsQueue}: {reason}");
 
+    public static QueueException Protected(QueueDefinition queue) => Invalid(
+        $"{queue.Name.AsQueue} is protected against deletion; to lift the protection, run: actorbroker topics unprotect {queue.Topic}");
+
     public static QueueException Invalid(string message) => new(QueueError.PreconditionFailed, message);
 }

@@ -31,6 +31,9 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
     /// <summary>Gets the function that returns why the memory does not allow a definition, given its earlier version.</summary>
     public Func<Definition, Definition?, string?> FindShortage { get; init; } = static (_, _) => null;
 
+    /// <summary>Gets the check for whether an operator has protected a queue's topic against deletion.</summary>
+    public Func<string, bool> IsProtected { get; init; } = static _ => false;
+
     /// <summary>Gets the records, with null for a tombstone.</summary>
     public List<(string Key, Definition? Value)> Records { get; } = [];
 
@@ -218,8 +221,21 @@ internal sealed class TopologyEdit(TopologyState initial, QueueServiceOptions li
             case ExchangeDefinition exchange when change.IfUnused && State.BindingsBySource.ContainsKey(exchange.Name):
                 throw QueueException.Invalid($"{exchange.Name.AsExchange} in use");
             case { } found:
+                DemandUnprotected(found);
                 Remove(found);
                 break;
+        }
+    }
+
+    /// <summary>Checks a queue, and those that would be deleted with a virtual host or a Service Bus topic.</summary>
+    private void DemandUnprotected(Definition definition)
+    {
+        foreach (var queue in DependentsOf(definition).Prepend(definition).OfType<QueueDefinition>())
+        {
+            if (queue.Topic is { } topic && IsProtected(topic))
+            {
+                throw QueueException.Protected(queue);
+            }
         }
     }
 

@@ -168,7 +168,7 @@ internal sealed partial class ActiveQueue : IClaimTarget
 
         if (before > 0 && core.ConsumerCount == 0)
         {
-            IsRetired = queue.IsAutoDelete && durable?.Log.MayBeReplaced != true;
+            IsRetired = queue.IsAutoDelete && durable?.Log.MayBeReplaced != true && !services.IsProtected(queue);
             lifetime.Abandon(services.NowMs, hasCancelled: true);
         }
 

@@ -207,6 +207,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
     private long FindEndMs(long nowMs)
     {
         var endMs = core.ConsumerCount > 0 ? long.MaxValue : lifetime.FindEndMs(nowMs, core.Settings.ExpiresMs, WasConsumed, IsEmpty);
+        endMs = services.PostponeIfProtected(queue, endMs, nowMs);
         overdueMs = endMs <= nowMs ? Math.Min(overdueMs, nowMs) : long.MaxValue;
         if (endMs <= nowMs && durable?.Progress is { NeedsConfirmation: true } progress)
         {

@@ -22,6 +22,9 @@ public sealed partial class ReplicaManagerActor
     /// <summary>Replicas whose files are being removed: one of the same name may begin only after that.</summary>
     private readonly HashSet<Partition> stopping = [];
     private readonly HashSet<TopicPartition> stoppingNames = [];
+
+    /// <summary>Replicas that are releasing their logs: the one with the topic's new name may begin only after that.</summary>
+    private readonly HashSet<TopicIdPartition> renaming = [];
     private IActorRef region = ActorRefs.Nobody;
     private bool hasRegionEnded;
 
@@ -110,6 +113,17 @@ public sealed partial class ReplicaManagerActor
         }
     }
 
+    private void StopRenamed(ClusterImage image, TopicId id)
+    {
+        foreach (var partition in replicas.Of(id))
+        {
+            if (image.FindTopic(id) is { } topic && topic.Name != partition.Id.Topic)
+            {
+                Stop(partition, keepsLog: true);
+            }
+        }
+    }
+
     /// <summary>Replicas that a replica manager before this one began, and that are of other nodes now, or of none.</summary>
     private void StopForgotten(ClusterImage image)
     {
@@ -120,18 +134,27 @@ public sealed partial class ReplicaManagerActor
             {
                 Stop(partition);
             }
+            else if (topic.Name != partition.Id.Topic)
+            {
+                Stop(partition, keepsLog: true);
+            }
         }
     }
 
-    /// <summary>Ends a replica and removes its files.</summary>
-    private void Stop(Partition partition)
+    /// <summary>Ends a replica, and removes its files unless its topic only has another name.</summary>
+    private void Stop(Partition partition, bool keepsLog = false)
     {
+        if (keepsLog)
+        {
+            renaming.Add(new TopicIdPartition(partition.TopicId, partition.Id.Partition));
+        }
+
         replicas.Remove(partition);
         unanswered.Remove(partition);
         stopping.Add(partition);
         stoppingNames.Add(partition.Id);
         partitions.Remove(partition);
-        partition.TellEntity(new ReplicaActor.Delete(partition), Self);
+        partition.TellEntity(keepsLog ? new ReplicaActor.Release(partition) : new ReplicaActor.Delete(partition), Self);
         partition.ExpectResignation(null);
         OnDecided(partition);
     }
@@ -154,6 +177,7 @@ public sealed partial class ReplicaManagerActor
     {
         if (stopping.Remove(partition))
         {
+            BeginRenamed(partition);
             BeginNext(partition.Id);
             return;
         }
@@ -163,6 +187,38 @@ public sealed partial class ReplicaManagerActor
         if (!HasEnded)
         {
             Timers.StartSingleTimer(partition, new BeginAgain(partition), settings.Restarts.LongestPause);
+        }
+    }
+
+    /// <summary>Continues with a released log under its topic's current name. The topic may have been purged or moved meanwhile.</summary>
+    private void BeginRenamed(Partition ended)
+    {
+        var id = new TopicIdPartition(ended.TopicId, ended.Id.Partition);
+        if (!renaming.Remove(id) || HasEnded || heard is null)
+        {
+            return;
+        }
+
+        // A replica whose actor had failed has not released its log.
+        if (logs.Find(ended.Id) is { } log && log.TopicId == id.TopicId)
+        {
+            logs.Release(log);
+        }
+
+        if (heard.FindTopic(id.TopicId) is { } topic && IsAssigned(topic, id.Partition))
+        {
+            StartIfHere(heard, topic, topic.Partitions[id.Partition], isNew: false);
+            AnswerEarly();
+            return;
+        }
+
+        try
+        {
+            logs.DeleteReleased(id);
+        }
+        catch (IOException e)
+        {
+            ReplicaTrace.FilesRemain(ActorLogger.Of(Context), e, ended.Id);
         }
     }
 

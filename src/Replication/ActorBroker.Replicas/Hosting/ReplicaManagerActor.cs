@@ -174,6 +174,9 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
                 case BrokerUnregistered broker:
                     assigned.UnionWith(replicas.SharedWith(broker.Id));
                     break;
+                case TopicRenamed renamed:
+                    StopRenamed(image, renamed.Id);
+                    break;
                 case TopicDeleted deleted:
                     StopAll(deleted.Id);
                     break;
@@ -207,7 +210,11 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
         var deleted = new List<string>();
         foreach (var log in logs.Logs.Where(log => log.Partition.Topic != TopicName.ClusterMetadata && !IsHere(image, log) && !stoppingNames.Contains(log.Partition)).ToList())
         {
-            if (cluster.Earlier.Had(log.TopicId, log.Partition, before: image.Version))
+            if (HasOutdatedName(image, log))
+            {
+                logs.Release(log);
+            }
+            else if (cluster.Earlier.Had(log.TopicId, log.Partition, before: image.Version))
             {
                 logs.Delete(log);
                 deleted.Add(log.Partition.ToString());
@@ -225,6 +232,15 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
         }
     }
 
+    /// <summary>Returns whether the log's topic was deleted or undeleted since the log got its name.</summary>
+    private bool HasOutdatedName(ClusterImage image, PartitionLog log) =>
+        image.FindTopic(log.TopicId) is { } topic && IsAssigned(topic, log.Partition.Partition)
+        && image.NamesOf(topic).Contains(log.Partition.Topic)
+        && logs.Find(new TopicPartition(topic.Name, log.Partition.Partition))?.TopicId != topic.Id;
+
+    private bool IsAssigned(TopicImage topic, int index) =>
+        index < topic.Partitions.Count && topic.Partitions[index].Replicas.Contains(settings.NodeId);
+
     private bool IsHere(ClusterImage image, PartitionLog log) => image.FindTopic(log.Partition.Topic) is { } topic
         && log.Partition.Partition < topic.Partitions.Count
         && (log.TopicId == topic.Id || log.TopicId == TopicId.Zero)
@@ -233,7 +249,8 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
     private void StartIfHere(ClusterImage image, TopicImage topic, PartitionImage assigned, bool isNew)
     {
         var id = new TopicIdPartition(topic.Id, assigned.Index);
-        if (!assigned.Replicas.Contains(settings.NodeId) || replicas.Find(id) is not null || stoppingNames.Contains(new TopicPartition(topic.Name, assigned.Index)))
+        if (!assigned.Replicas.Contains(settings.NodeId) || replicas.Find(id) is not null || renaming.Contains(id)
+            || stoppingNames.Contains(new TopicPartition(topic.Name, assigned.Index)))
         {
             return;
         }

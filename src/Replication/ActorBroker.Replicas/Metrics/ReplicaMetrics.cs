@@ -32,7 +32,8 @@ public sealed class ReplicaMetrics
         DeclareReplication(replication);
     }
 
-    private IEnumerable<Partition> Led => partitions.All.Where(static partition => partition.IsLeader);
+    private IEnumerable<Partition> Led =>
+        partitions.All.Where(static partition => partition.IsLeader && !Model.HiddenTopicName.Matches(partition.Id.Topic));
 
     private static bool IsUnderReplicated(PartitionImage image) => image.Isr.Length < image.Replicas.Length;
 

@@ -12,6 +12,9 @@ public sealed partial class Partition
 
     internal RemoteLog RemoteLog => Cluster?.Image.RemoteLogOf(new TopicIdPartition(TopicId, Id.Partition)) ?? RemoteLog.Empty;
 
+    /// <summary>Gets the topic's name in the keys of its remote objects. It differs after an undelete with a new name.</summary>
+    internal string RemoteName => Cluster?.Image.RemoteNameOf(TopicId) ?? Id.Topic;
+
     /// <summary>Returns whether only the remote store has an offset.</summary>
     internal bool IsRemote(Offset offset) => Log?.View is { } view && offset >= view.LogStartOffset && offset < view.LocalStartOffset;
 

@@ -53,6 +53,9 @@ public sealed class ReplicaActor : UntypedActor
     /// <summary>From the replica manager: the replica is no longer of this node. It removes its files and stops; announces itself first when it had not begun.</summary>
     internal sealed record Delete(Partition Partition);
 
+    /// <summary>From the replica manager: the topic has another name. The replica stops, and leaves its log to its successor.</summary>
+    internal sealed record Release(Partition Partition);
+
     /// <summary>A data directory is offline; perhaps this replica's.</summary>
     internal sealed record DirectoryFailed
     {
@@ -163,6 +166,9 @@ public sealed class ReplicaActor : UntypedActor
                 break;
             case DirectoryFailed:
                 lifetime.OnDirectoryFailed();
+                break;
+            case Release release:
+                lifetime.Release(release.Partition, Sender);
                 break;
             case Delete delete:
                 lifetime.Delete(delete.Partition, Sender);

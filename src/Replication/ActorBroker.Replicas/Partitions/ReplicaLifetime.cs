@@ -165,18 +165,10 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
     /// <summary>The replica is no longer of this node: its files go, and the shard is asked for the end. What comes for a next replica of the name waits there.</summary>
     public void Delete(Partition partition, IActorRef manager)
     {
-        if (Partition is null)
-        {
-            manager.Tell(new ReplicaActor.Announced(partition), self);
-        }
-        else
-        {
-            Close(ReplicaPhase.Stopped, null);
-        }
-
-        isDeleted = true;
+        End(partition, manager);
         try
         {
+            logs.DeleteReleased(new TopicIdPartition(partition.TopicId, partition.Id.Partition));
             if (logs.Find(partition.Id) is { Directory.IsOffline: false } log && log.TopicId == partition.TopicId)
             {
                 logs.Delete(log);
@@ -189,6 +181,43 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
         }
 
         Passivate();
+    }
+
+    /// <summary>The topic was deleted or undeleted. The replica with its new name continues with the log.</summary>
+    public void Release(Partition partition, IActorRef manager)
+    {
+        End(partition, manager);
+        if (logs.Find(partition.Id) is { } log && log.TopicId == partition.TopicId)
+        {
+            try
+            {
+                log = known.IsLogInDoubt ? logs.Reopen(partition.Id, log.Config)! : log;
+                log.Flush();
+                settings.Ledger?.Forget(partition.Id);
+            }
+            catch (Exception e) when (e is IOException or CorruptFileException)
+            {
+                // The successor meets the same error when it claims the log, and reports it.
+            }
+
+            logs.Release(log);
+        }
+
+        Passivate();
+    }
+
+    private void End(Partition partition, IActorRef manager)
+    {
+        if (Partition is null)
+        {
+            manager.Tell(new ReplicaActor.Announced(partition), self);
+        }
+        else
+        {
+            Close(ReplicaPhase.Stopped, null);
+        }
+
+        isDeleted = true;
     }
 
     /// <summary>Nobody has said what the replica is: the entity goes away again.</summary>
@@ -284,6 +313,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
         try
         {
             var config = ConfigOf(partition.Config);
+            logs.Claim(partition.Id, partition.TopicId, config);
             var log = (known.IsLogInDoubt ? logs.Reopen(partition.Id, config) : null) ?? logs.GetOrCreate(partition.Id, partition.TopicId, config, partition.IsNew);
             known.Leadership.IsLogConfirmed &= !known.IsLogInDoubt || log.View.LogEndOffset >= known.EndBeforeCrash;
             known.IsLogInDoubt = false;

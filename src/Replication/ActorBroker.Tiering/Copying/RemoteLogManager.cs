@@ -61,7 +61,7 @@ internal sealed class RemoteLogManager
             var (id, epoch) = (new TopicIdPartition(replica.TopicId, replica.Id.Partition), replica.LeaderEpoch);
             if (PartitionCopier.IsTiered(replica, image.RemoteLogOf(id)) && !running.ContainsKey((id, epoch)))
             {
-                var copier = new PartitionCopier(context, new TopicKey(replica.Id.Topic, id.TopicId), id.Partition, epoch);
+                var copier = new PartitionCopier(context, new TopicKey(replica.RemoteName, id.TopicId), id.Partition, epoch);
                 running[(id, epoch)] = (copier, copier.RunAsync(uploads, cleanups, stopping));
             }
         }

@@ -13,7 +13,7 @@ internal sealed record SegmentRange(SegmentKey Key, Offset From, Offset End, lon
     public static IEnumerable<SegmentRange> Split(RemoteRange range, RemoteLog catalog)
     {
         var (partition, from, end) = range;
-        var topic = new TopicKey(partition.Id.Topic, partition.TopicId);
+        var topic = new TopicKey(partition.RemoteName, partition.TopicId);
         foreach (var segment in catalog.From(from))
         {
             if (from >= end || from < Offset.Min(catalog.StartOffset, segment.BaseOffset))

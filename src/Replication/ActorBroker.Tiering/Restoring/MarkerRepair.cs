@@ -69,7 +69,7 @@ internal sealed class MarkerRepair(TieringContext context)
     /// <returns>False if the log is not ready.</returns>
     private async Task<bool> TryRepairAsync(Partition replica, LeaderEpoch epoch, CancellationToken cancellation)
     {
-        var (catalog, topic) = (replica.RemoteLog, new TopicKey(replica.Id.Topic, replica.TopicId));
+        var (catalog, topic) = (replica.RemoteLog, new TopicKey(replica.RemoteName, replica.TopicId));
         if (replica.Log?.View is not { } view || view.LastStableOffset < catalog.EndOffset)
         {
             return false;

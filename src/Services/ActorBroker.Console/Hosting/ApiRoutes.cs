@@ -32,6 +32,7 @@ internal static class ApiRoutes
         ClientEndpoints.Map(routes);
         UsageEndpoints.Map(routes);
         TopicEndpoints.Map(routes);
+        DeletedTopicEndpoints.Map(routes);
         ConfigEndpoints.Map(routes);
         MessageEndpoints.Map(routes, registries);
         TransferEndpoints.Map(routes, registries);

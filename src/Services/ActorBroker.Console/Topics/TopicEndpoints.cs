@@ -82,7 +82,9 @@ internal static class TopicEndpoints
         var picture = request.Watch().LookAsync(request.Cancellation);
         var segments = SegmentsAsync(request, topic);
         var owners = TopicOwnership.ReadAsync(admin, [topic.Name], request.Cancellation);
-        await Task.WhenAll(begins, ends, stable, places, picture, segments, owners).ConfigureAwait(false);
+        var protection = admin.DescribeConfigsAsync(
+            [ConfigResource.Topic(topic.Name)], [DeletionProtection.Setting], cancellation: request.Cancellation);
+        await Task.WhenAll(begins, ends, stable, places, picture, segments, owners, protection).ConfigureAwait(false);
         var ownership = owners.Result.GetValueOrDefault(topic.Name);
         return new TopicDetails(
             topic.Name,
@@ -94,6 +96,7 @@ internal static class TopicEndpoints
         {
             Owner = ownership?.Owner == TopicOwner.None ? null : ownership?.Owner.Description,
             Protected = ownership?.IsProtected == true,
+            DeletionProtection = protection.Result[0].Entries.Any(static entry => entry.Value == "true"),
         };
     }
 

@@ -28,6 +28,9 @@ public sealed record TopicDetails(string Name, string Id, bool Internal, IReadOn
 
     /// <summary>Gets whether deletions, more partitions and changes to the retention are rejected because of the owner.</summary>
     public bool Protected { get; init; }
+
+    /// <summary>Gets whether an operator has protected the topic against deletion; false if the user may not read its settings.</summary>
+    public bool DeletionProtection { get; init; }
 }
 
 /// <summary>A partition. Offsets are null while nobody leads it.</summary>

@@ -44,6 +44,9 @@ public sealed class DeclaredNeedsTests
         (SteerGroupApi.Key, AclOperation.Describe, ResourceType.Topic),
         (SteerGroupApi.Key, AclOperation.Read, ResourceType.Topic),
         (SteerGroupApi.Key, AclOperation.Write, ResourceType.Topic),
+        (DeletedTopicsApi.Key, AclOperation.Alter, ResourceType.Cluster),
+        (DeletedTopicsApi.Key, AclOperation.Delete, ResourceType.Cluster),
+        (DeletedTopicsApi.Key, AclOperation.Delete, ResourceType.Topic),
     ];
 
     private static readonly IApiHandler[] Handlers =

@@ -19,6 +19,7 @@ public sealed class DescribeLogDirsHandler(Broker broker)
     {
         var asked = request.Topics?.SelectMany(topic => topic.Partitions.Select(partition => (topic.Topic, partition))).ToHashSet();
         var shown = broker.Partitions.All
+            .Where(static partition => !Model.HiddenTopicName.Matches(partition.Id.Topic))
             .Where(partition => asked is null || asked.Contains((partition.Id.Topic, partition.Id.Partition)))
             .SelectMany(Replicas)
             .ToLookup(replica => replica.Directory, replica => (replica.Topic, replica.Answer));

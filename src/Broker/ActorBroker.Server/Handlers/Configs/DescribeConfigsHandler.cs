@@ -156,7 +156,7 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
                 PartitionTraffic.EntryName, ConfigType.List,
                 () => PartitionTraffic.Format(broker.Partitions.All.Select(static partition => partition.RecentTraffic)));
             AddIfRequested(HiddenTopicsEntry.Name, ConfigType.Boolean, () => HiddenTopicsEntry.Format(
-                broker.Cluster.Image.Topics.Keys.Any(topic => !context.Allows(AclOperation.Describe, Resource.Topic(topic)))));
+                broker.Cluster.Image.VisibleTopics.Any(topic => !context.Allows(AclOperation.Describe, Resource.Topic(topic.Name)))));
         }
 
         var image = broker.Cluster.Image;
@@ -173,6 +173,8 @@ public sealed class DescribeConfigsHandler(Broker broker) : AsyncApiHandler<Desc
                 where watermark is not null
                 select $"{partition.Index}:{watermark}"));
             AddIfRequested(LimitEntries.Creator, ConfigType.String, () => image.CreatorOf(found.Id) ?? "");
+            var isKept = image.IsDeletionProtected(found.Id);
+            AddIfRequested(DeletionProtection.Setting, ConfigType.Boolean, () => isKept ? "true" : "false", isListed: isKept);
             if (image.OwnerOf(found.Name) is { } owner)
             {
                 AddIfRequested(TopicOwner.Setting, ConfigType.String, () => owner.Text, isListed: true);

@@ -36,7 +36,7 @@ public sealed class ListConfigResourcesHandler(Broker broker) : ApiHandler<ListC
         var image = broker.Cluster.Image;
         return type switch
         {
-            ConfigResourceType.Topic => image.Topics.Keys.Order(StringComparer.Ordinal),
+            ConfigResourceType.Topic => image.VisibleTopics.Select(static topic => topic.Name).Order(StringComparer.Ordinal),
             ConfigResourceType.Broker or ConfigResourceType.BrokerLogger => broker.VisibleBrokers(listener).Select(static visible => visible.Id.ToString()),
             _ => image.Configs.Keys.Where(resource => resource.Type == type).Select(static resource => resource.Name).Order(StringComparer.Ordinal),
         };

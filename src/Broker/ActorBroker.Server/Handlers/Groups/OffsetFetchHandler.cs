@@ -154,7 +154,7 @@ public sealed class OffsetFetchHandler(Broker broker, GroupCoordinators groups)
         }
 
         var reply = await groups.AskAsync<GroupReply.FetchOffsets>(groupId, fetch with { IsFromClient = true }).ConfigureAwait(false);
-        bool IsShown(FetchedOffset offset) => !IsOfEarlierTopic(offset)
+        bool IsShown(FetchedOffset offset) => !IsOfEarlierTopic(offset) && !HiddenTopicName.Matches(offset.Partition.Topic)
             && (context.Connection.IsOwnClient || !QueueServiceOptions.IsHubOrigin(groupId, offset.Partition.Topic))
             && (!context.IsRestricted || context.Allows(AclOperation.Describe, Resource.Topic(offset.Partition.Topic)));
         return (reply.Error.ToErrorCode(), fetch.Partitions is null ? reply.Offsets.Where(IsShown) : reply.Offsets.Select(offset => IsShown(offset) ? offset : Nothing(offset.Partition)));

@@ -29,7 +29,7 @@ internal sealed class RestoreBatchesHandler(Broker broker) : AsyncApiHandler<Res
         }
 
         var image = broker.Cluster.Image;
-        if (image.FindTopic(new TopicId(request.TopicId)) is not { } topic)
+        if (image.FindVisibleTopic(new TopicId(request.TopicId)) is not { } topic)
         {
             return Failed(ErrorCode.UnknownTopicId, "The topic does not exist. It may have been deleted during the restore.");
         }

@@ -48,6 +48,8 @@ public sealed class DeleteTopicsHandler(Broker broker) : AsyncApiHandler<DeleteT
         {
             Client = context.MutatingClient(FirstStrictVersion),
             RespectsOwners = !context.Connection.IsNode,
+            Window = ClusterDefaults.DeletedRetentionMs(broker.Options, broker.Cluster.Image) is > 0 and var retentionMs
+                && broker.WallClockMs() is var nowMs ? new(nowMs, nowMs + retentionMs) : null,
         };
         var answer = await broker.AskController<DeleteTopicsReply>(command, request.TimeoutMs).ConfigureAwait(false);
         if (answer.Reply is not { } reply)
@@ -57,7 +59,7 @@ public sealed class DeleteTopicsHandler(Broker broker) : AsyncApiHandler<DeleteT
 
         context.Throttle(reply.ThrottleTimeMs);
         var deleted = reply.Topics.Where(topic => topic.Verdict.IsOk).ToList();
-        await broker.WhenApplied(image => deleted.TrueForAll(topic => image.FindTopic(topic.Id) is null), [], request.TimeoutMs).ConfigureAwait(false);
+        await broker.WhenApplied(image => deleted.TrueForAll(topic => image.FindVisibleTopic(topic.Id) is null), [], request.TimeoutMs).ConfigureAwait(false);
         var results = reply.Topics.Select(topic => new DeleteTopicsResponse.DeletableTopicResult
         {
             Name = topic.Name,

@@ -22,7 +22,7 @@ public sealed class ListPartitionReassignmentsHandler(Broker broker)
         var image = broker.Cluster.Image;
         var found = request.Topics is { } topics
             ? topics.Select(topic => (topic.Name, Partitions: Moving(image.FindTopic(topic.Name)).Where(moving => topic.PartitionIndexes.Contains(moving.Index))))
-            : image.Topics.Values.Select(topic => (topic.Name, Partitions: Moving(topic)));
+            : image.VisibleTopics.Select(topic => (topic.Name, Partitions: Moving(topic)));
         return new(new ListPartitionReassignmentsResponse
         {
             Topics = [.. found.Select(topic => ToResponse(topic.Name, topic.Partitions)).Where(topic => topic.Partitions.Count > 0)],

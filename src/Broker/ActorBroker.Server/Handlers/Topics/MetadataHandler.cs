@@ -75,7 +75,7 @@ public sealed class MetadataHandler(Broker broker) : AsyncApiHandler<MetadataReq
     private MetadataResponse.MetadataResponseTopic Answer(
         MetadataRequest.MetadataRequestTopic asked, ListenerView view, HashSet<string>? rejected)
     {
-        var topic = asked.Name is { } given ? view.Image.FindTopic(given) : view.Image.FindTopic(new TopicId(asked.TopicId));
+        var topic = asked.Name is { } given ? view.Image.FindTopic(given) : view.Image.FindVisibleTopic(new TopicId(asked.TopicId));
         if ((asked.Name ?? topic?.Name) is { } name && view.Context.Check(AclOperation.Describe, Resource.Topic(name)) is var refusal and not ErrorCode.None)
         {
             // Neither the id of a name nor the name of an id is told.
