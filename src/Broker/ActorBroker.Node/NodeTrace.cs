@@ -105,7 +105,8 @@ internal static partial class NodeTrace
         "storage.max-open-files is {Configured}, but the process may open only {Limit} files; using {Used} instead")]
     public static partial void FewFiles(ILogger logger, int configured, int limit, int used);
 
-    [LoggerMessage(120, LogLevel.Information, "Destroyed the deleted topic {Topic} ({TopicId}), because topics.deleted-retention has passed")]
+    [LoggerMessage(
+        120, LogLevel.Information, "Destroyed the deleted topic {Topic} ({TopicId}), because topics.deleted-retention has passed")]
     public static partial void DeletedTopicExpired(ILogger logger, string? topic, Model.TopicId topicId);
 
     [LoggerMessage(121, LogLevel.Warning,

@@ -35,7 +35,9 @@ public sealed class ClusterTopics(ClusterState cluster) : ITopicCatalog
 
     public CatalogTopic? Find(TopicId id) => ToCatalog(cluster.Image.FindVisibleTopic(id));
 
-    /// <remarks>It also holds for a topic that has just returned, so that a check after <see cref="Find(TopicId)"/> cannot miss it.</remarks>
+    /// <remarks>
+    /// It also holds for a topic that has just returned, so that a check after <see cref="Find(TopicId)"/> cannot miss it.
+    /// </remarks>
     public bool CanReturn(TopicId id) => cluster.Image.Histories.ContainsKey(id);
 
     /// <summary>XXH3 over the hashes of the topics, in the order of their names.</summary>

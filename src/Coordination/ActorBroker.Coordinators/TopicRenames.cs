@@ -16,6 +16,8 @@ internal sealed class TopicRenames(ClusterState cluster) : ITopicRenames
 
     public bool Exists(string name) => cluster.Image.FindTopic(name) is not null;
 
+    public bool HasHistory(TopicId id) => cluster.Image.Histories.ContainsKey(id);
+
     public (string Name, TopicId Id)? FindMoved(string name, CommittedOffset offset)
     {
         var image = cluster.Image;
@@ -30,7 +32,7 @@ internal sealed class TopicRenames(ClusterState cluster) : ITopicRenames
         return image.Histories.ContainsKey(id) && image.TopicNames[id] is var current && current != name ? (current, id) : null;
     }
 
-    /// <summary>Returns the partitions with other names in which a transaction may have records that it wrote under a name.</summary>
+    /// <summary>Returns the partitions of deleted or undeleted topics that a transaction may have written to under a name.</summary>
     /// <param name="startMs">When the transaction started, in milliseconds since 1970.</param>
     public IEnumerable<TopicPartition> FindEarlier(TopicPartition partition, long startMs)
     {
@@ -38,7 +40,7 @@ internal sealed class TopicRenames(ClusterState cluster) : ITopicRenames
         return image.Histories.IsEmpty ? [] :
             from holder in HoldersOf(image, partition.Topic)
             let topic = image.FindTopic(holder.Id)!
-            where startMs <= holder.UntilMs + MaxClockSkewMs && topic.Name != partition.Topic && partition.Partition < topic.Partitions.Count
+            where startMs <= holder.UntilMs + MaxClockSkewMs && partition.Partition < topic.Partitions.Count
             select new TopicPartition(topic.Name, partition.Partition);
     }
 

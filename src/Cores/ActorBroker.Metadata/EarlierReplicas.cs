@@ -128,7 +128,8 @@ public sealed class EarlierReplicas
                 known.Names.Add(created.Name);
                 break;
             case TopicRenamed renamed when topics.TryGetValue(renamed.Id, out var known):
-                known.Names.UnionWith([renamed.Name, HiddenTopicName.Of(renamed.Id), .. renamed.History.Names.Select(static one => one.Name)]);
+                known.Names.UnionWith(
+                    [renamed.Name, HiddenTopicName.Of(renamed.Id), .. renamed.History.Names.Select(static one => one.Name)]);
                 break;
             case PartitionCreated created when topics.TryGetValue(created.Topic, out var known):
                 Note(known, created.Partition.Index, created.Partition.Replicas, version, givesUp);

@@ -86,6 +86,7 @@ internal sealed class TieringContext
         var configs = own.SetItems(
             InheritedConfigs.Select(name => KeyValuePair.Create(name, TopicConfigs.ValueOf(name, own, Live().Topics.Defaults))));
         var replicationFactor = topic.Partitions.Min(static partition => partition.Replicas.Length);
-        return new(Cluster.Image.RemoteNameOf(topic.Id) ?? topic.Name, Cluster.ClusterId, topic.Partitions.Count, replicationFactor, configs);
+        return new(Cluster.Image.RemoteNameOf(topic.Id)
+            ?? topic.Name, Cluster.ClusterId, topic.Partitions.Count, replicationFactor, configs);
     }
 }

@@ -17,7 +17,8 @@ internal static class RenameRecords
         Name = change.Name,
         ExpiresAtMs = change.History.ExpiresAtMs ?? NotDeleted,
         FormerNames =
-            [.. change.History.Names.Select(static one => new RenameTopicRecord.FormerTopicName { Name = one.Name, UntilMs = one.UntilMs })],
+            [.. change.History.Names.Select(static one =>
+                new RenameTopicRecord.FormerTopicName { Name = one.Name, UntilMs = one.UntilMs })],
     }, 0);
 
     private static TopicRenamed Read(RenameTopicRecord record) => new(new TopicId(record.TopicId), record.Name, new(

@@ -185,7 +185,9 @@ public sealed class LogDirectory : IDisposable
         }
     }
 
-    /// <summary>Renames a log, so that a crash at any point leaves it with its own log start offset, and with no other log's offsets.</summary>
+    /// <summary>
+    /// Renames a log, so that a crash at any point leaves it with its own log start offset, and with no other log's offsets.
+    /// </summary>
     /// <param name="logs">Those of the directory.</param>
     /// <param name="move">Renames the files, and replaces the log among <paramref name="logs"/>.</param>
     internal void Rename(PartitionLog log, TopicPartition name, Func<IReadOnlyCollection<PartitionLog>> logs, Action move)

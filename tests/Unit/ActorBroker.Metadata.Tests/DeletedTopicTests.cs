@@ -44,7 +44,8 @@ public sealed class DeletedTopicTests
 
         Assert.Equal(0, ClusterDefaults.DeletedRetentionMs(new() { Topics = new() { DeletedRetentionMs = 5 } }, controller.Image));
         Assert.Contains("features finalize", Protect("true").Message);
-        Assert.False(controller.Do<CreateTopicsReply>(Clusters.Create("u", 1, 1, (DeletionProtection.Setting, "true"))).Topics[0].Verdict.IsOk);
+        Assert.False(controller.Do<CreateTopicsReply>(Clusters.Create("u", 1, 1, (DeletionProtection.Setting, "true")))
+            .Topics[0].Verdict.IsOk);
         Assert.True(Delete("t").IsOk);
         Assert.IsType<TopicDeleted>(Assert.Single(controller.LastEvents));
     }
@@ -152,6 +153,7 @@ public sealed class DeletedTopicTests
     private Verdict Undelete(string name) => controller.Do<VerdictReply>(new UndeleteTopic(Id, name)).Verdict;
 
     private Verdict Protect(string value) => controller.Do<AlterConfigsReply>(new AlterConfigs(
-        [new(ConfigResource.Topic("t"), [new(DeletionProtection.Setting, ConfigOperation.Set, value)], Replace: false)], ValidateOnly: false))
+        [new(ConfigResource.Topic("t"), [new(DeletionProtection.Setting, ConfigOperation.Set, value)], Replace: false)],
+            ValidateOnly: false))
         .Resources[0].Verdict;
 }

@@ -50,7 +50,7 @@ internal sealed class DeletedTopicActions(CommandContext context, KafkaAdmin adm
         catch (KafkaException error) when (error.Error == ErrorCode.TopicAlreadyExists)
         {
             throw new CommandException(
-                $"cannot undelete {name}, because a topic named {newName ?? name} exists. Choose another name with --as, or delete that topic.");
+                $"cannot undelete {name}: a topic named {newName ?? name} exists. Choose another name with --as, or delete that topic.");
         }
 
         var offline = allowOffline
@@ -58,7 +58,8 @@ internal sealed class DeletedTopicActions(CommandContext context, KafkaAdmin adm
             : [];
         if (offline.Count > 0)
         {
-            context.Warn($"partition(s) {string.Join(", ", offline.Select(static one => one.Partition))} are offline. Run actorbroker doctor.");
+            context.Warn(
+                $"partition(s) {string.Join(", ", offline.Select(static one => one.Partition))} are offline. Run actorbroker doctor.");
         }
 
         if (context.IsJson)

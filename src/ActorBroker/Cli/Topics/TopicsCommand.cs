@@ -31,7 +31,8 @@ internal sealed class TopicsCommand(CommandContext context)
     private readonly Option<bool> deleted = CommonOptions.Flag("--deleted", "With --list: list the deleted topics that can be undeleted.");
     private readonly Option<bool> purge = CommonOptions.Flag(
         "--purge", "With --delete: destroy the topic, and all deleted topics with its name, so that they cannot be undeleted.");
-    private readonly Option<string?> newName = CommonOptions.Text("--as", "topic", "With --undelete: the name under which the topic returns.");
+    private readonly Option<string?> newName =
+        CommonOptions.Text("--as", "topic", "With --undelete: the name under which the topic returns.");
     private readonly Option<bool> allowOffline = CommonOptions.Flag(
         "--allow-offline", "With --undelete: continue if some partitions have no complete copy online. They stay offline.");
     private readonly Option<bool> dryRun = CommonOptions.Flag(

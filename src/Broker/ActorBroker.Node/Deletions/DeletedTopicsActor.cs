@@ -96,7 +96,8 @@ internal sealed class DeletedTopicsActor : HandlerActor, IWithTimers
         {
             Purge(expired.Select(static one => one.Topic), null);
         }
-        else if (missing.Select(one => (one.Disk, Topics: FindOldest(topics, one.Disk, one.Bytes))).FirstOrDefault(one => one.Topics is [_, ..])
+        else if (missing.Select(one => (one.Disk, Topics: FindOldest(topics, one.Disk, one.Bytes)))
+            .FirstOrDefault(one => one.Topics is [_, ..])
             is ({ } disk, { } oldest))
         {
             Purge(oldest, $"log directory {disk.State.Path} is low on space");
@@ -126,7 +127,8 @@ internal sealed class DeletedTopicsActor : HandlerActor, IWithTimers
             return oldest;
         }
 
-        var sizes = logs.Logs.Where(log => log.Directory == disk.State).ToLookup(static log => log.TopicId, static log => log.View.SizeInBytes);
+        var sizes =
+            logs.Logs.Where(log => log.Directory == disk.State).ToLookup(static log => log.TopicId, static log => log.View.SizeInBytes);
         foreach (var topic in deleted.TakeWhile(_ => bytes > 0))
         {
             if (sizes[topic.Id].Sum() is > 0 and var size)

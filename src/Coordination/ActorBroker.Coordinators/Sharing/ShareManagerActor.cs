@@ -45,7 +45,8 @@ internal sealed class ShareManagerActor(LocalPartitions partitions, SharePartiti
             case LeaveGroup(var groupId):
                 TellAll(key => key.GroupId == groupId, LeaveShare.Instance);
                 break;
-            case MetadataChanged changed when changed.Events.Any(static change => change is PartitionChanged or TopicDeleted or TopicRenamed):
+            case MetadataChanged changed
+                when changed.Events.Any(static change => change is PartitionChanged or TopicDeleted or TopicRenamed):
                 TellAll(static _ => true, CheckLeadership.Instance);
                 break;
             case MetadataChanged:

@@ -26,6 +26,9 @@ internal sealed class TransactionEnding(EndTransaction order, long since)
     /// <summary>Gets or sets the partitions of deleted or undeleted topics that were added to the transaction's own.</summary>
     public HashSet<TopicPartition>? Earlier { get; set; }
 
+    /// <summary>Gets or sets whether a partition had no topic when it was due. That topic may have returned since.</summary>
+    public bool HasSkipped { get; set; }
+
     /// <summary>Gets or sets the last of the transaction's own partitions, which the owner learns of after all earlier ones.</summary>
     public IReadOnlyList<TopicPartition>? Withheld { get; set; }
 }
@@ -130,6 +133,8 @@ internal sealed class TransactionEndActor(TransactionPeers peers) : NodeRequestA
             }
             else if (led.Key is null && (peers.Time.GetElapsedTime(part.Ending.Since) >= UnknownTopicLimit || led.All(IsRenamed)))
             {
+                part.Ending.HasSkipped = true;
+                part.Ending.Earlier?.ExceptWith(led);
                 Tell(part.Ending, [.. led]);
             }
             else
@@ -203,7 +208,9 @@ internal sealed class TransactionEndActor(TransactionPeers peers) : NodeRequestA
 
         var task = ending.Order.Task;
         var marked = ending.Earlier ??= [];
-        var more = task.Partitions.SelectMany(partition => renames.FindEarlier(partition, task.StartMs)).Where(marked.Add).ToList();
+        var more = task.Partitions
+            .SelectMany(own => renames.FindEarlier(own, task.StartMs).Where(other => other != own || ending.HasSkipped))
+            .Where(marked.Add).ToList();
         if (more.Count == 0)
         {
             return false;

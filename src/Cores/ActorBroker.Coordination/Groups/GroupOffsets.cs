@@ -116,7 +116,10 @@ internal sealed class GroupOffsets(
 
     public void DropTopics(IReadOnlySet<string> topics)
     {
-        var partitions = Known().Where(partition => topics.Contains(partition.Topic)).ToList();
+        // An undeleted topic may have taken the name before this event arrived.
+        var current = Renaming.Current;
+        var partitions = Known().Where(partition => topics.Contains(partition.Topic)
+            && !(current.TryGetValue(partition, out var offset) && settings.Renames?.HasHistory(offset.TopicId) == true)).ToList();
         if (partitions.Count > 0)
         {
             // Should it fail, the next sweep of the retention finds them again.

@@ -12,4 +12,7 @@ internal interface ITopicRenames
     (string Name, TopicId Id)? FindMoved(string name, CommittedOffset offset);
 
     bool Exists(string name);
+
+    /// <summary>Returns whether a topic is deleted but can return, or has returned.</summary>
+    bool HasHistory(TopicId id);
 }

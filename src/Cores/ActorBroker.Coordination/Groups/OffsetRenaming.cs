@@ -20,12 +20,14 @@ internal sealed class OffsetRenaming(
 
     /// <summary>Returns the partition of a commit under its topic's current name.</summary>
     public TopicPartition PartitionOf(GroupRecord.OffsetCommit commit) =>
-        renames?.FindMoved(commit.Partition.Topic, commit.Offset) is var (name, _) ? new(name, commit.Partition.Partition) : commit.Partition;
+        renames?.FindMoved(commit.Partition.Topic, commit.Offset) is var (name, _)
+            ? new(name, commit.Partition.Partition) : commit.Partition;
 
     /// <summary>Moves the offsets of a commit that started before its topic got another name.</summary>
     public void OnWritten(IReadOnlyList<GroupRecord> records)
     {
-        if (renames?.Version is not null && records.OfType<GroupRecord.OffsetCommit>().Any(commit => PartitionOf(commit) != commit.Partition))
+        if (renames?.Version is not null
+            && records.OfType<GroupRecord.OffsetCommit>().Any(commit => PartitionOf(commit) != commit.Partition))
         {
             settled = null;
             Follow();

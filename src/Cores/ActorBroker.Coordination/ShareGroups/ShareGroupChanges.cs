@@ -156,7 +156,8 @@ internal sealed class ShareGroupChanges(string groupId, GroupDraft<ShareGroupLog
     public static SharePartitionStates WithoutDeletedTopics(SharePartitionStates states, ITopicCatalog topics, bool keepsReturnable = false)
     {
         var deleted = states.Names.Keys.Where(id => topics.Find(id) is null && !(keepsReturnable && topics.CanReturn(id))).ToHashSet();
-        var names = states.Names.SetItems(states.Names.Select(one => KeyValuePair.Create(one.Key, topics.Find(one.Key)?.Name ?? one.Value)));
+        var names =
+            states.Names.SetItems(states.Names.Select(one => KeyValuePair.Create(one.Key, topics.Find(one.Key)?.Name ?? one.Value)));
         bool Exists(TopicIdPartition partition) => !deleted.Contains(partition.TopicId);
 
         return deleted.Count == 0 && names.All(one => states.Names[one.Key] == one.Value)

@@ -13,6 +13,8 @@ public sealed record TransactionOverview(string TransactionalId, ProducerId Prod
 /// <param name="Producer">With the epoch that the partitions know from then on.</param>
 public sealed record WriteMarkers(string TransactionalId, ProducerIdentity Producer, bool IsCommit, IReadOnlyCollection<TopicPartition> Partitions, TransactionVersion Version) : CoordinatorTask
 {
-    /// <summary>Gets when the transaction started, in milliseconds since 1970. A topic that was deleted since then needs a marker too.</summary>
+    /// <summary>
+    /// Gets when the transaction started, in milliseconds since 1970. A topic that was deleted since then needs a marker too.
+    /// </summary>
     internal long StartMs { get; init; }
 }

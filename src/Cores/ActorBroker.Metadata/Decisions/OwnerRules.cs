@@ -11,7 +11,9 @@ internal static class OwnerRules
     public static bool IsOwnerSetting(string name) =>
         name is TopicOwner.Setting or TopicOwner.ProtectionSetting or LimitEntries.Creator or DeletionProtection.Setting;
 
-    /// <summary>Returns why a setting must wait for an upgrade; null if it need not. A controller with 1.0.0 would delete the topic.</summary>
+    /// <summary>
+    /// Returns why a setting must wait for an upgrade; null if it need not. A controller with 1.0.0 would delete the topic.
+    /// </summary>
     public static string? LevelProblem(ClusterImage image, string name, string? value) =>
         name == DeletionProtection.Setting && IsTrue(value) && !UndeleteWindow.IsSupported(image)
             ? $"Cannot set {name} before the upgrade is finalized. Run actorbroker features finalize."

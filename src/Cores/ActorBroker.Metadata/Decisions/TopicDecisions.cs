@@ -197,7 +197,8 @@ internal sealed class TopicDecisions(ControllerOptions options)
             foreach (var reference in group)
             {
                 var verdict = twice.Contains(reference) ? new Verdict(MetadataError.InvalidRequest, reference.Name is null ? "Duplicate topic id." : "Duplicate topic name.")
-                    : topic is not null ? OwnerRules.Check(image, command, topic.Name, TopicCall.Delete) ?? DeletionRules.Check(image, topic)
+                    : topic is not null ? OwnerRules.Check(image, command, topic.Name, TopicCall.Delete)
+                        ?? DeletionRules.Check(image, topic)
                         ?? quotas.Take(draft, command.Client, topic.Partitions.Count)
                     : reference.Name is null ? new Verdict(MetadataError.UnknownTopicId, "This server does not host this topic ID.")
                     : new Verdict(MetadataError.UnknownTopic, "This server does not host this topic-partition.");

@@ -29,7 +29,8 @@ internal static class DeletedTopicEndpoints
         routes.Change("DELETE", "/deleted-topics/{id}", "Destroys a deleted topic, so that it cannot be undeleted.",
             static () => TopicJson.Default.Done, PurgeAsync);
         routes.Change("PUT", "/topics/{topic}/deletion-protection", "Protects a topic and its queue against deletion, or lifts that.",
-            static () => DeletionJson.Default.DeletionProtectionBody, static () => DeletionJson.Default.DeletionProtectionBody, ProtectAsync);
+            static () => DeletionJson.Default.DeletionProtectionBody, static () =>
+                DeletionJson.Default.DeletionProtectionBody, ProtectAsync);
     }
 
     private static async Task<IReadOnlyList<DeletedTopicRow>> ListAsync(ConsoleRequest request) =>
@@ -67,7 +68,8 @@ internal static class DeletedTopicEndpoints
 
     private static async Task<DeletionProtectionBody> ProtectAsync(ConsoleRequest request, DeletionProtectionBody body)
     {
-        await request.User.Admin.Deletions.SetProtectionAsync(request.Route("topic"), body.Enabled, request.Cancellation).ConfigureAwait(false);
+        await request.User.Admin.Deletions.SetProtectionAsync(request.Route("topic"), body.Enabled, request.Cancellation)
+            .ConfigureAwait(false);
         return body;
     }
 }

@@ -59,7 +59,8 @@ public sealed class DeleteTopicsHandler(Broker broker) : AsyncApiHandler<DeleteT
 
         context.Throttle(reply.ThrottleTimeMs);
         var deleted = reply.Topics.Where(topic => topic.Verdict.IsOk).ToList();
-        await broker.WhenApplied(image => deleted.TrueForAll(topic => image.FindVisibleTopic(topic.Id) is null), [], request.TimeoutMs).ConfigureAwait(false);
+        await broker.WhenApplied(image => deleted.TrueForAll(topic => image.FindVisibleTopic(topic.Id) is null), [], request.TimeoutMs)
+            .ConfigureAwait(false);
         var results = reply.Topics.Select(topic => new DeleteTopicsResponse.DeletableTopicResult
         {
             Name = topic.Name,

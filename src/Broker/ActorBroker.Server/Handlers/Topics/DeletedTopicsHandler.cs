@@ -54,7 +54,8 @@ internal sealed class DeletedTopicsHandler(Broker broker) : AsyncApiHandler<Dele
     {
         try
         {
-            var arguments = json.Length > MaxArgumentBytes ? null : JsonSerializer.Deserialize(json, DeletedTopicJson.Default.DeletedTopicArguments);
+            var arguments =
+                json.Length > MaxArgumentBytes ? null : JsonSerializer.Deserialize(json, DeletedTopicJson.Default.DeletedTopicArguments);
             return arguments is { Action: DeletedTopicAction.List }
                 or { Action: DeletedTopicAction.Undelete or DeletedTopicAction.Purge, Name: not null } ? arguments : null;
         }
@@ -78,7 +79,8 @@ internal sealed class DeletedTopicsHandler(Broker broker) : AsyncApiHandler<Dele
 
         if (newest is not (Topic: { } topic, History: { } history))
         {
-            return Failed(ErrorCode.UnknownTopicOrPartition, $"There is no deleted topic '{arguments.Name}' that can return. {Hint(image)}");
+            return Failed(
+                ErrorCode.UnknownTopicOrPartition, $"There is no deleted topic '{arguments.Name}' that can return. {Hint(image)}");
         }
 
         var (error, message) = await broker.AskVerdict(new UndeleteTopic(topic.Id, name, arguments.AllowOffline)).ConfigureAwait(false);

@@ -31,7 +31,9 @@ public sealed class TopicDeletionAdmin
     /// <param name="name">The topic's name at its deletion.</param>
     /// <param name="newName">The name under which it returns; null for the same name.</param>
     /// <param name="topicId">Selects one of several deleted topics with that name; null for the one that was deleted last.</param>
-    /// <param name="allowOffline">Whether the topic returns even if some partitions have no complete copy online. They stay offline.</param>
+    /// <param name="allowOffline">
+    /// Whether the topic returns even if some partitions have no complete copy online. They stay offline.
+    /// </param>
     /// <param name="cancellation">Stops waiting. The topic may still return.</param>
     /// <returns>The topic's id.</returns>
     /// <exception cref="KafkaException">There is no such deleted topic, the name is taken, or a partition is offline.</exception>
@@ -65,7 +67,8 @@ public sealed class TopicDeletionAdmin
     /// <exception cref="KafkaException">There is no such topic.</exception>
     public async Task<bool> IsProtectedAsync(string topic, CancellationToken cancellation = default)
     {
-        var described = await admin.DescribeConfigsAsync([ConfigResource.Topic(topic)], [DeletionProtection.Setting], cancellation: cancellation)
+        var described =
+            await admin.DescribeConfigsAsync([ConfigResource.Topic(topic)], [DeletionProtection.Setting], cancellation: cancellation)
             .ConfigureAwait(false);
         KafkaException.ThrowIf(described[0].Error, described[0].Message);
         return described[0].Entries.Any(static entry => entry is { Name: DeletionProtection.Setting, Value: "true" });
