@@ -14,6 +14,7 @@ from beside_kafka import KAFKA_CLUSTER, Cluster, is_running
 failovers = importlib.import_module("failovers")  # The module is untyped.
 
 TLS_PORT_OFFSET = 50
+PROGRAM = os.environ.get("ACTORBROKER", str(Path(__file__).resolve().parents[2] / "artifacts/actorbroker/actorbroker"))
 LOAD_TOPIC, STREAM_TOPIC, END_TO_END_TOPIC = "load", "stream", "delivery"
 # Retention recycles the page cache, as in a cluster in service, and keeps the load from filling the disk.
 SHORT_RETENTION = {"retention.bytes": 32 << 20, "segment.bytes": 64 << 20}
@@ -83,6 +84,9 @@ class ComparedCluster(Cluster):
         if topics:
             wire.delete_topics(self.bootstrap, topics)
             failovers.until("the logs are deleted", lambda: not any(any(Path(self.dir).glob(f"data-*/{topic}-*")) for topic in topics))
+            if any(Path(self.dir).glob("data-*/__deleted_*[0-9]")):  # Retained topics would still count as idle partitions.
+                subprocess.run([PROGRAM, "topics", "--bootstrap-server", self.bootstrap, "--delete", "--purge", "--yes",
+                                "--topic", "|".join(topics)], check=True, capture_output=True)
 
     def settle(self) -> None:
         """Waits for retention and writeback, so that the next turn does not pay for this one."""

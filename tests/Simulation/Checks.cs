@@ -57,6 +57,7 @@ public sealed class Checks(World world)
         var before = image;
         image = newest;
         CheckJoined(before);
+        Demand(before.FindTopic(Client.TopicId) is null || newest.FindTopic(Client.TopicId) is not null, () => "the topic was destroyed");
         foreach (var partition in newest.Topics.Values.SelectMany(topic => topic.Partitions))
         {
             Demand(partition.Leader == NodeId.None || partition.Isr.Contains(partition.Leader), () => $"leader {partition.Leader} of partition {partition.Index} is not in sync");
@@ -203,7 +204,7 @@ public sealed class Checks(World world)
     /// <summary>Whether the cluster is as it should be: all up, all unfenced, every replica in sync, no reassignment left.</summary>
     public bool IsWhole() =>
         world.Nodes.All(node => node.Image.Version == image.Version && node.IsIn(image))
-        && image.Topics.Count == world.Client.TopicCount
+        && image.VisibleTopics.Count() == world.Client.TopicCount
         && world.Nodes.All(node => node.Logs.Values.All(log => log.Damaged.Count == 0))
         && image.Topics.Values.SelectMany(topic => topic.Partitions)
             .All(partition => partition.Leader != NodeId.None && partition.Isr.Length == partition.Replicas.Length && !partition.IsReassigning);

@@ -60,7 +60,7 @@ var clock = Stopwatch.StartNew();
 long passed = 0, failed = 0, steps = 0, acknowledged = 0, offsets = 0, committed = 0, overtaken = 0, shared = 0;
 long schemaChanges = 0, fencedChanges = 0, mirrored = 0, mirrorStops = 0, tiered = 0, remoteTruncations = 0;
 long balancerMoves = 0, balancerCancellations = 0, injuries = 0, withdrawals = 0, stateChanges = 0, handovers = 0;
-long removals = 0, voterChanges = 0;
+long removals = 0, voterChanges = 0, undeletes = 0;
 var pauses = new SortedDictionary<DrillFault, long[]>();
 var gate = new Lock();
 // The pool takes work that lasts for work that waits, and would add one thread after the other.
@@ -134,6 +134,7 @@ Parallel.For(options["first"], options["first"] + options["seeds"], parallel, (s
         (stateChanges, handovers) = (stateChanges + stateTopic.Committed, handovers + placement.Handovers);
         removals += membership.Removals;
         voterChanges += membership.VoterChanges;
+        undeletes += world.Undeletion.Count;
         acknowledged += world.Checks.Acknowledged;
         offsets += world.GroupLaws.Acknowledged;
         committed += world.TransactionLaws.Committed;
@@ -173,6 +174,7 @@ Console.WriteLine($"{overtaken:N0} transactions were ended by what was meant for
 Console.WriteLine($"{injuries:N0} starts with damaged or older files, {withdrawals:N0} elected replicas yielded to a better log");
 Console.WriteLine($"{schemaChanges:N0} changes of the schema registry committed, {fencedChanges:N0} stale ones rejected");
 Console.WriteLine($"{stateChanges:N0} changes of state topics committed, {handovers:N0} leases handed over");
+Console.WriteLine($"{undeletes:N0} deleted topics undeleted");
 Console.WriteLine($"{removals:N0} members removed, {voterChanges:N0} voters added or removed");
 Console.WriteLine($"{mirrored:N0} batches mirrored, {mirrorStops:N0} truncations and gaps detected");
 Console.WriteLine($"{tiered:N0} segments tiered, {remoteTruncations:N0} remote logs truncated after unclean elections");

@@ -417,6 +417,7 @@ public sealed class SimNode(World world, NodeId id)
                 TrackedIncarnations = [.. trackedIncarnations],
                 UnsyncedTopics = Syncs ? [] : ["*"],
                 TruncatedPartitions = [.. truncated],
+                Features = world.Shape.DeletesTopic ? Feature.Ranges : [],
             };
             AskController(command, reply => epoch = ((BrokerRegistration)reply).Epoch);
             return;
@@ -457,6 +458,13 @@ public sealed class SimNode(World world, NodeId id)
 
     private void Take(ClusterImage image)
     {
+        // A replica restarts when its topic gets another name, and keeps only its log.
+        foreach (var renamed in memories.Keys.Where(key => Image.TopicNames[key.TopicId] != image.TopicNames[key.TopicId]).ToList())
+        {
+            replicas.Remove(renamed);
+            memories.Remove(renamed);
+        }
+
         Image = image;
         if (image.Brokers.GetValueOrDefault(Id)?.IncarnationId != incarnation)
         {

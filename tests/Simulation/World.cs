@@ -34,6 +34,9 @@ public sealed record Shape(int Seed, int NodeCount, int Partitions, bool GroupCo
     /// <summary>Gets the topics' <c>min.insync.replicas</c>. With 1, the topics have no settings.</summary>
     public int MinIsr { get; init; }
 
+    /// <summary>Gets whether the client's topic is deleted and undeleted during the faults.</summary>
+    public bool DeletesTopic => Seed % 5 == 3;
+
     /// <summary>Gets the id of the node that uses the other flush mode, or 0.</summary>
     public int OtherModeNode { get; init; }
 
@@ -86,6 +89,7 @@ public sealed class World
         Sickness = new Sickness(this);
         Progress = new Progress(this);
         Drill = new Drill(this);
+        Undeletion = new SimUndeletion(this);
     }
 
     /// <summary>An image without anything, whose topics have the same order in each process: hashes of strings do not.</summary>
@@ -130,6 +134,8 @@ public sealed class World
     internal Sickness Sickness { get; }
 
     public Drill Drill { get; }
+
+    public SimUndeletion Undeletion { get; }
 
     /// <summary>Whether the trace has every step of the replicas.</summary>
     public bool IsFine { get; init; }
@@ -188,6 +194,7 @@ public sealed class World
     {
         Start();
         At(2_000, Faults.Begin);
+        Undeletion.Begin();
         // Faults that began after Finish would never stop.
         Advance(() => Steps < steps || Now <= 2_000);
         Finish();

@@ -122,7 +122,7 @@ internal sealed class ObjectStoreWorkload(Run run, TieredCluster cluster) : Tier
 
         var found = (await client.ConsumeAsync(Name, OnAudited)).ConvertAll(one => (one.Partition.Partition, one.Offset, IdOf(one)));
         History.Expect(found.Order().SequenceEqual(expected.Order()), $"the restored topic differs, with {found.Count} records");
-        client.Run(run.Program, "topics", "--delete", "--topic", Name);
+        client.Run(run.Program, "topics", "--delete", "--purge", "--topic", Name);
         await Retry.UntilAsync("only the original objects remain", () =>
         {
             var remaining = tiered.ListObjects();

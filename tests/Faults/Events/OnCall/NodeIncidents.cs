@@ -53,7 +53,7 @@ internal static class NodeIncidents
             .RunAsync(run, () => cluster.Nodes.Signal(3, "TERM"), () =>
             {
                 cluster.Nodes.Restart(3);
-                cluster.Command("topics", "delete", "single");
+                cluster.Command("topics", "delete", "single", "--purge");
             });
     }
 

@@ -51,6 +51,7 @@ internal sealed class KafkaLoads(SecuredCluster cluster)
         await admin.CreateTopicsAsync([new NewTopic(topic, 4, 3)], cancellation: stop);
         await ProduceAsync(topic, count: 640, bytes: 100, stop);
         (await admin.DeleteTopicsAsync([topic], stop))[0].ThrowIfFailed();
+        await admin.Deletions.PurgeAsync(topic, cancellation: stop);
     }
 
     /// <summary>

@@ -23,6 +23,26 @@ public sealed class TopicEndpointTests(RunningConsole console)
     }
 
     [Fact]
+    public async Task A_topic_is_protected_deleted_undeleted_and_purged()
+    {
+        var topic = await console.NewTopicAsync();
+        var id = (string?)(await console.GetAsync($"/topics/{topic}"))["id"];
+        await console.SendAsync("PUT", $"/topics/{topic}/deletion-protection", new { enabled = true });
+        Assert.True((bool?)(await console.GetAsync($"/topics/{topic}"))["deletionProtection"]);
+        Assert.Contains("protected against deletion", $"{await console.TryAsync("DELETE", $"/topics/{topic}")}");
+        await console.SendAsync("PUT", $"/topics/{topic}/deletion-protection", new { enabled = false });
+        await console.SendAsync("DELETE", $"/topics/{topic}", null);
+        Assert.Contains((await console.GetAsync("/deleted-topics")).AsArray(), row => (string?)row!["id"] == id);
+
+        await console.SendAsync("POST", $"/deleted-topics/{id}/undelete", new { name = $"{topic}-old" });
+
+        Assert.Equal(id, (string?)(await console.GetAsync($"/topics/{topic}-old"))["id"]);
+        await console.SendAsync("DELETE", $"/topics/{topic}-old", null);
+        await console.SendAsync("DELETE", $"/deleted-topics/{id}", null);
+        Assert.Equal(404, (await console.TryAsync("POST", $"/deleted-topics/{id}/undelete", new { })).Status);
+    }
+
+    [Fact]
     public async Task Partitions_are_added_and_records_deleted()
     {
         var topic = await console.NewTopicAsync();

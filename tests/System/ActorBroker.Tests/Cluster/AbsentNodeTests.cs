@@ -24,7 +24,7 @@ public sealed class AbsentNodeTests
         await Eventually.Holds(() => Names(directory, "gone-0").Length == 1 && Names(directory, "kept-0").Length == 1, "node 3 has its replicas");
 
         await cluster.StopAsync(3);
-        (await admin.DeleteTopicsAsync(["gone"]))[0].ThrowIfFailed();
+        await admin.Deletions.PurgeAsync("gone");
         await cluster.StartAsync(3);
 
         await Eventually.Holds(() => Names(directory, "gone-0").Length == 0, "the replica is deleted");
@@ -44,7 +44,7 @@ public sealed class AbsentNodeTests
         var directory = cluster.DirectoryOf(3);
         await Eventually.Holds(() => Names(directory, "cor-0").Length == 1 && Names(directory, "back-0").Length == 1, "node 3 has its replicas");
         using var backup = new TemporaryCopy(Path.Combine(directory, "back-0"));
-        (await admin.DeleteTopicsAsync(["back"]))[0].ThrowIfFailed();
+        await admin.Deletions.PurgeAsync("back");
         await Eventually.Holds(() => Names(directory, "back-0").Length == 0, "the replica is deleted");
 
         await cluster.StopAsync(3);
@@ -71,7 +71,7 @@ public sealed class AbsentNodeTests
         await Eventually.Holds(() => Names(broker.Directory, "*-0").Length == 3, "the broker has its replicas");
 
         await broker.StopAsync();
-        (await nodes.Admin.DeleteTopicsAsync(["gone"]))[0].ThrowIfFailed();
+        await nodes.Admin.Deletions.PurgeAsync("gone");
         await Reassign(nodes.Controller, "moved", [1]);
         Directory.CreateDirectory(Path.Combine(broker.Directory, "restored-0"));
         File.WriteAllBytes(Path.Combine(broker.Directory, "restored-0", "note"), new byte[700]);
@@ -98,7 +98,7 @@ public sealed class AbsentNodeTests
         await nodes.CreateTopic("rt", "1");
         await Eventually.Holds(() => Names(broker.Directory, "*-0").Length == 2 && Names(controller.Directory, "rt-0").Length == 1, "the brokers have their replicas");
         using var backup = new TemporaryCopy(Path.Combine(broker.Directory, "back-0"));
-        (await nodes.Admin.DeleteTopicsAsync(["back"]))[0].ThrowIfFailed();
+        await nodes.Admin.Deletions.PurgeAsync("back");
         await Eventually.Holds(() => Names(broker.Directory, "back-0").Length == 0, "the replica is deleted");
 
         await broker.StopAsync();

@@ -105,7 +105,7 @@ public sealed class MissingVolumeTests : IAsyncLifetime
     [Fact]
     public async Task An_emptied_directory_needs_no_consent()
     {
-        await node.Run("", "topics", "--delete", "--topic", "bills");
+        await node.Run("", "topics", "--delete", "--purge", "--topic", "bills");
         await Eventually.Holds(() => !Directory.Exists(PathOf("second/bills-0")));
 
         await node.Restart(() => Task.Run(() => Unmount("second")));
