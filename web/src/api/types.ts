@@ -39,6 +39,7 @@ export type Topic = Schemas["TopicDetails"];
 export type TopicClient = Schemas["TopicClient"];
 export type TopicClients = Schemas["TopicClients"];
 export type TopicRow = Schemas["TopicRow"];
+export type DeletedTopic = Schemas["DeletedTopicRow"];
 export type TopologyDescription = Schemas["TopologyDescription"];
 export type TopologyNode = Schemas["TopologyNode"];
 export type Transaction = Schemas["TransactionRow"];

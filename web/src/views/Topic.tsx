@@ -10,13 +10,14 @@ import { ago, bytes, count, none, plural, time } from "../ui/format";
 import { ActionDialog, Consequences, DeleteDialog, Facts, Field, Page, Section, Show, Tabs, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
 import { Configs, SettingDialog } from "./Configs";
+import { ProtectionDialog } from "./DeletedTopics";
 import { Messages } from "./Messages";
 import { TopicClients, TopicConnections } from "./TopicClients";
 
 /** A topic: its partitions, records, settings, and who writes and reads it. */
 export function Topic({ name }: { name: string }): JSX.Element {
     const loaded = useApi<Answer>(route("topics", name), 5000);
-    const [dialog, setDialog] = useState<"partitions" | "records" | "retention" | "delete" | null>(null);
+    const [dialog, setDialog] = useState<"partitions" | "records" | "retention" | "protection" | "delete" | null>(null);
     const now = parts.value[2] ?? "partitions";
     const topic = loaded.data;
     const mirror = useMirrors()?.find((one) => one.topic === name);
@@ -39,7 +40,9 @@ export function Topic({ name }: { name: string }): JSX.Element {
             )}
             {!mirror && !topic.protected && has("POST", "/topics/{topic}/delete-records")
                 && <button type="button" onClick={() => setDialog("records")}>Delete records</button>}
-            {(mirror || !topic.protected) && has("DELETE", "/topics/{topic}")
+            {has("PUT", "/topics/{topic}/deletion-protection")
+                && <button type="button" onClick={() => setDialog("protection")}>{topic.deletionProtection ? "Unprotect" : "Protect"}</button>}
+            {(mirror || !topic.protected) && !topic.deletionProtection && has("DELETE", "/topics/{topic}")
                 && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}
         </>
     );
@@ -53,6 +56,7 @@ export function Topic({ name }: { name: string }): JSX.Element {
                 <p><Tag>mirror</Tag> Link <a href={route("links", mirror.link, name)}>{mirror.link}</a> makes this topic read-only.</p>
             )}
             {topic?.owner && <p><Tag>{topic.protected ? "protected" : "owned"}</Tag> This topic stores {topic.owner}.</p>}
+            {topic?.deletionProtection && <p><Tag>deletion protection</Tag> No API can delete this topic until it is unprotected.</p>}
             <Tabs label="Topic sections" tabs={tabs} now={now} />
             {now === "messages" ? <Messages topic={name} partitions={topic?.partitions.length ?? null} />
                 : now === "configs" ? <Configs key={dialog === "retention"} type="topic" name={name} />
@@ -61,9 +65,11 @@ export function Topic({ name }: { name: string }): JSX.Element {
             {topic && dialog === "partitions" && <AddPartitions topic={topic} onClose={close} />}
             {topic && dialog === "records" && <DeleteRecords topic={topic} onClose={close} />}
             {dialog === "retention" && <SettingDialog type="topic" name={name} setting="retention.ms" onClose={close} />}
+            {topic && dialog === "protection" && <ProtectionDialog topic={name} enabled={topic.deletionProtection === true} onClose={close} />}
             {dialog === "delete" && (
                 <DeleteDialog kind="topic" name={name} then="/topics" onClose={() => setDialog(null)} work={() => request("DELETE", route("topics", name))}
-                    loses={`This permanently deletes the topic and all its records${topic ? ` (${bytes(size(topic))})` : ""}.`}>
+                    loses={`This deletes the topic and all its records${topic ? ` (${bytes(size(topic))})` : ""}. `
+                        + "It can be undeleted only if the cluster retains deleted topics."}>
                     <DeletedRecords topic={name} beforeOffsets={{}} />
                 </DeleteDialog>
             )}

@@ -8,6 +8,7 @@ import { go, parts, route, useParam } from "../router";
 import { bytes, count, duration, none, plural, rate } from "../ui/format";
 import { ActionDialog, Field, Page, Show, Tag } from "../ui/parts";
 import { type Column, matcher, Search, Table } from "../ui/Table";
+import { DeletedTopics } from "./DeletedTopics";
 import { Topic } from "./Topic";
 import { type Setting, TopicSettings, toConfigs } from "./TopicSettings";
 
@@ -47,6 +48,7 @@ function List(): JSX.Element {
                         empty={all.length > 0 ? <p>No matching topics.</p> : <><p><strong>There are no topics yet.</strong></p><p>Create a topic here, or produce a record if automatic topic creation is enabled.</p>{create}</>} />
                 )}
             </Show>
+            <DeletedTopics />
             {creates && <Create example={loaded.data?.[0]?.name} onClose={() => setCreates(false)} />}
         </Page>
     );
