@@ -15,7 +15,7 @@ public sealed record TopicOptions
     /// How long a deleted topic can be undeleted; 0 destroys it immediately. A change applies to later deletions. -1 is the cluster's
     /// default: 24 hours, or 0 if 1.0.0 or earlier created the cluster.
     /// </summary>
-    [NodeSetting("deleted-retention", Min = -1, Max = 365L * 24 * 60 * 60 * 1000, Note = "Kafka destroys a deleted topic immediately")]
+    [NodeSetting("deleted-retention", Min = -1, Max = 36_500L * 24 * 60 * 60 * 1000, Note = "Kafka destroys a deleted topic immediately")]
     public long DeletedRetentionMs { get; init; } = -1;
 
     /// <summary>The default number of partitions for a new topic.</summary>
