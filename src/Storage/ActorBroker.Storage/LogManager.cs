@@ -11,7 +11,7 @@ namespace ActorBroker.Storage;
 
 /// <summary>The logs of a node: opens its log directories, recovers what a crash left, creates and finds logs, and keeps the checkpoints. Safe for use
 /// from any thread; what is done to a single log is its writer's matter.</summary>
-public sealed partial class LogManager : IDisposable
+public sealed class LogManager : IDisposable
 {
     /// <summary>From so many logs on, one sync of the whole file system is cheaper than one of each.</summary>
     private const int ManyLogs = 32;
@@ -51,6 +51,7 @@ public sealed partial class LogManager : IDisposable
         handles = new FileHandleCache(reserves.Length > 0 ? new ReservingFileSystem(files, reserves) : files, options.MaxOpenFiles);
         flushes = new FlushPool(options.FlushThreads);
         volumes = new NodeVolumes(files, options.Directories);
+        Released = new ReleasedLogs(this, createGate);
     }
 
     /// <summary>The cluster that the directories belong to.</summary>
@@ -75,6 +76,9 @@ public sealed partial class LogManager : IDisposable
 
     /// <inheritdoc cref="NodeVolumes.HasGivenUpAny"/>
     internal bool HasGivenUpDirectory { get; private set; }
+
+    /// <summary>Gets the logs that wait for their topics' new names.</summary>
+    internal ReleasedLogs Released { get; }
 
     /// <summary>All logs, in no order.</summary>
     public IReadOnlyCollection<PartitionLog> Logs => (IReadOnlyCollection<PartitionLog>)logs.Values;
@@ -430,13 +434,13 @@ public sealed partial class LogManager : IDisposable
         flushes.Dispose();
     }
 
-    private void Register(PartitionLog log)
+    internal void Register(PartitionLog log)
     {
         logs[log.Partition] = log;
         log.Directory.Scans.Request(DirectoryScans.All);
     }
 
-    private void Unregister(PartitionLog log)
+    internal void Unregister(PartitionLog log)
     {
         logs.TryRemove(KeyValuePair.Create(log.Partition, log));
         log.Directory.Scans.Request(DirectoryScans.Checkpoints);
@@ -461,7 +465,7 @@ public sealed partial class LogManager : IDisposable
         }
     }
 
-    private List<PartitionLog> LogsOf(LogDirectory directory) => [.. logs.Values.Where(log => log.Directory == directory.State)];
+    internal List<PartitionLog> LogsOf(LogDirectory directory) => [.. logs.Values.Where(log => log.Directory == directory.State)];
 
     /// <summary>The working directory that has files of the partition although its log is not open: there was no room to open it, or its directory failed
     /// and came back.</summary>

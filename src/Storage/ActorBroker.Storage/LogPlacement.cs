@@ -43,6 +43,9 @@ internal sealed class LogPlacement(DirectoryState state, PartitionDirectory dire
         MoveAside(LogFileNames.StrayDirectorySuffix);
     }
 
+    /// <summary>Gives the directory of a closed log another partition's name.</summary>
+    public void TakeNameOf(TopicPartition other) => new LogPlacement(state, directory, other, segments, flusher).TakeUsualName();
+
     /// <summary>Gives a moved replica the place of the one that it was copied from.</summary>
     public void TakeUsualName() => state.Guard(() =>
     {

@@ -516,7 +516,7 @@ public sealed class PartitionLog : ICommittable
     /// are not disturbed.</summary>
     public void Delete()
     {
-        if (!flusher.HasStopped || (IsLeftForRenaming && !published.IsDeleted))
+        if (!flusher.HasStopped)
         {
             closed = true;
             producers.Table.Memory = null;
@@ -570,28 +570,11 @@ public sealed class PartitionLog : ICommittable
         };
     }
 
-    /// <summary>Syncs and closes the log, and returns the state with which it opens under another name. It may be repeated.</summary>
-    internal OpenState CloseForRenaming()
-    {
-        if (!flusher.HasStopped)
-        {
-            Close();
-        }
-
-        IsLeftForRenaming = true;
-        return Leave();
-    }
-
-    /// <summary>Gives the directory of a closed log another partition's name.</summary>
-    internal void MoveTo(TopicPartition name) => new LogPlacement(state, directory, name, segments, flusher).TakeUsualName();
-
-    private bool IsLeftForRenaming { get; set; }
-
     private ManifestWriter Manifest => new(this, segments, offsets, epochs, flusher);
 
     private SegmentRolling Rolling => new(state, new TopicIdPartition(TopicId, Partition.Partition), segments, offsets, producers);
 
-    private LogPlacement Placement => new(state, directory, Partition, segments, flusher);
+    internal LogPlacement Placement => new(state, directory, Partition, segments, flusher);
 
     private void CloseFiles()
     {

@@ -77,7 +77,9 @@ internal sealed class UndeleteEvents(Run run, ProcessCluster cluster, KafkaAdmin
 
         await KillDuringAsync("delete", "controller", () => CommandAsync("delete", Topic, "--if-exists"));
         await KillDuringAsync("commit", "any", () => producer.CommitTransactionAsync());
+        await producer.DisposeAsync();
         await run.RunEventAsync("wipe");
+        await PurgeRecreatedAsync();
         await KillDuringAsync("undelete", "controller", () => CommandAsync("undelete", Topic));
         await VerifyAsync(Topic, expected);
 
@@ -95,6 +97,16 @@ internal sealed class UndeleteEvents(Run run, ProcessCluster cluster, KafkaAdmin
         await Steps.RequireAsync("no node has a log of the purged topic", FindLeftovers, run.Timeout);
         Expect(
             !await SucceedsAsync(() => admin.Deletions.UndeleteAsync(Copy), ErrorCode.UnknownTopicOrPartition), "a purged topic returned");
+    }
+
+    /// <summary>The producer's metadata requests may have created the topic again.</summary>
+    private async Task PurgeRecreatedAsync()
+    {
+        foreach (var topic in (await admin.ListTopicsAsync()).Where(static topic => topic.Name == Topic))
+        {
+            Expect(await ReadAsync(Topic) is [], "the deleted topic is still readable");
+            await admin.Deletions.PurgeAsync(Topic, topic.TopicId);
+        }
     }
 
     private async Task KillDuringAsync(string step, string role, Func<Task> work)

@@ -60,6 +60,7 @@ public sealed partial class ExitTests
             "DeclaredTopicPlanner.cs: DeleteTopics",
             "DeleteRecordsCommand.cs: DeleteRecords",
             "DeleteRecordsHandler.cs: DeleteRecords",
+            "DeletedTopicActions.cs: DeleteTopics",
             "ICoordinatorLog.cs: DeleteRecords",
             "InstanceMaintenance.cs: DeleteRecords",
             "ServiceFollowing.cs: DeleteTopics",

@@ -18,6 +18,9 @@ public readonly record struct Resource(ResourceType Type, string Name)
         _ => ErrorCode.ClusterAuthorizationFailed,
     };
 
+    /// <summary>Gets whether it is a deleted topic under its hidden name, which no client may reach.</summary>
+    internal bool IsHidden => Type == ResourceType.Topic && Model.HiddenTopicName.Matches(Name);
+
     public static Resource Topic(string name) => new(ResourceType.Topic, name);
 
     public static Resource Group(string id) => new(ResourceType.Group, id);

@@ -21,14 +21,9 @@ public sealed partial class RequestContext
     /// <inheritdoc cref="Check"/>
     public bool Allows(AclOperation operation, Resource resource)
     {
-        if (resource.Type == ResourceType.Topic && Model.HiddenTopicName.Matches(resource.Name))
+        if (resource.IsHidden || connection.Authorizer is not { } authorizer)
         {
-            return false; // No client may reach a deleted topic under its hidden name.
-        }
-
-        if (connection.Authorizer is not { } authorizer)
-        {
-            return true;
+            return !resource.IsHidden;
         }
 
         DemandDeclaration(operation, resource.Type);
@@ -75,7 +70,7 @@ public sealed partial class RequestContext
     public List<T> TakeRefused<T>(List<T> asked, AclOperation operation, Func<T, Resource> resourceOf)
     {
         var refused = new List<T>();
-        if (IsRestricted || asked.Exists(part => Model.HiddenTopicName.Matches(resourceOf(part).Name)))
+        if (IsRestricted || asked.Exists(part => resourceOf(part).IsHidden))
         {
             asked.RemoveAll(part =>
             {

@@ -147,11 +147,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
             return;
         }
 
-        if (group.State != GroupState.Dead)
-        {
-            offsets.Renaming.OnWritten(records);
-        }
-
+        offsets.Renaming.OnWritten(group.State == GroupState.Dead ? [] : records);
         gone = living?.GoneBy(records) ?? [];
         conversions.End(records);
         if (ReferenceEquals(living, modern))
@@ -319,12 +315,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
 
     private void OnAlive(CoordinatorEvent happened, long nowMs)
     {
-        if (happened is GroupRequest.CommitOffsets or GroupRequest.DeleteOffsets or GroupRequest.Steer or GroupRequest.ReadProgress
-            or CoordinatorEvent.Sweep or CoordinatorEvent.TopicsDeleted or CoordinatorEvent.TopicsRenamed)
-        {
-            offsets.Renaming.Follow();
-        }
-
+        offsets.Renaming.Before(happened);
         switch (happened)
         {
             case CoordinatorEvent.TopicsRenamed:

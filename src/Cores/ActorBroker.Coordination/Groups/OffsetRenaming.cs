@@ -34,8 +34,23 @@ internal sealed class OffsetRenaming(
         }
     }
 
-    /// <summary>Writes the moves that are due. Call it before a request changes offsets.</summary>
-    public void Follow()
+    /// <summary>Writes the moves that are due, if an event reads or changes the stored offsets.</summary>
+    public void Before(CoordinatorEvent happened)
+    {
+        if (happened is GroupRequest.CommitOffsets or GroupRequest.DeleteOffsets or GroupRequest.Steer or GroupRequest.ReadProgress
+            or CoordinatorEvent.Sweep or CoordinatorEvent.TopicsDeleted or CoordinatorEvent.TopicsRenamed)
+        {
+            Follow();
+        }
+    }
+
+    /// <summary>Returns the offsets of deleted topics that were destroyed while the group had no coordinator.</summary>
+    public IEnumerable<TopicPartition> FindOrphans() => stored.Offsets
+        .Where(one => HiddenTopicName.Matches(one.Key.Topic) && renames?.Exists(one.Key.Topic) == false
+            && renames.FindMoved(one.Key.Topic, one.Value) is null)
+        .Select(static one => one.Key);
+
+    private void Follow()
     {
         if (IsSettled)
         {
@@ -65,12 +80,6 @@ internal sealed class OffsetRenaming(
             settled = version;
         }
     }
-
-    /// <summary>Returns the offsets of deleted topics that were destroyed while the group had no coordinator.</summary>
-    public IEnumerable<TopicPartition> FindOrphans() => stored.Offsets
-        .Where(one => HiddenTopicName.Matches(one.Key.Topic) && renames?.Exists(one.Key.Topic) == false
-            && renames.FindMoved(one.Key.Topic, one.Value) is null)
-        .Select(static one => one.Key);
 
     private Dictionary<TopicPartition, CommittedOffset> WithWritesInFlight()
     {

@@ -202,7 +202,7 @@ public sealed partial class ReplicaManagerActor
         // A replica whose actor had failed has not released its log.
         if (logs.Find(ended.Id) is { } log && log.TopicId == id.TopicId)
         {
-            logs.Release(log);
+            logs.Released.Add(log);
         }
 
         if (heard.FindTopic(id.TopicId) is { } topic && IsAssigned(topic, id.Partition))
@@ -214,7 +214,7 @@ public sealed partial class ReplicaManagerActor
 
         try
         {
-            logs.DeleteReleased(id);
+            logs.Released.Delete(id);
         }
         catch (IOException e)
         {

@@ -212,7 +212,7 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
         {
             if (HasOutdatedName(image, log))
             {
-                logs.Release(log);
+                logs.Released.Add(log);
             }
             else if (cluster.Earlier.Had(log.TopicId, log.Partition, before: image.Version))
             {

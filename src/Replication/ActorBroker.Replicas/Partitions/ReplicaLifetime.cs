@@ -168,7 +168,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
         End(partition, manager);
         try
         {
-            logs.DeleteReleased(new TopicIdPartition(partition.TopicId, partition.Id.Partition));
+            logs.Released.Delete(new TopicIdPartition(partition.TopicId, partition.Id.Partition));
             if (logs.Find(partition.Id) is { Directory.IsOffline: false } log && log.TopicId == partition.TopicId)
             {
                 logs.Delete(log);
@@ -200,7 +200,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
                 // The successor meets the same error when it claims the log, and reports it.
             }
 
-            logs.Release(log);
+            logs.Released.Add(log);
         }
 
         Passivate();
@@ -313,7 +313,7 @@ internal sealed class ReplicaLifetime(RestartState known, LogManager logs, Repli
         try
         {
             var config = ConfigOf(partition.Config);
-            logs.Claim(partition.Id, partition.TopicId, config);
+            logs.Released.Claim(partition.Id, partition.TopicId, config);
             var log = (known.IsLogInDoubt ? logs.Reopen(partition.Id, config) : null) ?? logs.GetOrCreate(partition.Id, partition.TopicId, config, partition.IsNew);
             known.Leadership.IsLogConfirmed &= !known.IsLogInDoubt || log.View.LogEndOffset >= known.EndBeforeCrash;
             known.IsLogInDoubt = false;

@@ -38,7 +38,7 @@ public sealed class OffsetRenamingTests : ITopicRenames
         name = "u";
         var successor = new OffsetToCommit(new("t", 0), new(1), LeaderEpoch.Unknown, null) { TopicId = TopicId.NewRandom() };
 
-        Run(new GroupRequest.CommitOffsets(default, -1, "", null, [successor]));
+        Run(new GroupRequest.CommitOffsets(default, -1, "", null, null, [successor]));
 
         Assert.Equal(["t:1", "u:5"], Stored());
     }
