@@ -230,6 +230,20 @@ export interface components {
         DeletedGroup: {
             group: string;
         };
+        DeletedTopicRow: {
+            name: string;
+            id: string;
+            /** Format: int32 */
+            partitions: number;
+            /** Format: int64 */
+            deletedAtMs: number;
+            /** Format: int64 */
+            expiresAtMs: number;
+            offlinePartitions: number[];
+        };
+        DeletionProtectionBody: {
+            enabled: boolean;
+        };
         DiskUsage: {
             /** Format: int32 */
             broker: number;
@@ -1233,6 +1247,7 @@ export interface components {
             groups: components["schemas"]["TopicReader"][];
             owner?: null | string;
             protected?: boolean;
+            deletionProtection?: boolean;
         };
         TopicRates: {
             topic: string;
@@ -1317,6 +1332,11 @@ export interface components {
             /** Format: int32 */
             timeoutMs: null | number;
             partitions: components["schemas"]["TransactionPlace"][];
+        };
+        UndeleteBody: {
+            name?: null | string;
+            /** @default false */
+            allowOffline: boolean;
         };
         User: {
             name: string;
