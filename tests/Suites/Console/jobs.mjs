@@ -143,6 +143,21 @@ export async function jobs({ browser, work, check, eventually, get: getFrom }) {
         check("a resumed group catches up",
             Boolean(await eventually(() => get("/groups/billing"), ({ lag, paused }) => lag === 0 && !paused)));
 
+        node.run("", "topics", "delete", "orders");
+        await page.goto("/topics");
+        await page.getByRole("button", { name: /^Undelete/ }).click();
+        check("an undeleted topic has its group's positions", Boolean(await confirm("Undelete")
+            && await eventually(() => get("/groups/billing"), ({ offsets, lag }) => offsets.length === 3 && lag === 0)));
+        for (const [path, name] of [["/topics", "orders"], ["/queues", "mail"]]) {
+            await page.goto(path);
+            await link(name).click();
+            await button("Protect").click();
+            await confirm("Protect");
+            await button("Lift protection").waitFor();
+        }
+
+        check("a queue can be protected", (await (await queues("queues/%2F/mail")).json()).deletion_protection);
+
         await page.goto("/topics");
         await link(longName).waitFor();
         check("a long topic name is shown whole",

@@ -12,7 +12,7 @@ export type MessageRates = Partial<Record<"publish_details" | "deliver_get_detai
 export interface Queue extends Named {
     type: string; durable: boolean; exclusive: boolean; auto_delete: boolean; state: string; arguments: Fields; topic: string | null;
     policy: string | null; effective_policy_definition: Fields; node?: string; problem?: string | null; consumers?: number;
-    paused?: boolean;
+    paused?: boolean; deletion_protection?: boolean;
     messages?: number; messages_ready?: number; messages_unacknowledged?: number; message_bytes_ready?: number;
     head_message_enqueued_at?: number | null; consumer_details?: Consumer[];
     message_stats?: Record<"publish" | "ack" | "dead_letter" | "drop" | "reject_publish", number> & MessageRates; service_bus?: Entity;

@@ -9,6 +9,7 @@ import { route } from "../router";
 import { ago, bytes, count, none, plural, visible } from "../ui/format";
 import { ActionDialog, DeleteDialog, Dialog, Facts, Field, Page, Section, Show, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
+import { ProtectionDialog } from "./DeletedTopics";
 import { QueueCharts } from "./QueueCharts";
 import { EntityCounts, EntitySections } from "./QueueEntity";
 import { Bindings } from "./QueueExchanges";
@@ -28,7 +29,7 @@ export function QueueState({ queue }: { queue: Queue }): JSX.Element {
 export function QueuePage({ vhost, name }: Named): JSX.Element {
     const path = managementPath("queues", vhost, name);
     const loaded = useApi<Queue>(path, 2000);
-    const [dialog, setDialog] = useState<"pause" | "replay" | "purge" | "delete" | null>(null);
+    const [dialog, setDialog] = useState<"pause" | "protect" | "replay" | "purge" | "delete" | null>(null);
     const [changes, setChanges] = useState(0);
     const [part, setPart] = useState<Subqueue>("");
     const close = () => setDialog(null);
@@ -68,6 +69,11 @@ export function QueuePage({ vhost, name }: Named): JSX.Element {
             <button type="button" class="danger" disabled={!purged.count} onClick={() => setDialog("purge")}>
                 {part ? `Purge ${purged.noun}s` : "Purge"}
             </button>
+            {queue.topic && has("PUT", "/topics/{topic}/deletion-protection") && (
+                <button type="button" onClick={() => setDialog("protect")}>
+                    {queue.deletion_protection ? "Lift protection" : "Protect"}
+                </button>
+            )}
             <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>
         </>
     );
@@ -85,6 +91,9 @@ export function QueuePage({ vhost, name }: Named): JSX.Element {
                     work={() => request("POST", route("groups", queue?.topic ?? "", verb.toLowerCase()), {}).then(changed)}>
                     <p>While the queue is paused, it accepts messages and acknowledgements, and delivers nothing. Messages still expire.</p>
                 </ActionDialog>
+            )}
+            {dialog === "protect" && queue?.topic && (
+                <ProtectionDialog topic={queue.topic} enabled={Boolean(queue.deletion_protection)} onClose={close} />
             )}
             {dialog === "replay" && <ReplayDialog path={path} name={name} isEntity={Boolean(entity)} changed={changed} onClose={close} />}
             {dialog === "purge" && (

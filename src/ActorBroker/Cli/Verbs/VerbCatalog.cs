@@ -34,15 +34,11 @@ internal static class VerbCatalog
         ],
         "groups" =>
         [
-            .. VerbsOf("share-groups"),
+            .. GroupVerbs("live wait-ms "),
+            .. PauseVerbs(),
             new("skip billing -t orders:0 --to dlq.orders", "group", "topic through to dry-run wait-ms yes"),
         ],
-        "share-groups" =>
-        [
-            .. GroupVerbs(),
-            new("pause billing -t orders:0,1", "group", "topic wait-ms"),
-            new("resume billing", "group", "topic wait-ms"),
-        ],
+        "share-groups" => [.. GroupVerbs(), .. PauseVerbs()],
         "streams-groups" =>
         [
             .. GroupVerbs(),
@@ -253,12 +249,15 @@ internal static class VerbCatalog
         _ => [],
     };
 
-    private static Verb[] GroupVerbs() =>
+    private static Verb[] PauseVerbs() =>
+        [new("pause billing -t orders:0,1", "group", "topic wait-ms"), new("resume billing", "group", "topic wait-ms")];
+
+    private static Verb[] GroupVerbs(string liveOptions = "") =>
     [
         new("list --state", Options: "state type"),
         new("describe billing --members", "group...", $"all-groups members offsets state why verbose topology {Node}"),
         new("delete billing shipping", "group...", "all-groups yes"),
         new("delete-offsets billing -t orders", "group", "topic yes"),
-        new("reset-offsets billing -t orders --to-earliest --execute", "group...", $"all-groups export live wait-ms yes {Reset}"),
+        new("reset-offsets billing -t orders --to-earliest --execute", "group...", $"all-groups export {liveOptions}yes {Reset}"),
     ];
 }

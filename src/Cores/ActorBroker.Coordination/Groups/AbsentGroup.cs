@@ -31,6 +31,14 @@ public static class AbsentGroup
         _ => GroupReply.Refuse(request, CoordinatorError.CoordinatorLoadInProgress),
     };
 
+    /// <summary>Returns the response of a group whose deletion is being written.</summary>
+    internal static GroupReply ReplyWhileDeleting(GroupRequest request) => request switch
+    {
+        GroupRequest.Describe or GroupRequest.Delete or GroupRequest.DeleteOffsets or GroupRequest.FetchOffsets => ReplyTo(request)!,
+        GroupRequest.ReadProgress or GroupRequest.Steer => ReplyTo(request)!,
+        _ => GroupReply.Refuse(request, CoordinatorError.CoordinatorNotAvailable),
+    };
+
     /// <summary>Whether an empty group id is allowed: only where groups of simple consumers are concerned, which once could be nameless.</summary>
     public static bool MayBeNameless(GroupRequest request) => request is
         GroupRequest.CommitOffsets or GroupRequest.FetchOffsets or GroupRequest.DeleteOffsets or GroupRequest.Describe or GroupRequest.Delete;

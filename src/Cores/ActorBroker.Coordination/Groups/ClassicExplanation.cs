@@ -13,6 +13,16 @@ internal static class ClassicExplanation
         return [.. group.Members.Select(member => Explain(group, member, deadlineMs, awaited))];
     }
 
+    public static GroupReply.Describe Describe(ClassicGroup group)
+    {
+        var isStable = group.State == GroupState.Stable;
+        return new GroupReply.Describe(
+            CoordinatorError.None, group.State, group.ProtocolType ?? "", isStable ? group.Protocol ?? "" : "",
+            [.. group.Members.Select(member => new DescribedMember(
+                member.MemberId, member.GroupInstanceId, member.ClientId, member.ClientHost,
+                isStable ? member.Metadata(group.Protocol) : default, isStable ? member.Assignment : default))]);
+    }
+
     private static MemberExplanation Explain(ClassicGroup group, GroupMember member, long deadlineMs, string[] awaited)
     {
         var missing = Missing(group, member);

@@ -1,4 +1,3 @@
-using ActorBroker.Coordination.ConsumerGroups;
 using ActorBroker.Model;
 
 namespace ActorBroker.Coordination.Groups;
@@ -19,7 +18,7 @@ internal sealed class ClassicSteering(ClassicGroup group) : ISteerableMembers
             StreamsAssignor => "it is a Kafka Streams application, whose state would not match moved offsets or missing partitions",
             var name when !KnownAssignors.Contains(name) => $"its members use the unknown assignor '{name}'",
             _ when group.State == GroupState.Stable
-                && group.Members.Any(static member => ConsumerAssignment.Read(member.Assignment.Span, out _) is null) =>
+                && group.Members.Any(static member => AssignmentBytes.Read(member.Assignment.Span, out _) is null) =>
                 "its assignments are not in the format of consumers",
             _ => null,
         };
@@ -34,7 +33,7 @@ internal sealed class ClassicSteering(ClassicGroup group) : ISteerableMembers
         ClassicGroup group, IReadOnlyDictionary<string, ReadOnlyMemory<byte>> assignments, PartitionSelection withheld) =>
         withheld.IsEmpty || !group.IsConsumerGroup || group.Protocol == StreamsAssignor
             ? assignments
-            : assignments.ToDictionary(static one => one.Key, one => ConsumerAssignment.Remove(one.Value, withheld));
+            : assignments.ToDictionary(static one => one.Key, one => AssignmentBytes.Remove(one.Value, withheld));
 
     public string? FindReleaseBlocker(PartitionSelection partitions)
     {
@@ -64,7 +63,7 @@ internal sealed class ClassicSteering(ClassicGroup group) : ISteerableMembers
     private static string NameOf(GroupMember member) => GroupSteerer.NameOf(member.ClientId, member.ClientHost);
 
     private static IEnumerable<TopicPartition> AssignmentOf(GroupMember member) =>
-        ConsumerAssignment.Read(member.Assignment.Span, out _) ?? [];
+        AssignmentBytes.Read(member.Assignment.Span, out _) ?? [];
 
     private static IEnumerable<TopicPartition> PartitionsOf(GroupMember member) =>
         AssignmentOf(member).Concat(KeptWhileJoining(member.Protocols));

@@ -132,7 +132,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
         }
         else if (happened is GroupRequest request)
         {
-            Effects.Reply(request.Token, AnswerOfDeletedGroup(request));
+            Effects.Reply(request.Token, AbsentGroup.ReplyWhileDeleting(request));
         }
     }
 
@@ -340,7 +340,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
                 Delete(delete, nowMs);
                 break;
             case GroupRequest.Describe describe:
-                Effects.Reply(describe.Token, modern is null ? Describe() : AbsentGroup.ReplyTo(describe)!);
+                Effects.Reply(describe.Token, modern is null ? ClassicExplanation.Describe(group) : AbsentGroup.ReplyTo(describe)!);
                 break;
             case GroupRequest.Explain explain:
                 Effects.Reply(explain.Token, new GroupReply.Explain(CoordinatorError.None, Explain()));
@@ -514,13 +514,6 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
         return (group, membership, new ClassicOffsetRules(group, membership));
     }
 
-    private static GroupReply AnswerOfDeletedGroup(GroupRequest request) => request switch
-    {
-        GroupRequest.Describe or GroupRequest.Delete or GroupRequest.DeleteOffsets or GroupRequest.FetchOffsets => AbsentGroup.ReplyTo(request)!,
-        GroupRequest.ReadProgress or GroupRequest.Steer => AbsentGroup.ReplyTo(request)!,
-        _ => GroupReply.Refuse(request, CoordinatorError.CoordinatorNotAvailable),
-    };
-
     private void Delete(GroupRequest.Delete request, long nowMs)
     {
         if (HasNoMembers)
@@ -612,15 +605,5 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
             Topics = [.. modern?.CommittedTopics ?? group.Topics ?? []],
             Steering = stored.Steering is null ? null : steerer.Describe(ToSteered(nowMs), nowMs),
         };
-    }
-
-    private GroupReply.Describe Describe()
-    {
-        var isStable = group.State == GroupState.Stable;
-        return new GroupReply.Describe(
-            CoordinatorError.None, group.State, group.ProtocolType ?? "", isStable ? group.Protocol ?? "" : "",
-            [.. group.Members.Select(member => new DescribedMember(
-                member.MemberId, member.GroupInstanceId, member.ClientId, member.ClientHost,
-                isStable ? member.Metadata(group.Protocol) : default, isStable ? member.Assignment : default))]);
     }
 }

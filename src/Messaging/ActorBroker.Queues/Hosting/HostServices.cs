@@ -59,6 +59,10 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
 
     public QueueTotals Totals { get; } = new();
 
+    /// <summary>Returns whether an auto-delete queue has ever had a consumer.</summary>
+    public bool WasConsumed(QueueDefinition queue) =>
+        queue.IsAutoDelete && Topology.State.Queues.GetValueOrDefault(queue.Name)?.WasConsumed == true;
+
     /// <summary>Returns whether an operator has protected a queue against deletion, which also suspends its own expiry.</summary>
     public bool IsProtected(QueueDefinition queue) => queue.Topic is { } topic && context.Node.IsDeletionProtected(topic);
 

@@ -126,7 +126,7 @@ internal sealed partial class ActiveQueue : IClaimTarget
     {
         var reply = consumers.Subscribe(channel, request);
         lifetime.Keep();
-        if (reply.Error is null && durable is not null && queue.IsAutoDelete && !WasConsumed)
+        if (reply.Error is null && durable is not null && queue.IsAutoDelete && !services.WasConsumed(queue))
         {
             _ = MarkConsumedAsync(() => ReplyWhenStored(channel, request, reply));
         }

@@ -70,8 +70,7 @@ internal sealed partial class ActiveQueue : IActiveQueue
     public QueueStats Stats => new(
         queue.Id, services.Context.NodeId, core.ReadyCount, core.ReadyBytes, core.HeldCount, core.DyingCount, core.ConsumerCount,
         core.Head?.EnqueuedMs, core.Counters with { },
-        intake.Blocker ?? deadLetters?.Problem
-            ?? (durable?.Log.UnsafeSettings is { } found ? $"in its topic {queue.Topic}, {found}" : null))
+        intake.Blocker ?? deadLetters?.Problem ?? (durable?.Log.UnsafeSettings is { } why ? $"in its topic {queue.Topic}, {why}" : null))
     {
         IsBlocked = intake.Blocker is not null,
         OldestEnqueuedMs = core.Window.OldestEnqueuedMs,
@@ -85,8 +84,6 @@ internal sealed partial class ActiveQueue : IActiveQueue
 
     /// <summary>Gets whether the queue owes no message: none is ready, delivered, dead, uncounted or behind a transaction.</summary>
     private bool IsEmpty => core.ReadyCount + core.HeldCount + core.DyingCount == 0 && !(core.CountedEnd < durable?.Log.EndOffset);
-
-    private bool WasConsumed => queue.IsAutoDelete && services.Topology.State.Queues.GetValueOrDefault(queue.Name)?.WasConsumed == true;
 
     private DeadLetterSender DeadLetters => deadLetters ??= new(services, mailbox, queue, core, Read);
 
@@ -206,8 +203,8 @@ internal sealed partial class ActiveQueue : IActiveQueue
     /// <summary>Returns the time at which an unused queue is deleted.</summary>
     private long FindEndMs(long nowMs)
     {
-        var endMs = core.ConsumerCount > 0 ? long.MaxValue : lifetime.FindEndMs(nowMs, core.Settings.ExpiresMs, WasConsumed, IsEmpty);
-        endMs = services.PostponeIfProtected(queue, endMs, nowMs);
+        var endMs = core.ConsumerCount > 0 ? long.MaxValue : services.PostponeIfProtected(
+            queue, lifetime.FindEndMs(nowMs, core.Settings.ExpiresMs, services.WasConsumed(queue), IsEmpty), nowMs);
         overdueMs = endMs <= nowMs ? Math.Min(overdueMs, nowMs) : long.MaxValue;
         if (endMs <= nowMs && durable?.Progress is { NeedsConfirmation: true } progress)
         {

@@ -36,6 +36,23 @@ public sealed class SteeringCommandTests
         Assert.Equal("", await group.Kafka.CheckAsync());
     }
 
+    [Fact]
+    public async Task The_admin_client_moves_each_partition_to_its_own_offset()
+    {
+        await using var group = await RunningGroup.StartAsync();
+        await group.ProduceAsync(0, "a", "b", "c");
+        await group.ProduceAsync(1, "d", "e");
+        await group.AwaitCommittedAsync(0, 3);
+        await group.AwaitCommittedAsync(1, 2);
+
+        await group.Kafka.Admin.Steering.SetOffsetsAsync(
+            "billing", new Dictionary<TopicPartition, long> { [new("orders", 0)] = 2, [new("orders", 1)] = 0 });
+        await Eventually.Holds(() => group.OffsetsOf(0).Length + group.OffsetsOf(1).Length == 8);
+
+        Assert.Equal([0, 1, 2, 2], group.OffsetsOf(0));
+        Assert.Equal([0, 1, 0, 1], group.OffsetsOf(1));
+    }
+
     [Theory]
     [MemberData(nameof(Styles))]
     public async Task A_running_group_is_rewound_and_skips_a_poison_record(string style)
