@@ -51,12 +51,17 @@ internal sealed class DeclarationParser(DeclarationSource source, List<Declarati
         }
     }
 
-    private static string TopicSetting(string name, string value, int line) => TopicConfigs.Find(name) is not { } definition
-        ? throw new DeclarationException(
+    private static string TopicSetting(string name, string value, int line) => name == DeletionProtection.Setting
+        ? ParseProtection(name, value, line)
+        : TopicConfigs.Find(name) is not { } definition ? throw new DeclarationException(
             line, $"unknown topic setting {name}. {DeclarationFields.Suggest(name, [.. TopicConfigs.All.Select(static one => one.Name)])}")
         : DeclarationFields.WithoutUnit(name, value, line) is var plain && definition.Problem(plain) is { } problem
             ? throw new DeclarationException(line, problem)
             : plain;
+
+    private static string ParseProtection(string name, string value, int line) => bool.TryParse(value, out var isProtected)
+        ? isProtected ? "true" : "false"
+        : throw new DeclarationException(line, $"{name} must be true or false, not \"{value}\".");
 
     private static SchemaReference Reference(YamlValue value)
     {

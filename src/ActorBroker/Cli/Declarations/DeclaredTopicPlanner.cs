@@ -21,7 +21,8 @@ internal sealed class DeclaredTopicPlanner(DeclarationTarget target, ApplyPlan p
     {
         var described = (await admin.DescribeConfigsAsync([ConfigResource.Topic(topic)], cancellation: cancellation))[0];
         KafkaException.ThrowIf(described.Error, described.Message);
-        return described.Entries.Where(static entry => entry.Source == ConfigSource.TopicConfig)
+        return described.Entries
+            .Where(static entry => entry.Source == ConfigSource.TopicConfig || Model.DeletionProtection.IsShownBy(entry.Name, entry.Value))
             .OrderBy(static entry => entry.Name, StringComparer.Ordinal)
             .ToDictionary(static entry => entry.Name, static one => one.Value ?? "");
     }
@@ -57,6 +58,12 @@ internal sealed class DeclaredTopicPlanner(DeclarationTarget target, ApplyPlan p
 
             if (await IsKeptForQueueAsync(topic.Name))
             {
+                continue;
+            }
+
+            if (await Admin.Deletions.IsProtectedAsync(topic.Name, cancellation))
+            {
+                plan.Warnings.Add($"topic {topic.Name} is not declared, but is kept because it is protected against deletion.");
                 continue;
             }
 
@@ -158,7 +165,7 @@ internal sealed class DeclaredTopicPlanner(DeclarationTarget target, ApplyPlan p
         List<PlannedField> changed =
         [
             .. from setting in topic.Config
-               let old = current.GetValueOrDefault(setting.Key)
+               let old = current.GetValueOrDefault(setting.Key) ?? (setting.Key == Model.DeletionProtection.Setting ? "false" : null)
                let definition = TopicConfigs.Find(setting.Key)
                where definition is null ? old != setting.Value : definition.Shown(old) != definition.Shown(setting.Value)
                select new PlannedField(setting.Key, old, setting.Value),
@@ -166,6 +173,7 @@ internal sealed class DeclaredTopicPlanner(DeclarationTarget target, ApplyPlan p
         List<PlannedField> removed =
         [
             .. current.Where(one => plan.Prunes && !topic.Config.ContainsKey(one.Key) && !ManagedTopics.IsManagedSetting(one.Key))
+                .Where(static one => one.Key != Model.DeletionProtection.Setting)
                 .Select(static one => new PlannedField(one.Key, one.Value, null)),
         ];
         if (removed.Count > 0 && await IsKeptForQueueAsync(topic.Name))

@@ -10,8 +10,13 @@ internal sealed class QueuePruner(ManagementClient client, DeclaredCluster decla
 
     private readonly Dictionary<(RoutingKind Kind, string Host, string Name), string> reasons = [];
 
-    public void Plan()
+    public void Plan(IEnumerable<(string Host, string Name)> protectedQueues)
     {
+        foreach (var (host, name) in protectedQueues)
+        {
+            reasons[(RoutingKind.Queue, host, name)] = "it is protected against deletion";
+        }
+
         var wanted = declared.Routing.Values.SelectMany(static entries => entries).ToDictionary(static one => one.Identity);
         var temporary = current.Routing.Where(one => DeletesItself(one) && !wanted.ContainsKey(one.Identity))
             .Select(static one => one.Identity).ToHashSet();

@@ -36,7 +36,11 @@ internal sealed partial class RoutingPlanner(
         await ValidateAsync(changed);
         if (plan.Prunes)
         {
-            new QueuePruner(client, declared, current, plan).Plan();
+            var queues = await client.GetAsync<JsonArray>("queues", cancellation);
+            new QueuePruner(client, declared, current, plan).Plan(
+                from queue in queues
+                where (bool?)queue!["deletion_protection"] == true
+                select ($"{queue!["vhost"]}", $"{queue!["name"]}"));
         }
     }
 

@@ -116,6 +116,10 @@ internal sealed class OffsetReset(CommandContext context, KafkaAdmin admin, Offs
         {
             await context.WarnOfLossAsync(isSure, () => FindSkippedAsync(Rows(), cancellation), cancellation);
             plan = await run.WaitAsync(group, token => reset.RunAsync(run, token), cancellation);
+            if (await admin.Steering.DescribeAsync(group, cancellation) is { Paused: { IsEmpty: false } paused })
+            {
+                context.Warn($"group {group} stays paused for {paused.Describe()}, until you run groups resume.");
+            }
         }
 
         WarnOfClamped(plan);

@@ -115,8 +115,8 @@ internal sealed class SteeringRun(CommandContext context, KafkaAdmin admin, Stee
         if (!await WaitAsync(group, token => admin.Steering.SkipAsync(plan, this, token), cancellation))
         {
             throw new CommandException(
-                $"nothing was skipped, because the committed offset of {partition} has moved from {plan.From}. The group is resumed; check "
-                + "whether it is still stuck.");
+                $"nothing was skipped, because the committed offset of {partition} has moved from {plan.From}. Check whether the "
+                + "group is still stuck.");
         }
 
         context.Done(

@@ -50,7 +50,8 @@ internal sealed class DeletedTopicActions(CommandContext context, KafkaAdmin adm
         catch (KafkaException error) when (error.Error == ErrorCode.TopicAlreadyExists)
         {
             throw new CommandException(
-                $"cannot undelete {name}: a topic named {newName ?? name} exists. Choose another name with --as, or delete that topic.");
+                $"cannot undelete {name}: a topic named {newName ?? name} exists. Choose another name with --as, or delete that topic. "
+                + "Producers, consumers and sink connectors that are still running may create it again.");
         }
 
         var offline = allowOffline

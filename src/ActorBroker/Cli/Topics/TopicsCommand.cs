@@ -210,7 +210,8 @@ internal sealed class TopicsCommand(CommandContext context)
         var described = found
             .Select(one => new DescribedTopic(
                 one,
-                settings.GetValueOrDefault(one.Name, []).Where(static entry => entry.Source == ConfigSource.TopicConfig)
+                settings.GetValueOrDefault(one.Name, [])
+                    .Where(static one => one.Source == ConfigSource.TopicConfig || Model.DeletionProtection.IsShownBy(one.Name, one.Value))
                     .OrderBy(static entry => entry.Name, StringComparer.Ordinal).ToArray(),
                 [.. one.Partitions.Where(partition => IsShown(partition, one.Name))]))
             .Where(one => (!arguments.GetValue(withOverrides) || one.Configs.Length > 0) && (one.Partitions.Length > 0 || one.Topic.Partitions.Count == 0))

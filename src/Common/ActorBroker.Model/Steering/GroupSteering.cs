@@ -17,6 +17,10 @@ public sealed record GroupSteering
     /// <summary>Gets why the present members cannot be steered safely; null if they can.</summary>
     public string? Obstacle { get; init; }
 
+    /// <summary>Gets the partitions whose offsets were moved, until the members have them again; null if there are none.</summary>
+    [JsonInclude]
+    internal PartitionSelection? Fenced { get; init => field = value is { IsEmpty: false } ? value : null; }
+
     /// <summary>Returns the partitions that no member may have: the paused ones, and those whose offsets are about to move.</summary>
     internal PartitionSelection FindWithheld() => Move is { IsApplied: false } ? Paused.Union(Move.ToSelection()) : Paused;
 }
@@ -45,6 +49,10 @@ public sealed record PendingMove
     /// <summary>Gets whether this is a skip, which applies only if the committed offset has not changed.</summary>
     [JsonIgnore]
     public bool IsSkip => Offsets is [{ Expected: not null }];
+
+    /// <summary>Gets the id of the topic whose records a skip passes over.</summary>
+    [JsonInclude]
+    internal Guid? TopicId { get; init; }
 
     internal PartitionSelection ToSelection() => PartitionSelection.Of(Offsets.Select(static offset => offset.Partition));
 }

@@ -26,7 +26,7 @@ internal sealed class ClassicSteering(ClassicGroup group) : ISteerableMembers
     /// <summary>Returns the partitions that a member still owned when it joined. An eager member has revoked them all.</summary>
     public static IEnumerable<TopicPartition> KeptWhileJoining(IEnumerable<GroupProtocol> protocols) =>
         protocols.Where(static protocol => protocol.Name == CooperativeAssignor)
-            .SelectMany(static protocol => ConsumerSubscription.Read(protocol.Metadata.Span)?.Owned ?? []);
+            .SelectMany(static protocol => ReadOwned(protocol.Metadata.Span));
 
     /// <summary>Returns the leader's assignments without the withheld partitions.</summary>
     public static IReadOnlyDictionary<string, ReadOnlyMemory<byte>> Restrict(
@@ -67,4 +67,14 @@ internal sealed class ClassicSteering(ClassicGroup group) : ISteerableMembers
 
     private static IEnumerable<TopicPartition> PartitionsOf(GroupMember member) =>
         AssignmentOf(member).Concat(KeptWhileJoining(member.Protocols));
+
+    /// <summary>A subscription has the owned partitions from version 1, after its topics and user data.</summary>
+    private static List<TopicPartition> ReadOwned(ReadOnlySpan<byte> subscription)
+    {
+        var reader = new ConsumerProtocolReader(subscription);
+        var version = reader.Int16();
+        reader.Strings();
+        reader.SkipBytes();
+        return version >= 1 && reader.Partitions() is var owned && !reader.IsBroken ? owned : [];
+    }
 }

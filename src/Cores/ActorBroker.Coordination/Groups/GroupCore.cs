@@ -375,11 +375,11 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
 
     private void Commit(GroupRequest.CommitOffsets commit, long nowMs)
     {
-        if (stored.Steering is not null && steerer.Fences(commit, Steerable, nowMs))
+        var fenced = stored.Steering is null ? null : steerer.FindFenced(commit, Steerable);
+        if (fenced is { Count: > 0 } && commit.Transaction is not null)
         {
-            // A transactional producer treats REBALANCE_IN_PROGRESS as fatal, and aborts on ILLEGAL_GENERATION.
-            var error = commit.Transaction is null ? CoordinatorError.RebalanceInProgress : CoordinatorError.IllegalGeneration;
-            Effects.Reply(commit.Token, GroupReply.Refuse(commit, error));
+            // The transaction must abort, because its output would be stored without its offsets.
+            Effects.Reply(commit.Token, GroupReply.Refuse(commit, CoordinatorError.IllegalGeneration));
             return;
         }
 
@@ -388,7 +388,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
             steerer.Outside = new(nowMs, steerer.Outside?.LastMs);
         }
 
-        offsets.Commit(commit, Rules, nowMs);
+        offsets.Commit(commit, Rules, fenced, nowMs);
     }
 
     private SteeredGroup ToSteered(long nowMs) => new(
@@ -530,6 +530,7 @@ public sealed class GroupCore : CoordinatorCore<GroupRecord, GroupReply>
     {
         if (steerer.IsActive)
         {
+            steerer.LiftFence(Steerable);
             return; // a pause keeps the offsets, however long it lasts
         }
 

@@ -11,7 +11,8 @@ internal sealed class GroupOffsets(
 {
     public OffsetRenaming Renaming { get; } = new(groupId, stored, settings.Renames, effects, undecided);
 
-    public void Commit(GroupRequest.CommitOffsets request, IOffsetRules rules, long nowMs)
+    /// <param name="fenced">The partitions whose offsets are ignored. An error would end consumers that commit while they revoke.</param>
+    public void Commit(GroupRequest.CommitOffsets request, IOffsetRules rules, HashSet<TopicPartition>? fenced, long nowMs)
     {
         var error = rules.CheckCommit(request, nowMs);
         if (error != CoordinatorError.None)
@@ -28,6 +29,11 @@ internal sealed class GroupOffsets(
             if (offset.Metadata?.Length > settings.OffsetMetadataMaxBytes)
             {
                 errors[i] = CoordinatorError.OffsetMetadataTooLarge;
+                continue;
+            }
+
+            if (fenced?.Contains(offset.Partition) == true)
+            {
                 continue;
             }
 

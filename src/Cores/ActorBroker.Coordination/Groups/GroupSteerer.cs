@@ -15,9 +15,6 @@ internal sealed record SteeredGroup(
 internal sealed class GroupSteerer(
     string groupId, StoredGroup stored, CoordinatorEffects<GroupRecord, GroupReply> effects, UndecidedRecords<GroupRecord> undecided)
 {
-    /// <summary>An interrupted command leaves its move behind, which must not restrict commits permanently.</summary>
-    private const long MaxFenceMs = 5 * 60_000;
-
     public OutsideCommits? Outside { get; set; }
 
     /// <summary>Gets whether the group has a steering record, in the log or on its way there.</summary>
@@ -52,9 +49,7 @@ internal sealed class GroupSteerer(
             return;
         }
 
-        var value = after is { Paused.IsEmpty: true, Move: null }
-            ? null
-            : after with { ChangedAt = DateTimeOffset.FromUnixTimeMilliseconds(nowMs) };
+        var value = OrNull(after with { ChangedAt = DateTimeOffset.FromUnixTimeMilliseconds(nowMs) });
         List<GroupRecord> records = [new GroupRecord.Steering(groupId, value)];
         if (request.Action == SteeringAction.Apply)
         {
@@ -68,31 +63,38 @@ internal sealed class GroupSteerer(
 
         var status = StatusOf(request.Partitions, group, nowMs) with
         {
-            Steering = value, ReleaseBlocker = "the rebalance", IsAssigned = false,
+            Steering = WithoutFence(value), ReleaseBlocker = "the rebalance", IsAssigned = false,
         };
         effects.Write(records, request.Token, new GroupReply.Steered(CoordinatorError.None, null, status) { IsChanged = true });
     }
 
-    /// <summary>Returns whether a commit could undo a move, because it comes from a client that does not have the partition.</summary>
+    /// <summary>Returns the partitions in which a commit would undo a move, because its client does not have them.</summary>
     /// <remarks>Some applications commit every offset that they have ever seen, also those of revoked partitions.</remarks>
-    public bool Fences(GroupRequest.CommitOffsets commit, ISteerableMembers? members, long nowMs)
-    {
-        if (stored.Steering?.Move is null
-            || (Written is { } written ? written.Value : stored.Steering) is not { Move.IsApplied: true } latest
-            || nowMs - latest.ChangedAt?.ToUnixTimeMilliseconds() > MaxFenceMs || members is null
-            || commit is { GenerationId: < 0, Transaction: null })
-        {
-            return false;
-        }
+    public HashSet<TopicPartition>? FindFenced(GroupRequest.CommitOffsets commit, ISteerableMembers? members) =>
+        (Written is { } written ? written.Value : stored.Steering)?.Fenced is not { } fenced || members is null
+        || commit is { GenerationId: < 0, Transaction: null }
+            ? null
+            : [.. commit.Offsets.Select(static offset => offset.Partition).Where(fenced.Contains)
+                .Except(members.HeldBy(commit.MemberId is "" ? null : commit.MemberId))];
 
-        var moved = latest.Move.Offsets.Select(static offset => offset.Partition)
-            .Intersect(commit.Offsets.Select(static offset => offset.Partition));
-        return moved.Except(members.HeldBy(commit.MemberId is "" ? null : commit.MemberId)).Any();
+    /// <summary>Ends the fence of the partitions that were resumed after their move, once the members have them.</summary>
+    public void LiftFence(ISteerableMembers? members)
+    {
+        if (Written is null && stored.Steering is { Fenced: { } fenced } steering
+            && fenced.Except(stored.Withheld) is { IsEmpty: false } resumed
+            && members?.HaveReceived(stored.Offsets.Keys.Where(resumed.Contains)) != false)
+        {
+            effects.Write([new GroupRecord.Steering(groupId, OrNull(steering with { Fenced = fenced.Except(resumed) }))], []);
+        }
     }
 
     /// <summary>Returns the stored state, with the reason why it may not be enforced.</summary>
     public GroupSteering? Describe(SteeredGroup group, long nowMs) =>
-        stored.Steering is { } steering ? steering with { Obstacle = FindObstacle(group, nowMs) } : null;
+        WithoutFence(stored.Steering) is { } steering ? steering with { Obstacle = FindObstacle(group, nowMs) } : null;
+
+    private static GroupSteering? OrNull(GroupSteering state) => state is { Paused.IsEmpty: true, Move: null, Fenced: null } ? null : state;
+
+    private static GroupSteering? WithoutFence(GroupSteering? state) => state is null ? null : OrNull(state with { Fenced = null });
 
     private static GroupSteering Next(GroupRequest.Steer request, GroupSteering state) => request.Action switch
     {
@@ -103,8 +105,13 @@ internal sealed class GroupSteerer(
             Move = state.Move?.Offsets.Any(offset => request.Partitions.Contains(offset.Partition)) == true ? null : state.Move,
         },
         SteeringAction.Begin when state.Move is null => state with { Move = request.Move! with { IsApplied = false } },
-        SteeringAction.Apply when state.Move is { IsApplied: false } move =>
-            state with { Move = move with { Offsets = request.Move!.Offsets, IsApplied = true } },
+        SteeringAction.Apply when state.Move is { IsApplied: false } move => state with
+        {
+            Move = move with { Offsets = request.Move!.Offsets, IsApplied = true },
+            Fenced = move.ToSelection().Union(state.Fenced ?? PartitionSelection.None),
+        },
+        SteeringAction.Finish when state.Move is { IsApplied: true } move && move.Id == request.Move!.Id =>
+            state with { Move = null, Fenced = state.Fenced?.Except(move.ToSelection().Except(state.Paused)) },
         SteeringAction.Finish when state.Move?.Id == request.Move!.Id => state with { Move = null },
         _ => state,
     };

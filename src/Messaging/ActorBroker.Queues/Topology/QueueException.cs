@@ -53,7 +53,7 @@ internal sealed class QueueException(QueueError kind, string message)
         : Invalid($"cannot declare {queue.Name.AsQueue}: {reason}");
 
     public static QueueException Protected(QueueDefinition queue) => Invalid(
-        $"{queue.Name.AsQueue} is protected against deletion; to lift the protection, run: actorbroker topics unprotect {queue.Topic}");
+        $"{queue.Name.AsQueue} is protected against deletion; to lift the protection, run actorbroker queues unprotect");
 
     public static QueueException Invalid(string message) => new(QueueError.PreconditionFailed, message);
 }

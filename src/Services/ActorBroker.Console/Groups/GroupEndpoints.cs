@@ -144,7 +144,7 @@ internal static class GroupEndpoints
     {
         var partitions = body.Topics is null ? null : await PartitionsAsync(request, body.Topics).ConfigureAwait(false);
         var reset = request.User.Admin.Steering.CreateReset(request.Route("group"), partitions, target, target.Describe());
-        var plan = await (body.DryRun ? reset.PlanAsync(request.Cancellation) : SteeringEndpoints.WaitAsync(request, reset.RunAsync))
+        var plan = await (body.DryRun ? reset.PlanAsync(request.Cancellation) : SteeringEndpoints.LimitAsync(request, reset.RunAsync))
             .ConfigureAwait(false);
         return [.. plan.Select(static one =>
             new ResetRow(one.Partition.Topic, one.Partition.Partition, one.From, one.To, one.To - (one.From ?? one.To), null))];

@@ -44,11 +44,10 @@ internal static class SteeringEndpoints
     }
 
     /// <summary>Runs an operation that waits for the members, for less time than proxies wait for a response.</summary>
-    public static async Task<T> WaitAsync<T>(ConsoleRequest request, Func<IProgress<string>, CancellationToken, Task<T>> operation)
+    public static async Task<T> LimitAsync<T>(ConsoleRequest request, Func<IProgress<string>, CancellationToken, Task<T>> operation)
     {
         var progress = new LatestProgress();
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(request.Cancellation);
-        limit.CancelAfter(MaxWait);
+        using var limit = request.Services.Time.Timeout(MaxWait, request.Cancellation);
         try
         {
             return await operation(progress, limit.Token).ConfigureAwait(false);
@@ -72,7 +71,7 @@ internal static class SteeringEndpoints
         var group = request.Route("group");
         var partitions = body.Partitions is null ? null : Parse(body.Partitions);
         return new(
-            group, $"{await WaitAsync(request, (progress, token) => operation(group, partitions, progress, token)).ConfigureAwait(false)}");
+            group, $"{await LimitAsync(request, (progress, token) => operation(group, partitions, progress, token)).ConfigureAwait(false)}");
     }
 
     private static PartitionSelection Parse(string text)
@@ -107,7 +106,7 @@ internal static class SteeringEndpoints
             .ConfigureAwait(false);
         if ((body.From ?? plan.From) != plan.From
             || !(body.DryRun
-                || await WaitAsync(request, (progress, token) => steering.SkipAsync(plan, progress, token)).ConfigureAwait(false)))
+                || await LimitAsync(request, (progress, token) => steering.SkipAsync(plan, progress, token)).ConfigureAwait(false)))
         {
             throw ProblemException.Conflict(
                 "Nothing was skipped, because the committed offset has moved.", "Check whether the group is still stuck.");

@@ -32,6 +32,22 @@ public sealed class UndeleteCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Protection_is_declared_described_and_exported_and_stops_pruning()
+    {
+        const string Setting = "actorbroker.deletion.protection";
+        var declared = $"topics:\n  - name: {name}\n    config:\n      {Setting}: true\n";
+        await RunAsync("topics", "create", name, $"{name}-other");
+
+        Assert.Equal(0, (await node.Run(declared, "apply", "-f", "-")).ExitCode);
+        var pruned = await node.Run($"topics: []\n{ActorBroker.Cli.Declarations.DeclarationSource.EndMarker}\n", "apply", "-f", "-", "--prune");
+
+        Assert.True(pruned.ExitCode == 0, pruned.Error);
+        Assert.Equal(name, await RunAsync("topics", "list", $"{name}.*"));
+        Assert.Contains(Setting, await RunAsync("topics", "describe", name));
+        Assert.Contains(Setting, await RunAsync("export", "--only", "topics"));
+    }
+
+    [Fact]
     public async Task A_purge_destroys_a_topic_that_is_already_deleted()
     {
         await RunAsync("topics", "create", name);

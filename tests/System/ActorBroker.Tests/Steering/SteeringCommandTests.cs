@@ -239,6 +239,36 @@ public sealed class SteeringCommandTests
     }
 
     /// <summary>Returns a group that has committed one record of the first partition, which these values follow.</summary>
+    [Fact]
+    public async Task An_interrupted_skip_does_not_continue_in_a_new_topic_with_the_same_name()
+    {
+        await using var group = await StuckAsync("poison", "b");
+        var release = new TaskCompletionSource();
+        group.Revocation = release.Task;
+        await group.RunAsync("groups skip billing -t orders:0 --wait-ms 1000");
+        await Eventually.Holds(async () => (await group.Kafka.Admin.Steering.DescribeAsync("billing"))?.Move is not null);
+        await group.OkAsync("topics delete orders");
+        await group.OkAsync("topics create orders --if-not-exists");
+
+        var repeated = await group.RunAsync("groups skip billing -t orders:0");
+        release.SetResult();
+
+        Assert.Contains("Topic orders was deleted during 'skip", repeated.Error);
+    }
+
+    [Fact]
+    public async Task A_failed_copy_leaves_a_paused_group_as_it_was()
+    {
+        await using var group = await StuckAsync("poison", "b");
+        await group.OkAsync("topics create tiny --config max.message.bytes=70");
+        await group.OkAsync("groups pause billing");
+
+        Assert.Equal(1, (await group.RunAsync("groups skip billing -t orders:0 --to tiny")).ExitCode);
+        await group.OkAsync("groups skip billing -t orders:0 --to dlq.orders");
+
+        Assert.Equal(PartitionSelection.All, (await group.Kafka.Admin.Steering.DescribeAsync("billing"))?.Paused);
+    }
+
     private static async Task<RunningGroup> StuckAsync(params string[] values)
     {
         var group = await RunningGroup.StartAsync();

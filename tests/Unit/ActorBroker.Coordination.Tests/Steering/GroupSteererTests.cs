@@ -90,9 +90,37 @@ public sealed class GroupSteererTests
         Rejoin();
         Assert.Equal(CoordinatorError.None, Steer(SteeringAction.Apply, First, move).Error);
 
-        Assert.Equal(CoordinatorError.RebalanceInProgress, group.CommitError(Commit(90, member, group.Core.Generation)));
+        Assert.Equal(CoordinatorError.None, group.CommitError(Commit(90, member, group.Core.Generation)));
         Assert.Equal(CoordinatorError.None, group.CommitError(Commit(90, member, group.Core.Generation, partition: 1)));
+        Assert.Equal((3, 90), (group.Committed(), group.Core.Stored.Offsets[new("t", 1)].Offset.Value));
+    }
+
+    [Fact]
+    public void A_move_during_a_pause_is_fenced_until_a_member_has_the_partition_again()
+    {
+        Rejoin();
+        Steer(SteeringAction.Pause, First);
+        Rejoin();
+        var move = new PendingMove { Id = Guid.NewGuid(), Request = "reset", Offsets = [new(new("t", 0), 3)] };
+        Steer(SteeringAction.Begin, First, move);
+        Steer(SteeringAction.Apply, First, move);
+        Steer(SteeringAction.Finish, First, move);
+        group.Reload();
+        group.Step(new CoordinatorEvent.Sweep());
+
+        group.Send(Commit(90, member, group.Core.Generation));
         Assert.Equal(3, group.Committed());
+
+        Assert.Null(Steer(SteeringAction.Resume, First).Status!.Steering);
+        group.Step(new CoordinatorEvent.Sweep());
+        group.Send(Commit(90, member, group.Core.Generation));
+        Assert.Equal(3, group.Committed());
+
+        Rejoin();
+        group.Send(Commit(4, member, group.Core.Generation));
+        group.Step(new CoordinatorEvent.Sweep());
+        Assert.Equal(4, group.Committed());
+        Assert.Null(group.Core.Stored.Steering);
     }
 
     [Fact]

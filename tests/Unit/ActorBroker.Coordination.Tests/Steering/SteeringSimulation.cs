@@ -86,6 +86,8 @@ internal sealed class SteeringSimulation
         Assert.Null(core.Stored.Steering?.Move);
         operatorOnCall.ResumeAll();
         Settle();
+        Step(new CoordinatorEvent.Sweep());
+        Settle();
         Assert.Null(core.Stored.Steering);
         Assert.Equal(Enumerable.Range(0, Partitions), consumers.SelectMany(static consumer => consumer.Owned).Order());
         Assert.All(consumers, consumer =>

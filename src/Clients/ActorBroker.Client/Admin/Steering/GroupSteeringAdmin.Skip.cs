@@ -21,6 +21,13 @@ public sealed partial class GroupSteeringAdmin
             .InspectAsync(request, PartitionSelection.Of([partition])).ConfigureAwait(false);
         var records = new SkippedRecords(admin, cluster.Options, groupId, cancellation);
         var pending = status.Steering?.Move;
+        var topic = (await admin.DescribeTopicsAsync([partition.Topic], cancellation).ConfigureAwait(false))[0];
+        if (pending is not null && (topic.Error == ErrorCode.UnknownTopicOrPartition
+            || (topic.Error == ErrorCode.None && (pending.TopicId ?? topic.TopicId) != topic.TopicId)))
+        {
+            throw Invalid($"Topic {partition.Topic} was deleted during '{request}'. Undelete it, or resume the group to cancel the skip.");
+        }
+
         var (from, end) = pending is null
             ? await FindRangeAsync(groupId, partition, through, status, records).ConfigureAwait(false)
             : (pending.Offsets[0].Expected!.Value, pending.Offsets[0].Offset);
@@ -58,6 +65,7 @@ public sealed partial class GroupSteeringAdmin
             Id = Guid.NewGuid(),
             Request = request,
             Offsets = [new(partition, end, from)],
+            TopicId = topic.TopicId,
             CopyTopic = copyTopic,
             CopyStart = copyTopic is null ? 0 : await records.FindOffsetAsync(
                 await records.FindDestinationAsync(partition, copyTopic).ConfigureAwait(false), OffsetSpec.Latest).ConfigureAwait(false),
@@ -90,7 +98,16 @@ public sealed partial class GroupSteeringAdmin
             if (plan.CopyTopic is not null)
             {
                 progress?.Report($"Copying to {plan.CopyTopic}");
-                await new SkippedRecords(admin, cluster.Options, plan.GroupId, cancellation).CopyAsync(plan.Move).ConfigureAwait(false);
+                try
+                {
+                    await new SkippedRecords(admin, cluster.Options, plan.GroupId, cancellation).CopyAsync(plan.Move).ConfigureAwait(false);
+                }
+                catch (KafkaException) when (status.Steering.Paused.Contains(plan.Partition))
+                {
+                    // Otherwise only a resume could cancel the skip, and it would also end the operator's pause.
+                    await steps.CancelAsync(plan.Move).ConfigureAwait(false);
+                    throw;
+                }
             }
 
             if (await steps.TryApplyAsync(plan.Move).ConfigureAwait(false))
