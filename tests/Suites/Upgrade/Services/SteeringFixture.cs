@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Harness;
@@ -35,6 +37,7 @@ internal static class SteeringFixture
         {
             await Nodes.Await("the orders are consumed", () => Task.FromResult(ListOffsets(program, nodes, "billing") == "3 3"));
             Run(program, nodes, "groups", "pause", "billing", "-t", "orders:0");
+            Run(program, nodes, "groups", "reset-offsets", "billing", "-t", "orders:0", "--to-offset", "2", "--live", "--execute");
             CommandLine.Execute("kill", "-STOP", $"{consumer.Id}");
             CommandLine.Run(program, nodes.Bootstrap, [.. Rewind, "--wait-ms", "2000"]);
             Keeper.Collect(nodes, Path.Combine(kept, ClusterName), DescribeSteering(program, nodes, "billing"));
@@ -53,7 +56,7 @@ internal static class SteeringFixture
 
         Add("the pause and the unfinished reset remain", steering, DescribeSteering(program, nodes, "billing"));
         Run(program, nodes, Rewind);
-        Add("the reset can be finished", "3 1", ListOffsets(program, nodes, "billing"));
+        Add("the reset can be finished", "2 1", ListOffsets(program, nodes, "billing"));
         Add("the pause outlasts the reset", "orders:0|", DescribeSteering(program, nodes, "billing"));
         Add("the share group is paused", "True", $"{Run(program, nodes, "share-groups", "describe", "mailer").Contains("paused")}");
         Add("the protection remains", "False",
@@ -85,10 +88,13 @@ internal static class SteeringFixture
             ? result.Output
             : throw new InvalidOperationException($"{string.Join(' ', arguments)}: {result.Output}");
 
-    private static JsonNode? Describe(string program, Nodes nodes, string group) =>
-        CommandLine.Run(program, nodes.Bootstrap, "groups", "describe", group, "--json").Output is ['[', ..] output
-            ? JsonNode.Parse(output)![0]
-            : null;
+    private static JsonNode? Describe(string program, Nodes nodes, string group)
+    {
+        // Warnings follow the JSON.
+        var output = CommandLine.Run(program, nodes.Bootstrap, "groups", "describe", group, "--json").Output;
+        var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(output));
+        return output is ['[', ..] && JsonNode.Parse(ref reader) is JsonArray and [var found] ? found : null;
+    }
 
     private static string ListOffsets(string program, Nodes nodes, string group) =>
         string.Join(' ', Describe(program, nodes, group)?["offsets"]!.AsArray().Select(static row => row!["currentOffset"]) ?? []);
