@@ -153,7 +153,7 @@ export async function jobs({ browser, work, check, eventually, get: getFrom }) {
             await link(name).click();
             await button("Protect").click();
             await confirm("Protect");
-            await button("Lift protection").waitFor();
+            await button("Unprotect").waitFor();
         }
 
         check("a queue can be protected", (await (await queues("queues/%2F/mail")).json()).deletion_protection);

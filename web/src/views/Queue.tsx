@@ -70,9 +70,7 @@ export function QueuePage({ vhost, name }: Named): JSX.Element {
                 {part ? `Purge ${purged.noun}s` : "Purge"}
             </button>
             {queue.topic && has("PUT", "/topics/{topic}/deletion-protection") && (
-                <button type="button" onClick={() => setDialog("protect")}>
-                    {queue.deletion_protection ? "Lift protection" : "Protect"}
-                </button>
+                <button type="button" onClick={() => setDialog("protect")}>{queue.deletion_protection ? "Unprotect" : "Protect"}</button>
             )}
             <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>
         </>

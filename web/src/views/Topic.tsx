@@ -40,8 +40,9 @@ export function Topic({ name }: { name: string }): JSX.Element {
             )}
             {!mirror && !topic.protected && has("POST", "/topics/{topic}/delete-records")
                 && <button type="button" onClick={() => setDialog("records")}>Delete records</button>}
-            {has("PUT", "/topics/{topic}/deletion-protection")
-                && <button type="button" onClick={() => setDialog("protection")}>{topic.deletionProtection ? "Unprotect" : "Protect"}</button>}
+            {has("PUT", "/topics/{topic}/deletion-protection") && (
+                <button type="button" onClick={() => setDialog("protection")}>{topic.deletionProtection ? "Unprotect" : "Protect"}</button>
+            )}
             {(mirror || !topic.protected) && !topic.deletionProtection && has("DELETE", "/topics/{topic}")
                 && <button type="button" class="danger" onClick={() => setDialog("delete")}>Delete</button>}
         </>
@@ -65,7 +66,9 @@ export function Topic({ name }: { name: string }): JSX.Element {
             {topic && dialog === "partitions" && <AddPartitions topic={topic} onClose={close} />}
             {topic && dialog === "records" && <DeleteRecords topic={topic} onClose={close} />}
             {dialog === "retention" && <SettingDialog type="topic" name={name} setting="retention.ms" onClose={close} />}
-            {topic && dialog === "protection" && <ProtectionDialog topic={name} enabled={topic.deletionProtection === true} onClose={close} />}
+            {topic && dialog === "protection" && (
+                <ProtectionDialog topic={name} enabled={topic.deletionProtection === true} onClose={close} />
+            )}
             {dialog === "delete" && (
                 <DeleteDialog kind="topic" name={name} then="/topics" onClose={() => setDialog(null)} work={() => request("DELETE", route("topics", name))}
                     loses={`This deletes the topic and all its records${topic ? ` (${bytes(size(topic))})` : ""}. `

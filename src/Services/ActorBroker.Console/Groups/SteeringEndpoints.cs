@@ -70,8 +70,8 @@ internal static class SteeringEndpoints
     {
         var group = request.Route("group");
         var partitions = body.Partitions is null ? null : Parse(body.Partitions);
-        return new(
-            group, $"{await LimitAsync(request, (progress, token) => operation(group, partitions, progress, token)).ConfigureAwait(false)}");
+        var paused = await LimitAsync(request, (progress, token) => operation(group, partitions, progress, token)).ConfigureAwait(false);
+        return new(group, $"{paused}");
     }
 
     private static PartitionSelection Parse(string text)

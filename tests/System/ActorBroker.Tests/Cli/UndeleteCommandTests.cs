@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Cli.Declarations;
 
 namespace ActorBroker.Tests.Cli;
 
@@ -39,7 +40,7 @@ public sealed class UndeleteCommandTests : IAsyncLifetime
         await RunAsync("topics", "create", name, $"{name}-other");
 
         Assert.Equal(0, (await node.Run(declared, "apply", "-f", "-")).ExitCode);
-        var pruned = await node.Run($"topics: []\n{ActorBroker.Cli.Declarations.DeclarationSource.EndMarker}\n", "apply", "-f", "-", "--prune");
+        var pruned = await node.Run($"topics: []\n{DeclarationSource.EndMarker}\n", "apply", "-f", "-", "--prune");
 
         Assert.True(pruned.ExitCode == 0, pruned.Error);
         Assert.Equal(name, await RunAsync("topics", "list", $"{name}.*"));
