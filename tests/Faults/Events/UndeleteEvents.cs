@@ -67,7 +67,9 @@ internal sealed class UndeleteEvents(Run run, ProcessCluster cluster, KafkaAdmin
         Expect((await admin.AlterGroupOffsetsAsync(Group, positions)).All(static one => one.Succeeded), "failed to commit the offsets");
         await using var producer = new KafkaProducer(new()
         {
-            BootstrapServers = cluster.Nodes.Bootstrap, TransactionalId = Topic, TransactionTimeoutMs = 900_000,
+            BootstrapServers = cluster.Nodes.Bootstrap,
+            TransactionalId = Topic,
+            TransactionTimeoutMs = 900_000,
         });
         await producer.InitTransactionsAsync();
         var expected = await ReadAsync(Topic);

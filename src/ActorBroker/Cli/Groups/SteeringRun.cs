@@ -184,7 +184,13 @@ internal sealed class SteeringRun(CommandContext context, KafkaAdmin admin, Stee
 
     private static object Summarize(SkipPlan plan, bool isSkipped) => new
     {
-        Group = plan.GroupId, plan.Partition.Topic, plan.Partition.Partition, plan.From, NewOffset = plan.To, plan.Count, plan.CopyTopic,
+        Group = plan.GroupId,
+        plan.Partition.Topic,
+        plan.Partition.Partition,
+        plan.From,
+        NewOffset = plan.To,
+        plan.Count,
+        plan.CopyTopic,
         Skipped = isSkipped,
         Records = plan.Records.Select(static record =>
             new { record.Offset, Timestamp = record.TimestampMs, Key = Excerpt(record.Key), Value = Excerpt(record.Value) }),

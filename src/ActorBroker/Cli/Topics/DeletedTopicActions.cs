@@ -22,8 +22,12 @@ internal sealed class DeletedTopicActions(CommandContext context, KafkaAdmin adm
         {
             context.Json(topics.Select(static topic => new
             {
-                Topic = topic.Name, Id = $"{new TopicId(topic.TopicId)}", topic.Partitions, DeletedAt = Text(topic.DeletedAt),
-                ExpiresAt = Text(topic.ExpiresAt), topic.OfflinePartitions,
+                Topic = topic.Name,
+                Id = $"{new TopicId(topic.TopicId)}",
+                topic.Partitions,
+                DeletedAt = Text(topic.DeletedAt),
+                ExpiresAt = Text(topic.ExpiresAt),
+                topic.OfflinePartitions,
             }));
         }
         else if (topics.Count == 0)

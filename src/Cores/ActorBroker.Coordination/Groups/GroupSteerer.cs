@@ -63,7 +63,9 @@ internal sealed class GroupSteerer(
 
         var status = StatusOf(request.Partitions, group, nowMs) with
         {
-            Steering = WithoutFence(value), ReleaseBlocker = "the rebalance", IsAssigned = false,
+            Steering = WithoutFence(value),
+            ReleaseBlocker = "the rebalance",
+            IsAssigned = false,
         };
         effects.Write(records, request.Token, new GroupReply.Steered(CoordinatorError.None, null, status) { IsChanged = true });
     }

@@ -62,8 +62,8 @@ internal static class SteeringFixture
         Add("the protection remains", "False",
             $"{CommandLine.Run(program, nodes.Bootstrap, "topics", "delete", "orders", "--yes").IsDone}");
         Run(program, nodes, "topics", "undelete", "refunds");
-        Add("the deleted topic has its records", "0 1 2",
-            Run(program, nodes, "consume", "refunds", "-p", "1", "--to-end").Trim().Replace('\n', ' '));
+        var lines = Run(program, nodes, "consume", "refunds", "-p", "1", "--to-end").Split('\n');
+        Add("the deleted topic has its records", "0 1 2", string.Join(' ', lines.SkipLast(1))); // The last line is the count.
         await Nodes.Await("the positions have returned", () => Task.FromResult(ListOffsets(program, nodes, "accounting") != ""));
         Add("its group has its positions", "3 3", ListOffsets(program, nodes, "accounting"));
         nodes.Stop();

@@ -121,7 +121,8 @@ internal sealed class SteeredConsumer(SteeringSimulation simulation, int index, 
         ProducerIdentity? transaction = isTransactional ? new(producer, default) : null;
         Send<GroupReply.CommitOffsets>(
             token => new GroupRequest.CommitOffsets(
-                token, generation, memberId, instance, null, offsets, transaction) { KnowsMemberEpochs = true },
+                token, generation, memberId, instance, null, offsets, transaction)
+            { KnowsMemberEpochs = true },
             _ => then());
     }
 

@@ -18,7 +18,7 @@ OLD_RECORDS = 10  # in each partition, before the last hour
 CLIENTS = {
     "java": [*KAFKA.java(), f"{HERE}/SteeredConsumer.java"],
     "librdkafka": ["env", f"LD_PRELOAD={LIBRDKAFKA}", sys.executable, f"{HERE}/librdkafka_consumer.py"],
-    "kafkajs": ["node", f"{HERE}/kafkajs_consumer.js"],
+    "kafkajs": ["node", f"{HERE}/kafkajs_consumer.mjs"],
     "actorbroker": ["dotnet", built("ActorBrokerClient"), "steered"],
 }
 

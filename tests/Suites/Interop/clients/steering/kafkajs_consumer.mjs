@@ -1,6 +1,9 @@
 // The consumer of SteeredConsumer.java, with KafkaJS. It retries and restarts by itself when a handler throws.
-const { readFileSync } = require('node:fs')
-const { Kafka, logLevel } = require('kafkajs')
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+
+// An import would not search NODE_PATH.
+const { Kafka, logLevel } = createRequire(import.meta.url)('kafkajs')
 
 const [topic, ...settings] = process.argv.slice(2)
 const options = Object.fromEntries(settings.map(setting => setting.split('=')))
