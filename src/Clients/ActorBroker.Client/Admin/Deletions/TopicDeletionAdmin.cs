@@ -36,7 +36,7 @@ public sealed class TopicDeletionAdmin
     /// </param>
     /// <param name="cancellation">Stops waiting. The topic may still return.</param>
     /// <returns>The topic's id.</returns>
-    /// <exception cref="KafkaException">There is no such deleted topic, the name is taken, or a partition is offline.</exception>
+    /// <exception cref="KafkaException">The topic was not found, the name is taken, or a partition is offline.</exception>
     public async Task<Guid> UndeleteAsync(
         string name, string? newName = null, Guid? topicId = null, bool allowOffline = false, CancellationToken cancellation = default) =>
         (await SendAsync(new(DeletedTopicAction.Undelete, name, topicId) { NewName = newName, AllowOffline = allowOffline }, cancellation)
@@ -47,13 +47,13 @@ public sealed class TopicDeletionAdmin
     /// <param name="topicId">Selects one of those topics; null for all.</param>
     /// <param name="cancellation">Stops waiting. The topics may still be destroyed.</param>
     /// <returns>The number of destroyed topics.</returns>
-    /// <exception cref="KafkaException">There is no such topic, or it is protected.</exception>
+    /// <exception cref="KafkaException">The topic does not exist, or it is protected.</exception>
     public async Task<int> PurgeAsync(string name, Guid? topicId = null, CancellationToken cancellation = default) =>
         (await SendAsync(new(DeletedTopicAction.Purge, name, topicId), cancellation).ConfigureAwait(false)).Count;
 
     /// <summary>Protects a topic against deletion, or lifts the protection. A queue is protected through its topic.</summary>
     /// <remarks>It needs AlterConfigs on the topic.</remarks>
-    /// <exception cref="KafkaException">There is no such topic, or the cluster's upgrade is not finalized.</exception>
+    /// <exception cref="KafkaException">The topic does not exist, or the cluster's upgrade is not finalized.</exception>
     public async Task SetProtectionAsync(string topic, bool isProtected, CancellationToken cancellation = default)
     {
         Dictionary<ConfigResource, IReadOnlyList<ConfigChange>> changes = new()
@@ -64,7 +64,7 @@ public sealed class TopicDeletionAdmin
     }
 
     /// <summary>Returns whether a topic is protected against deletion. It needs DescribeConfigs on the topic.</summary>
-    /// <exception cref="KafkaException">There is no such topic.</exception>
+    /// <exception cref="KafkaException">The topic does not exist.</exception>
     public async Task<bool> IsProtectedAsync(string topic, CancellationToken cancellation = default)
     {
         var described =
@@ -104,7 +104,7 @@ public sealed class TopicDeletionAdmin
                 ErrorCode.UnsupportedVersion, "The broker does not retain deleted topics. It is not ActorBroker, or it must be upgraded.");
         }
 
-        // The broker has caught up with the controller, so an unknown topic is no reason to retry.
+        // The broker has caught up with the controller, so an unknown topic is not retried.
         var response = await connection.SendAsync<DeletedTopicsResponse>(request, 0, token).ConfigureAwait(false);
         return response.ErrorCode.IsRetriable() && response.ErrorCode is not (ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId)
             ? throw new KafkaException(response.ErrorCode, response.ErrorMessage)

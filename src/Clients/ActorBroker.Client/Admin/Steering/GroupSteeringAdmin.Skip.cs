@@ -11,7 +11,7 @@ public sealed partial class GroupSteeringAdmin
     /// <remarks>If the same skip was interrupted, the plan finishes that one.</remarks>
     /// <param name="through">The last offset to skip; null for only the next record.</param>
     /// <param name="copyTopic">An existing topic that gets a copy of each record first; null for none.</param>
-    /// <exception cref="KafkaException">The group cannot be steered, or there is no such record.</exception>
+    /// <exception cref="KafkaException">The group cannot be steered, or the record does not exist.</exception>
     public async Task<SkipPlan> PlanSkipAsync(
         string groupId, TopicPartition partition, long? through = null, string? copyTopic = null, CancellationToken cancellation = default)
     {
