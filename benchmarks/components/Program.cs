@@ -11,6 +11,7 @@ return args switch
     ["cluster-member", .. var ports] => ClusterBenchmark.RunMember(ports),
     ["singleton", ..] => SingletonBenchmark.Run(),
     ["singleton-peer", .. var ports] => SingletonBenchmark.RunPeer(ports),
+    ["event-relay", var port, var webhook] => EventRelay.Run(int.Parse(port, provider: null), new(webhook)),
     ["fetch-waits", ..] => FetchWaitsBenchmark.Run(),
     ["hosted-consumer", ..] => HostedConsumerBenchmark.Run(),
     ["invariants", ..] => InvariantsBenchmark.Run(),

@@ -17,6 +17,8 @@ internal sealed partial class AzureKeyFile(string path, TimeProvider time) : IKe
 
     public string? Problem => Current.Problem;
 
+    public IEnumerable<SharedAccessKey> All => Current.Keys.Values;
+
     private Reading Current => Recent ?? Reload();
 
     private Reading? Recent => last is { } reading && time.GetElapsedTime(reading.Timestamp) < MaxAge ? reading : null;

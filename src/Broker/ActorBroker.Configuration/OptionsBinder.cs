@@ -16,11 +16,16 @@ internal static class OptionsBinder
         ServiceBinder.Check(read, options.Registry);
         ServiceBinder.Check(read, options.Sql);
         ServiceBinder.Check(read, options.Stomp);
+        ServiceBinder.Check(read, options.EventGrid);
         AuthorizerBinder.Check(read, options.Audit);
         GroupBinder.Check(read, options);
         ProxyBinder.Check(read, options.Network);
         ServiceBinder.Check(read, options.Queues);
         BackupBinder.Check(read, options.Backup, options.Tiering);
+        var tlsUse = options.Stomp.HasTlsListener ? "for STOMP"
+            : (options.Amqp.TlsListener ?? options.Azure.AdministrationListener) is not null ? "for AMQP"
+            : options.EventGrid.TlsListener is not null ? "for Event Grid"
+            : null;
         options = options with
         {
             Node = node,
@@ -34,9 +39,7 @@ internal static class OptionsBinder
             Console = ConsoleBinder.Bind(read, options.Console),
             Amqp = options.Amqp with
             {
-                Tls = (options.Amqp.TlsListener ?? options.Azure.AdministrationListener) is null && !options.Stomp.HasTlsListener
-                    ? null
-                    : TlsBinder.Bind(read, options.Stomp.HasTlsListener ? "for STOMP" : "for AMQP", SecurityProtocol.Ssl),
+                Tls = tlsUse is null ? null : TlsBinder.Bind(read, tlsUse, SecurityProtocol.Ssl),
             },
             Azure = AzureKeysBinder.Bind(read, options.Azure),
             Mqtt = MqttBinder.Bind(read, options),

@@ -37,6 +37,16 @@ internal static class ServiceBinder
     public static bool IsOrigin(string text) => text == "*" || (Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Host.Length > 0
         && text.Equals($"{url.Scheme}://{url.Authority}", StringComparison.OrdinalIgnoreCase));
 
+    public static void Check(SettingsReader read, EventGridOptions options)
+    {
+        var isUrl = Uri.TryCreate(options.PublicUrl, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", Query: "" };
+        Require(read, "event-grid.public-url", options.PublicUrl is null || isUrl, "a URL such as https://events.example.com");
+        foreach (var text in options.DeniedNetworks.Where(static text => NetworkOptions.ParseSource(text) is null))
+        {
+            read.Add("event-grid.denied-networks", $"expected an IP address, or a network such as 10.0.0.0/24, found \"{text}\".");
+        }
+    }
+
     public static void Check(SettingsReader read, StompOptions options) => Require(
         read, "stomp.websocket-origins", options.WebSocketOrigins.All(IsOrigin),
         "* or origins such as https://example.com, without a path");

@@ -63,6 +63,14 @@ internal sealed class NodeServices : IAsyncDisposable
                 var setting = service.Protocol!.Settings?[index] ?? $"{service.Name}.{(tls is null ? "listener" : "tls-listener")}";
                 Report(service.Name, setting, address, Open(() => OpenProtocol(address, tls, service, setting)));
             }
+
+            foreach (var (setting, configured, tls) in service.HttpPorts)
+            {
+                if (configured is { } address)
+                {
+                    Report(service.Name, setting, address, Open(() => OpenProtocol(address, tls, service, setting)));
+                }
+            }
         }
 
         ports.ForEach(port => _ = port.ListenAsync(connection => UseHostAsync(loaded => loaded.ServeAsync(connection, port), connection)));
@@ -234,7 +242,7 @@ internal sealed class NodeServices : IAsyncDisposable
 
     private ServicePort OpenProtocol(HostPort address, TlsOptions? tls, ServiceEntry service, string setting)
     {
-        var encryption = Encrypt(tls, isHttp: false);
+        var encryption = Encrypt(tls, isHttp: service.Protocol is null);
         var port = new ServicePort(address) { Service = service.Name, Protocol = service.Protocol, Setting = setting, Encryption = encryption };
         if (tls is null && !IPAddress.IsLoopback(port.Address.Address)
             && (ConsoleListener.Choose(Options).Sasl is not null || ProtocolLogins.IsRequired(Options, service.Name)))

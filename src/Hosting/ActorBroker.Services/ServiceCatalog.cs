@@ -1,6 +1,8 @@
 using ActorBroker.Amqp;
 using ActorBroker.Amqp.Management;
 using ActorBroker.Azure.Administration;
+using ActorBroker.Azure.Administration.Deliveries;
+using ActorBroker.Azure.Administration.EventGrid;
 using ActorBroker.Azure.Connections;
 using ActorBroker.Backup.Remote.Scheduling;
 using ActorBroker.Connect.Hosting;
@@ -8,6 +10,7 @@ using ActorBroker.Model.Inventories;
 using ActorBroker.Model.Options;
 using ActorBroker.Model.Security;
 using ActorBroker.Mqtt;
+using ActorBroker.Network.Outbound;
 using ActorBroker.Queues;
 using ActorBroker.Rest;
 using ActorBroker.SchemaRegistry;
@@ -41,7 +44,8 @@ internal static class ServiceCatalog
             Listener = options.Sql.Listener,
             ActivationTopic = options.Sql.CommandTopic,
         },
-        new("queues", null, options.Node.Roles.HasFlag(NodeRoles.Broker), static _ => new QueueService())
+        new("queues", null, options.Node.Roles.HasFlag(NodeRoles.Broker),
+            static _ => new QueueService { CreatePushes = static queues => new PushDeliveries(queues, CreateWebhookHandler(queues)) })
         {
             ActivationTopic = options.Queues.Topic,
         },
@@ -65,6 +69,16 @@ internal static class ServiceCatalog
             StartsWithNode = true,
         },
         new("azure-administration", null, ServesAmqp(options), static _ => new AdministrationService()) { IsExclusive = true },
+        new("event-grid", null, (options.EventGrid.Listener ?? options.EventGrid.TlsListener) is not null
+            && options.Node.Roles.HasFlag(NodeRoles.Broker), static _ => new EventGridService())
+        {
+            IsExclusive = true,
+            HttpPorts =
+            [
+                ("event-grid.listener", options.EventGrid.Listener, null),
+                ("event-grid.tls-listener", options.EventGrid.TlsListener, options.Amqp.Tls),
+            ],
+        },
         new("mqtt", null, options.Node.Roles.HasFlag(NodeRoles.Broker), static _ => new MqttService())
         {
             ActivationTopic = options.Mqtt.SessionTopic,
@@ -90,6 +104,14 @@ internal static class ServiceCatalog
             StartsWithNode = true,
         },
     ];
+
+    private static SocketsHttpHandler CreateWebhookHandler(QueueService queues)
+    {
+        var denied = queues.Context.Options.EventGrid.DeniedNetworks.Select(static text => $"{NetworkOptions.ParseSource(text)}");
+        var guard = new AddressGuard().Add(AddressGuard.MetadataRanges, "it may serve the node's cloud credentials")
+            .Add(denied, "it is in event-grid.denied-networks");
+        return new OutboundHttp { Guard = guard, ConnectTimeout = Webhook.Timeout }.CreateHandler();
+    }
 
     private static bool ServesAmqp(BrokerOptions options) => options.Node.Roles.HasFlag(NodeRoles.Broker)
         && (options.Amqp.Listener ?? options.Amqp.TlsListener ?? options.Azure.AdministrationListener) is not null;

@@ -15,8 +15,11 @@ internal sealed record ServiceEntry(string Name, string? Prefix, bool IsEnabled,
     /// <summary>Gets the setting that <see cref="Listener"/> comes from.</summary>
     public string ListenerSetting { get; init; } = $"{Name}.listener";
 
-    /// <summary>Gets whether the service has HTTP routes only on another service's ports, and authenticates their requests itself.</summary>
+    /// <summary>Gets whether the service has no routes on the console's port, and authenticates its requests itself.</summary>
     public bool IsExclusive { get; init; }
+
+    /// <summary>Gets the HTTP ports of an exclusive service that does not use another's. One without an address stays closed.</summary>
+    public IReadOnlyList<(string Setting, HostPort? Address, TlsOptions? Tls)> HttpPorts { get; init; } = [];
 
     /// <summary>Gets the ports and limits of a <see cref="Runtime.Listeners.IConnectionService"/>; null for other services.</summary>
     public ServiceProtocol? Protocol { get; init; }

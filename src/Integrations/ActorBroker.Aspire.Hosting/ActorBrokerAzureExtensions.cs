@@ -5,9 +5,11 @@ using Aspire.Hosting.ApplicationModel;
 
 namespace Aspire.Hosting;
 
-/// <summary>Extension methods for applications that use Azure's SDKs for Service Bus or Event Hubs.</summary>
+/// <summary>Extension methods for applications that use Azure's SDKs for Service Bus, Event Hubs or Event Grid.</summary>
 public static class ActorBrokerAzureExtensions
 {
+    private const int ContainerEventGridPort = 6500;
+
     /// <summary>
     /// Adds a resource whose connection string points Azure's SDKs at the cluster's first node. It calls
     /// <see cref="ActorBrokerAmqpExtensions.WithAmqp"/> unless you have.
@@ -23,6 +25,45 @@ public static class ActorBrokerAzureExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
+        Prepare(builder, name, configFile);
+        return builder.ApplicationBuilder.AddProtocol(new ActorBrokerAzureResource(name, builder.Resource));
+    }
+
+    /// <summary>
+    /// Adds a resource with the endpoint and a key for Event Grid's SDKs. <c>WithReference</c> passes them to a project: in
+    /// <c>EVENTS_ENDPOINT</c> and <c>EVENTS_KEY</c> for a resource named "events". It calls
+    /// <see cref="ActorBrokerAmqpExtensions.WithAmqp"/> unless you have.
+    /// </summary>
+    /// <param name="name">The name of the resource and of its connection string.</param>
+    /// <param name="configFile">
+    /// The <c>appsettings.json</c> of an Event Grid emulator, relative to the application host. Its topics and subscriptions are created
+    /// before waiting resources start.
+    /// </param>
+    /// <param name="port">The port on this machine; a free port by default. Only the first call for a cluster opens one.</param>
+    public static IResourceBuilder<ActorBrokerEventGridResource> AddEventGrid<T>(
+        this IResourceBuilder<T> builder, [ResourceName] string name, string? configFile = null, int? port = null)
+        where T : IActorBrokerResource
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var isContainer = builder.Resource is ContainerResource;
+        port ??= FreePort.Next();
+        var settings = builder.Resource.Cluster.FirstNodeSettings;
+        if (settings.TryAdd("event-grid.listener", isContainer ? $"0.0.0.0:{ContainerEventGridPort}" : $"127.0.0.1:{port}"))
+        {
+            settings["event-grid.public-url"] = $"http://localhost:{port}";
+            builder.WithHttpEndpoint(
+                port, isContainer ? ContainerEventGridPort : null, ActorBrokerEventGridResource.EndpointName, isProxied: false);
+        }
+
+        Prepare(builder, name, configFile);
+        return builder.ApplicationBuilder.AddProtocol(new ActorBrokerEventGridResource(name, builder.Resource));
+    }
+
+    /// <summary>Opens the AMQP ports, and imports a file through them once the cluster is ready.</summary>
+    private static void Prepare<T>(IResourceBuilder<T> builder, string name, string? configFile)
+        where T : IActorBrokerResource
+    {
         if (!builder.Resource.Cluster.FirstNodeSettings.ContainsKey("amqp.listener"))
         {
             builder.WithAmqp();
@@ -35,8 +76,6 @@ public static class ActorBrokerAzureExtensions
                 .Single(static endpoint => endpoint.Name == ActorBrokerAmqpExtensions.ManagementEndpoint).Port!.Value;
             builder.OnResourceReady((_, _, cancellation) => ImportAsync(name, path, port, cancellation));
         }
-
-        return builder.ApplicationBuilder.AddProtocol(new ActorBrokerAzureResource(name, builder.Resource));
     }
 
     /// <exception cref="DistributedApplicationException">The file or one of its entities is rejected.</exception>

@@ -66,7 +66,7 @@ internal static class NodeSettings
             Cluster = loaded.Cluster is { Cookie: "" } && wanted.Brokers > 1
                 ? loaded.Cluster with { Cookie = Guid.NewGuid().ToString("N") }
                 : loaded.Cluster,
-            Azure = wanted.Amqp ? loaded.Azure with { Keys = WithUserKeys(loaded.Azure.Keys, wanted) } : loaded.Azure,
+            Azure = wanted.Amqp || wanted.EventGrid ? loaded.Azure with { Keys = WithUserKeys(loaded.Azure.Keys, wanted) } : loaded.Azure,
             Network = loaded.Network with { CheckAdvertised = false },
             Sql = wanted.DataDirectory is null && loaded.Sql.StateDir is null ? loaded.Sql with { StateInMemory = true } : loaded.Sql,
             Storage = loaded.Storage with { Scrub = loaded.Storage.Scrub with { Enabled = false } },

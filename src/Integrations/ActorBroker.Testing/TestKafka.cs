@@ -40,6 +40,7 @@ public sealed partial class TestKafka : IAsyncDisposable
             port: ports.Length == 0 ? 0 : LoopbackPorts.Take(this))
         {
             Catalog = options.Catalog, HasAmqp = options.Amqp, HasMqtt = options.Mqtt, HasStomp = options.Stomp,
+            HasEventGrid = options.EventGrid,
             Clock = options.HasMachineClocks ? new(clock.Services) : null, ServiceTime = clock.Services,
         })];
         admin = new Lazy<KafkaAdmin>(() => new KafkaAdmin(new ClientOptions { BootstrapServers = BootstrapServers, Security = SecurityOfFirst(), ClientId = FaultTable.OwnClientId }));
@@ -63,6 +64,13 @@ public sealed partial class TestKafka : IAsyncDisposable
     /// <summary>Gets the first node's <see cref="TestNode.AzureConnectionString"/>. Every node serves all entities and hubs.</summary>
     /// <inheritdoc cref="AmqpAddress" path="/exception"/>
     public string AzureConnectionString => nodes[0].AzureConnectionString;
+
+    /// <summary>Gets the first node's <see cref="TestNode.EventGridAddress"/>, which is the endpoint of namespace topics.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.EventGrid"/> is not set.</exception>
+    public Uri EventGridAddress => nodes[0].EventGridAddress;
+
+    /// <summary>Gets the key for Event Grid's SDKs: that of the first user, or else the first of <c>azure.keys</c>, or else any.</summary>
+    public string EventGridKey => nodes[0].EventGridKey;
 
     /// <summary>Gets the first node's <see cref="TestNode.MqttAddress"/>. Every node serves all topics and sessions.</summary>
     /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.Mqtt"/> is not set.</exception>
@@ -190,6 +198,10 @@ public sealed partial class TestKafka : IAsyncDisposable
                 : new ClientSasl { Mechanism = TestListener.MechanismOf(options), UserName = user, Password = password },
         };
     }
+
+    /// <summary>Returns the endpoint of an Event Grid topic on the first node.</summary>
+    /// <inheritdoc cref="EventGridAddress" path="/exception"/>
+    public Uri EventGridEndpointOf(string topic) => new(EventGridAddress, $"{Uri.EscapeDataString(topic)}/api/events");
 
     /// <summary>Returns the first node's connection string for a user, or for a key of <c>azure.keys</c>.</summary>
     /// <exception cref="ArgumentException">The cluster has neither a user nor a key with that name.</exception>

@@ -49,6 +49,12 @@ public sealed class TestKafkaOptions
     public bool Amqp { get; set; }
 
     /// <summary>
+    /// Gets or sets whether each node serves Azure's SDKs for Event Grid at <see cref="TestNode.EventGridAddress"/>. The default is
+    /// false.
+    /// </summary>
+    public bool EventGrid { get; set; }
+
+    /// <summary>
     /// Gets or sets whether each node serves MQTT clients at <see cref="TestNode.MqttAddress"/> and
     /// <see cref="TestNode.MqttWebSocketAddress"/>. The default is false.
     /// </summary>
@@ -134,7 +140,8 @@ public sealed class TestKafkaOptions
 
     /// <summary>
     /// Adds the <c>Config.json</c> of Microsoft's emulator for Service Bus or Event Hubs, whose entities and hubs are
-    /// created at startup. It also sets <see cref="Amqp"/>.
+    /// created at startup, or the <c>appsettings.json</c> of an Event Grid emulator. It also sets <see cref="Amqp"/> and
+    /// <see cref="EventGrid"/>.
     /// </summary>
     /// <param name="path">The path of the file.</param>
     public TestKafkaOptions AzureConfig(string path)
@@ -142,6 +149,7 @@ public sealed class TestKafkaOptions
         ArgumentException.ThrowIfNullOrEmpty(path);
         azureConfigs.Add(path);
         Amqp = true;
+        EventGrid = true;
         return this;
     }
 

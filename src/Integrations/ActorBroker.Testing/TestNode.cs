@@ -24,6 +24,7 @@ public sealed class TestNode
     private BrokerNode? node;
     private NodeServices? services;
     private Uri? httpAddress;
+    private Uri? eventGrid;
     private (Uri Protocol, Uri Management)? amqp;
     private (Uri Tcp, Uri WebSocket)? mqtt;
     private (Uri Tcp, Uri WebSocket)? stomp;
@@ -74,6 +75,12 @@ public sealed class TestNode
     public string AzureConnectionString => optionsAt(Port).Azure.Keys.Keys.FirstOrDefault() is { } first
         ? AzureConnectionStringOf(first)
         : ConnectionStringOf("RootManageSharedAccessKey", "SAS_KEY_VALUE");
+
+    /// <summary>Gets the base URL of Event Grid's API, which stays the same across restarts.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="TestKafkaOptions.EventGrid"/> is not set.</exception>
+    public Uri EventGridAddress => eventGrid
+        ?? throw new InvalidOperationException(
+            $"Node {Id} has no Event Grid port; set {nameof(TestKafkaOptions)}.{nameof(TestKafkaOptions.EventGrid)}");
 
     /// <summary>
     /// Gets the <c>mqtt</c> URI, or with TLS the <c>mqtts</c> URI, without credentials. It stays the same across
@@ -133,6 +140,11 @@ public sealed class TestNode
         }
     }
 
+    internal bool HasEventGrid { get; init; }
+
+    /// <summary>A node without keys accepts any. It is in Base64, so that the SDKs can sign tokens with it.</summary>
+    internal string EventGridKey => optionsAt(Port).Azure.Keys.Values.FirstOrDefault()?.Primary.Value ?? "AnyKeyWillDo";
+
     internal INodeGateway Gateway => node!.Gateway;
 
     /// <summary>Gets what <c>doctor</c> reports about the node's services.</summary>
@@ -184,16 +196,18 @@ public sealed class TestNode
         options = HasAmqp ? WithAmqp(options) : options;
         options = HasMqtt ? WithMqtt(options) : options;
         options = HasStomp ? WithStomp(options) : options;
+        options = HasEventGrid ? WithEventGrid(options) : options;
         await StopServicesAsync().ConfigureAwait(false);
         int?[] ports =
         [
             Port, httpAddress?.Port, amqp?.Protocol.Port, amqp?.Management.Port, mqtt?.Tcp.Port, mqtt?.WebSocket.Port, stomp?.Tcp.Port,
-            stomp?.WebSocket.Port,
+            stomp?.WebSocket.Port, eventGrid?.Port,
         ];
         await LoopbackPorts.WaitUntilFreeAsync(services is null ? [] : ports, cancellation).ConfigureAwait(false);
         services = new NodeServices(options, Catalog(options), Clock ?? ServiceTime, environment.Loggers, Clock is not null);
         if (services.PortProblems.Find(problem => (HasAmqp && problem.Service.StartsWith("amqp", StringComparison.Ordinal))
-            || (HasMqtt && problem.Service == "mqtt") || (HasStomp && problem.Service == "stomp")).Text is { } failure)
+            || (HasMqtt && problem.Service == "mqtt") || (HasStomp && problem.Service == "stomp")
+            || (HasEventGrid && problem.Service == "event-grid")).Text is { } failure)
         {
             throw new IOException($"Node {Id} {failure}");
         }
@@ -365,6 +379,18 @@ public sealed class TestNode
             Stomp = tls is null
                 ? options.Stomp with { Listener = tcp, WebSocketListener = webSocket }
                 : options.Stomp with { TlsListener = tcp, WebSocketTlsListener = webSocket },
+        };
+    }
+
+    private BrokerOptions WithEventGrid(BrokerOptions options)
+    {
+        var tls = options.Listeners[0].Tls;
+        eventGrid ??= new($"{(tls is null ? "http" : "https")}://127.0.0.1:{LoopbackPorts.Take(this)}");
+        var listener = new HostPort("127.0.0.1", eventGrid.Port);
+        return options with
+        {
+            Amqp = options.Amqp with { Tls = options.Amqp.Tls ?? tls },
+            EventGrid = tls is null ? options.EventGrid with { Listener = listener } : options.EventGrid with { TlsListener = listener },
         };
     }
 

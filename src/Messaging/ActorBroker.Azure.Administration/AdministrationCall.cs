@@ -55,7 +55,7 @@ internal sealed class AdministrationCall
         ("PUT", ResourceKind.Rule) => PutRuleAsync(),
         ("DELETE", ResourceKind.Rule) =>
             directory.UpdateAsync(resource.Entity, entity => entity with { Rules = [.. entity.Rules.Except([RequireRule(entity)])] }),
-        var (method, _) => throw QueueException.Invalid($"{method} is not supported for '/{path}'. Send and receive messages over AMQP."),
+        var (method, _) => throw QueueException.Invalid($"{method} is not supported for '/{path}'. Receive messages over AMQP."),
     };
 
     private Task GetNamespaceAsync()

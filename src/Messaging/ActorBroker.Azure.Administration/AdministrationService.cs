@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Xml.Linq;
 using ActorBroker.Azure.Administration.Atom;
+using ActorBroker.Azure.Administration.Sending;
 using ActorBroker.Azure.Security;
 using ActorBroker.Client;
 using ActorBroker.Http;
@@ -37,6 +38,8 @@ internal sealed class AdministrationService : IHttpService
             QueueError.AccessRefused => 401,
             QueueError.Full => 403,
             QueueError.NotAllowed or QueueError.Disabled or QueueError.NotImplemented => 400,
+            _ when problem.Error == "TOPIC_AUTHORIZATION_FAILED" => 401,
+            _ when problem.Error == "MESSAGE_TOO_LARGE" => 413,
             _ => problem.Status,
         };
         var detail = problem.Hint is null ? problem.Message : $"{problem.Message.TrimEnd('.')}. {problem.Hint}";
@@ -50,8 +53,15 @@ internal sealed class AdministrationService : IHttpService
     {
         var (keys, path) = (new SharedAccessKeys(context), Uri.UnescapeDataString(request.Http.Request.Path.Value ?? "").Trim('/'));
         var from = request.Http.Connection.RemoteIpAddress ?? IPAddress.None;
-        var user = (await keys.VerifyAsync(request.Http.Request.Headers.Authorization, path, from)).User;
+        var post = MessagePost.Parse(request.Http.Request.Method, path);
+        var user = (await keys.VerifyAsync(request.Http.Request.Headers.Authorization, path, from, post?.Entity)).User;
         request.ActAs(ServiceAuthenticator.Permanent(user.Principal) with { Groups = user.Groups });
+        if (post is not null)
+        {
+            await post.RunAsync(request, await GetQueuesAsync(request), user);
+            return;
+        }
+
         var operation = request.Http.Request.Method switch
         {
             "GET" => AclOperation.Describe,
@@ -59,7 +69,9 @@ internal sealed class AdministrationService : IHttpService
             _ => AclOperation.Alter,
         };
         request.Caller.DemandRight(user, KeyRights.Manage, operation, ResourceNames.OfQueue(BusEntity.NameOf(path)));
-        var queues = (await context.Services.GetAsync<QueueService>(QueueService.Name, request.Cancellation))!;
-        await new AdministrationCall(request, queues, keys, path) { User = user }.RunAsync();
+        await new AdministrationCall(request, await GetQueuesAsync(request), keys, path) { User = user }.RunAsync();
     }
+
+    private async ValueTask<QueueService> GetQueuesAsync(ServiceRequest request) =>
+        (await context.Services.GetAsync<QueueService>(QueueService.Name, request.Cancellation))!;
 }

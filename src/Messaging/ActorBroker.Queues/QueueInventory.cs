@@ -16,7 +16,8 @@ internal static class QueueInventory
                 queue.Topic!,
                 [
                     new(Reads, InventoryResourceType.Topic, queue.Topic!), new(Owns, InventoryResourceType.Group, queue.Topic!),
-                    .. InventoryResource.Topics(Writes, DestinationsOf(state, queue).Select(static next => next.Topic).OfType<string>()),
+                    .. InventoryResource.Topics(Writes, DestinationsOf(state, queue).Select(static next => next.Topic)
+                        .Append(queue.Bus?.Grid is { Destination: GridDestination.EventHub } grid ? grid.Target : null).OfType<string>()),
                 ]))
             .Concat(ListExchanges(state, options));
 
@@ -24,7 +25,8 @@ internal static class QueueInventory
     public static IEnumerable<QueueDefinition> DestinationsOf(TopologyState state, QueueDefinition queue) => queue.Bus is not { } entity
         ? []
         : state.SubscriptionsOf(queue.Name).OrderBy(static subscription => subscription.Name.Name, StringComparer.Ordinal)
-            .Concat(new[] { entity.ForwardTo, entity.ForwardDeadLettersTo }.OfType<string>()
+            .Concat(new[] { entity.ForwardTo, entity.ForwardDeadLettersTo }
+                .Append(entity.Grid is { Destination: GridDestination.ServiceBus } grid ? grid.Target : null).OfType<string>()
                 .Select(state.FindEntity).OfType<QueueDefinition>())
             .DistinctBy(static next => next.Id);
 

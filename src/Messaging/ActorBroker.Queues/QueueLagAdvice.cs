@@ -22,6 +22,17 @@ internal static class QueueLagAdvice
         orderby lagMs descending
         select $"warning: {one.Queue.Name.AsQueue} is {Minutes(lagMs)} behind, because {cause}";
 
+    /// <summary>Returns a warning for each Event Grid subscription whose events wait for a failing destination.</summary>
+    public static IEnumerable<string> FindFailing(
+        IEnumerable<(QueueDefinition Queue, QueueStats Stats)> queues, IReadOnlyDictionary<Guid, string> failures) =>
+        from one in queues
+        let failure = failures.GetValueOrDefault(one.Queue.Id)
+        let count = one.Stats.Bus?.Active + one.Stats.Bus?.Scheduled
+        where failure is not null && count > 0
+        orderby count descending
+        select $"warning: {one.Queue.Name.AsQueue} has {count} undelivered event(s), because {failure}. "
+            + "Fix the destination before they become dead letters";
+
     /// <summary>Returns the warning for a queue that an operator has paused.</summary>
     public static string OfPause(QueueDefinition queue, QueueStats stats) =>
         $"warning: {queue.Name.AsQueue} is paused, and has {stats.Ready} ready message(s). Resume it with actorbroker queues resume";

@@ -76,9 +76,13 @@ internal sealed class QueueMetrics(QueueService service)
         service.Context.ReportProblems(HealthBoard.AdviceCheck, () => Policies.FindUntyped(service.Topology.State));
         service.Context.ReportProblems(HealthBoard.AdviceCheck, () =>
         {
+            var failures = service.Shared.DestinationProblems;
             var byPause = Queues.ToLookup(one => service.Shared.IsPaused(one.Queue));
             return byPause[true].Select(static one => QueueLagAdvice.OfPause(one.Queue, one.Stats)).Take(MaxLagFindings)
-                .Concat(QueueLagAdvice.Find(byPause[false], service.Shared.NowMs).Take(MaxLagFindings)).Select(WithoutControls);
+                .Concat(QueueLagAdvice.FindFailing(byPause[false], failures).Take(MaxLagFindings))
+                .Concat(QueueLagAdvice.Find(byPause[false].Where(one => !failures.ContainsKey(one.Queue.Id)), service.Shared.NowMs)
+                    .Take(MaxLagFindings))
+                .Select(WithoutControls);
         });
 
         void Total(string name, Func<QueueCounters, long> read, string description) =>

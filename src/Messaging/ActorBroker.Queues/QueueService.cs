@@ -29,7 +29,15 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
     private static readonly TimeSpan SettlePoll = TimeSpan.FromMilliseconds(20);
 
     private readonly PartitionOwners owners = new();
+    private readonly Lock pushGate = new();
+    private object? pushDefinitions;
     private long unroutable;
+
+    /// <summary>Gets the function that loads the deliveries of Event Grid.</summary>
+    public Func<QueueService, IPushDeliveries>? CreatePushes { private get; init; }
+
+    /// <summary>Gets null until a subscription of Event Grid has a destination.</summary>
+    public IPushDeliveries? Pushes { get; private set; }
 
     [AllowNull]
     public ServiceContext Context { get; private set; }
@@ -163,6 +171,23 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
     public Task<IReadOnlyList<string>> TakeOverAsync(Takeover takeover, CancellationToken cancellation) =>
         QueueTakeover.RunAsync(Context, Topology, takeover, cancellation);
 
+    /// <inheritdoc cref="IPushDeliveries.Maintain"/>
+    public void MaintainPushes()
+    {
+        lock (pushGate)
+        {
+            if (Pushes is null && Topology.State.Queues is var queues && queues != pushDefinitions)
+            {
+                pushDefinitions = queues;
+                Pushes = queues.Values.Any(static queue => queue.Bus?.Grid is { Destination: not GridDestination.Pull })
+                    ? CreatePushes?.Invoke(this)
+                    : null;
+            }
+
+            Pushes?.Maintain();
+        }
+    }
+
     public void CountUnroutable() => Interlocked.Increment(ref unroutable);
 
     public void AcceptPeer(Stream stream) => Peers.Accept(stream);
@@ -171,6 +196,8 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
     {
         if (Hosts is not null)
         {
+            await (Pushes?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+
             // The next leader would send the dead letters in flight again.
             for (var poll = 0; poll < SettlePolls && Hosts.Active.Any(static one => one.Stats.PendingDeadLetters > 0); poll++)
             {
@@ -261,6 +288,7 @@ internal sealed class QueueService : IPeerService, IInventorySource, IStandbySer
             Peers.CloseLost(live);
             Outlets.Queues.Check(TickMs);
             Feeds.Maintain();
+            MaintainPushes();
             ShareGroups.Maintain();
             if (tick % TicksInSweep == 1)
             {

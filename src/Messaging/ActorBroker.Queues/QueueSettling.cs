@@ -13,12 +13,13 @@ internal static class QueueSettling
         {
             await service.Topology.GetCurrentAsync().ConfigureAwait(false);
             service.Hosts.Maintain();
+            service.MaintainPushes();
             var stats = await Task.WhenAll(service.Hosts.All.Select(async host => (
                 host,
                 Stats: host.IsRetired ? null : await DescribeAsync(service, host.Queue).ConfigureAwait(false)))).ConfigureAwait(false);
             return stats.Where(one => service.Topology.State.Contains(one.host.Queue)
                     && (one.host.IsRetired || (one.Stats is { Problem: null } && (one.Stats.PendingDeadLetters > 0 || one.host.IsBehind))))
-                .Select(static one => one.host.Queue.Name.AsQueue).FirstOrDefault();
+                .Select(static one => one.host.Queue.Name.AsQueue).FirstOrDefault() ?? service.Pushes?.FindBusy();
         }
         catch (QueueException)
         {
@@ -29,7 +30,8 @@ internal static class QueueSettling
 
     /// <summary>Returns the earliest deadline of the node's queues after a time.</summary>
     public static long FindDeadlineMs(QueueService service, long afterMs) =>
-        service.Hosts?.All.Select(static host => host.DeadlineMs).Where(atMs => atMs > afterMs).Append(long.MaxValue).Min()
+        service.Hosts?.All.Select(static host => host.DeadlineMs).Where(atMs => atMs > afterMs)
+            .Append(service.Pushes?.FindDeadlineMs(afterMs) ?? long.MaxValue).Min()
         ?? long.MaxValue;
 
     private static async Task<QueueStats?> DescribeAsync(QueueService service, QueueDefinition queue)

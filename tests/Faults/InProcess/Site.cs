@@ -44,7 +44,7 @@ internal sealed class Site(TestKafka kafka) : IAsyncDisposable
     private static void Configure(TestKafkaOptions options, int nodes, Action<TestKafkaOptions>? configure)
     {
         options.Brokers = nodes;
-        options.Http = options.Amqp = options.Mqtt = options.Stomp = options.HasMachineClocks = true;
+        options.Http = options.Amqp = options.Mqtt = options.Stomp = options.EventGrid = options.HasMachineClocks = true;
         options.Config("default.replication.factor", $"{nodes}").Config("min.insync.replicas", $"{Math.Min(nodes, 2)}");
         foreach (var (name, value) in Settings)
         {

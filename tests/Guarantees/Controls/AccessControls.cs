@@ -49,9 +49,9 @@ internal static class AccessControls
 
     public static Task RotateKeyAsync(Tenant tenant) => WithdrawAsync(
         tenant,
-        new(tenant.Name, Tenant.Key, IsKey: true),
-        () => Task.FromResult(tenant.Node.SetKey(tenant.Name, "next")),
-        new(tenant.Name, "next", IsKey: true));
+        new(tenant.Name, tenant.Key, IsKey: true),
+        () => Task.FromResult(tenant.Node.SetKey(tenant.Name, $"next-{tenant.Name}")),
+        new(tenant.Name, $"next-{tenant.Name}", IsKey: true));
 
     public static async Task ExpireTokenAsync(Tenant tenant)
     {
@@ -121,9 +121,9 @@ internal static class AccessControls
 
     public static async Task NarrowKeyAsync(Tenant tenant)
     {
-        var login = new Login(tenant.Name, Tenant.Key, IsKey: true);
+        var login = new Login(tenant.Name, tenant.Key, IsKey: true);
         var client = await tenant.EnterAsync(login);
-        tenant.Node.SetKey(tenant.Name, Tenant.Key, "Listen");
+        tenant.Node.SetKey(tenant.Name, tenant.Key, "Listen");
         await UntilFailsAsync(() => client.UseAsync());
         await FailsAsync(tenant.EnterAsync(login));
         await UntilWorksAsync(() => Task.Run(() => tenant.Node.AuditEntries.First(

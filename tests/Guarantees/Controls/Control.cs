@@ -15,7 +15,7 @@ internal sealed record Control(string Name, string Outcome, Func<SecuredNode, Ta
     public static IReadOnlyList<Control> All { get; } =
     [
         new("revoked ACL", "Open and new connections are denied.", Each(RevokeAsync), Always),
-        new("revoked ACL of a reader", "Deliveries end.", Each(RevokeFromReaderAsync), IfMessages),
+        new("revoked ACL of a reader", "Deliveries end.", Each(RevokeFromReaderAsync), IfReads),
         new("deleted user", Ends, Each(DeleteUserAsync), IfPasswords),
         new("rotated password", EndsWithSession, Each(RotatePasswordAsync), IfPasswords)
         {
@@ -33,7 +33,7 @@ internal sealed record Control(string Name, string Outcome, Func<SecuredNode, Ta
         new("audited denial", "The entry has the protocol, listener, address and client.", Each(AuditDenialAsync), Always),
         new("audited creation", "The entry has the protocol, listener, address and client.", Each(AuditChangeAsync), IfCreates),
         new("producer_byte_rate", "Writes wait or fail.", Each(LimitWritesAsync), IfMessages),
-        new("consumer_byte_rate", "Deliveries wait.", Each(LimitReadsAsync), IfMessages),
+        new("consumer_byte_rate", "Deliveries wait.", Each(LimitReadsAsync), IfReads),
         new("request_percentage", "Requests wait.", Each(LimitRequestTimeAsync), port =>
             port.Kind is KafkaPortClient or RestClient or SqlClient ? null : "It measures only the user's own Kafka requests."),
         new("controller_mutation_rate", "New topics and durable queues wait or fail.", Each(LimitMutationsAsync), IfCreates),
@@ -75,6 +75,8 @@ internal sealed record Control(string Name, string Outcome, Func<SecuredNode, Ta
     private static string? Always(Port port) => null;
 
     private static string? IfMessages(Port port) => Unless(port, Abilities.Messages, "It carries no messages.");
+
+    private static string? IfReads(Port port) => port.Kind.Has(Abilities.OnlyWrites) ? "It delivers no messages." : IfMessages(port);
 
     private static string? IfKeys(Port port) => Unless(port, Abilities.Keys, "It accepts no shared access keys.");
 

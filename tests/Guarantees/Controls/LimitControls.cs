@@ -111,7 +111,7 @@ internal static class LimitControls
 
     public static async Task LimitStoredBytesAsync(Tenant tenant)
     {
-        var topic = tenant.Port.Kind.Has(Abilities.UsesQueue) ? $"queue.{tenant.Name}" : tenant.Name;
+        var topic = tenant.Port.Kind.TopicOf(tenant.Name);
         await tenant.Node.SetAsync(ConfigResource.Topic(topic), ("actorbroker.creator", tenant.Name));
         await tenant.SetQuotaAsync("max_stored_bytes", 2 * MessageBytes);
         var client = await tenant.EnterAsync();

@@ -35,12 +35,12 @@ internal sealed class SecuredNode : IAsyncDisposable
     {
         var isTls = served[0].IsTls;
         Tenants.AddRange(served.Select((port, index) => new Tenant(this, port, index + 1)));
-        Tenants.ForEach(tenant => SetKey(tenant.Name, Tenant.Key));
+        Tenants.ForEach(tenant => SetKey(tenant.Name, tenant.Key));
         auditFile = files.Write("audit.log", "");
         string[] own = ["rest.listener", "registry.listener", "connect.listener", "sql.listener", "azure.administration-listener"];
         kafka = await TestKafka.StartAsync(options =>
         {
-            options.Http = options.Amqp = options.Mqtt = options.Stomp = true;
+            options.Http = options.Amqp = options.Mqtt = options.Stomp = options.EventGrid = true;
             options.Tls = isTls;
             options.Loggers = Log;
             options.User("admin", Tenant.Password).Acl(new(AclResource.Cluster, "User:admin", AclOperation.All))
@@ -48,7 +48,7 @@ internal sealed class SecuredNode : IAsyncDisposable
                 .Config("actorbroker.sasl.oauthbearer.allow-unsecured-tokens", "true")
                 .Config("actorbroker.sasl.oauthbearer.clock-skew", "0s")
                 .Config("tls.keystore.location", KeyStore)
-                .Config("azure.keys-file", SetKey("unused", Tenant.Key)).Config("azure.keys.admin", Tenant.Key)
+                .Config("azure.keys-file", SetKey("unused", Tenant.KeyOf("unused"))).Config("azure.keys.admin", Tenant.KeyOf("admin"))
                 .Config("audit.file", auditFile)
                 .Config("network.proxy-protocol-sources", $"{Balancer}/32")
                 .Config("mqtt.rules", string.Join(',', Tenants.Select(tenant => $"{tenant.Name}/#={tenant.Name}")));
@@ -117,6 +117,7 @@ internal sealed class SecuredNode : IAsyncDisposable
             "mqtt.websocket-listener" or "mqtt.websocket-tls-listener" => Kafka.MqttWebSocketAddress.Port,
             "stomp.listener" or "stomp.tls-listener" => Kafka.StompAddress.Port,
             "stomp.websocket-listener" or "stomp.websocket-tls-listener" => Kafka.StompWebSocketAddress.Port,
+            "event-grid.listener" or "event-grid.tls-listener" => Kafka.EventGridAddress.Port,
             var other => ports[other],
         };
         var tls = port.IsTls ? files.ClientOptions() : null;

@@ -8,7 +8,6 @@ namespace ActorBroker.Guarantees.Controls;
 internal sealed class Tenant(SecuredNode node, Port port, int number)
 {
     public const string Password = "first-password";
-    public const string Key = "first-key";
 
     private readonly List<(PortClient Client, Relay Relay)> open = [];
 
@@ -20,10 +19,12 @@ internal sealed class Tenant(SecuredNode node, Port port, int number)
 
     public IPAddress Address { get; } = new([127, 0, 1, (byte)number]);
 
-    public Login Login => port.Kind.Has(Abilities.Passwords) ? new(Name, Password, IsKey: false) : new(Name, Key, IsKey: true);
+    public string Key => KeyOf(Name);
+
+    public Login Login => LoginOf(Name);
 
     /// <summary>Gets the credentials of another user, to which no control applies.</summary>
-    public Login Neighbor => Login with { User = "admin" };
+    public Login Neighbor => LoginOf("admin");
 
     public SslStreamCertificateContext? Certificate { get; set; }
 
@@ -31,10 +32,21 @@ internal sealed class Tenant(SecuredNode node, Port port, int number)
 
     public string? Failure { get; set; }
 
+    /// <summary>Returns a user's first key. Event Grid knows a key only by its value, so each is different.</summary>
+    public static string KeyOf(string user) => $"first-key-of-{user}";
+
     public async Task CreateAsync()
     {
         await node.Admin.Users.SetPasswordAsync(Name, Password);
         await GrantAsync();
+        if (port.Kind is EventGridClient)
+        {
+            var api = Port.All.First(other => other.IsTls == port.IsTls && other.Kind is ManagementClient);
+            var management = await OpenAsync(api, new("admin", Password, IsKey: false), node.RouteTo(api, IPAddress.Loopback, null));
+            await Attempt.RunAsync(token => ((ManagementClient)management).CreateEventGridAsync(Name, token));
+            return;
+        }
+
         if (!port.Kind.Has(Abilities.UsesQueue))
         {
             (await node.Admin.CreateTopicsAsync([new NewTopic(Name, 1, 1)]))[0].ThrowIfFailed();
@@ -89,6 +101,9 @@ internal sealed class Tenant(SecuredNode node, Port port, int number)
 
         open.Clear();
     }
+
+    private Login LoginOf(string user) =>
+        port.Kind.Has(Abilities.Passwords) ? new(user, Password, IsKey: false) : new(user, KeyOf(user), IsKey: true);
 
     private async Task<PortClient> OpenAsync(Port through, Login login, Route route)
     {

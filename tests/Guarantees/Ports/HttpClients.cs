@@ -122,6 +122,10 @@ internal sealed class ManagementClient()
 
     public override Task CreateAsync(string name, CancellationToken cancellation) =>
         CallAsync("PUT", $"/api/queues/%2F/{name}", new { durable = true }, cancellation);
+
+    /// <summary>Creates an Event Grid topic with the pull subscription <c>all</c>.</summary>
+    public Task CreateEventGridAsync(string topic, CancellationToken cancellation) => CallAsync(
+        "POST", "/api/event-grid", new object[] { new { topic }, new { topic, subscription = "all", pull = true } }, cancellation);
 }
 
 internal sealed class AdministrationClient() : HttpPortClient("Azure's administration API", Abilities.Keys | Abilities.CreatesQueues)
@@ -136,4 +140,28 @@ internal sealed class AdministrationClient() : HttpPortClient("Azure's administr
 
     public override Task CreateAsync(string name, CancellationToken cancellation) =>
         CallAsync("PUT", $"/{name}", new StringContent(Queue, Encoding.UTF8, "application/atom+xml"), cancellation);
+}
+
+internal sealed class MessagePostClient()
+    : HttpPortClient("Azure's HTTP send", Abilities.Keys | Abilities.Messages | Abilities.UsesQueue | Abilities.OnlyWrites)
+{
+    public override Task UseAsync(string body, CancellationToken cancellation) =>
+        CallAsync("POST", $"/{Target}/messages", new StringContent(body), cancellation);
+}
+
+internal sealed class EventGridClient() : HttpPortClient("Event Grid", Abilities.Keys | Abilities.Messages)
+{
+    public override string TopicOf(string target) => $"queue.{target}.event-grid";
+
+    public override async Task OpenAsync(int port, Login login, CancellationToken cancellation)
+    {
+        await base.OpenAsync(port, login, cancellation);
+        Http.DefaultRequestHeaders.Authorization = login.Jwt is { } token ? new("Bearer", token) : new("SharedAccessKey", login.Secret);
+    }
+
+    public override Task UseAsync(string body, CancellationToken cancellation) => CallAsync(
+        "POST", $"/topics/{Target}:publish", new { id = "1", source = "s", type = "t", specversion = "1.0", data = body }, cancellation);
+
+    public override Task ReadAsync(CancellationToken cancellation) =>
+        PollAsync("POST", $"/topics/{Target}/eventsubscriptions/all:receive", null, cancellation);
 }

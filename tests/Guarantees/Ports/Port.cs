@@ -27,6 +27,8 @@ internal sealed record Port(string Setting, Transport Transport, Func<PortClient
         .. Pair<ServiceBusPortClient>("amqp.listener", "amqp.tls-listener"),
         new("azure.administration-listener", Transport.Tls | Transport.WebSocket, () => new ServiceBusPortClient()),
         .. Pair<AdministrationClient>("amqp.listener", "azure.administration-listener"),
+        .. Pair<MessagePostClient>("amqp.listener", "azure.administration-listener"),
+        .. Pair<EventGridClient>("event-grid.listener", "event-grid.tls-listener"),
         .. Pair<MqttPortClient>("mqtt.listener", "mqtt.tls-listener"),
         .. Pair<MqttPortClient>("mqtt.websocket-listener", "mqtt.websocket-tls-listener", Transport.WebSocket),
         .. Pair<StompPortClient>("stomp.listener", "stomp.tls-listener"),

@@ -17,6 +17,9 @@ internal enum Abilities
 
     /// <summary>Its messages are stored in a queue instead of a topic.</summary>
     UsesQueue = 32,
+
+    /// <summary>It sends messages, and cannot read them.</summary>
+    OnlyWrites = 64,
 }
 
 /// <summary>A password or a shared access key, or a token if it expires.</summary>
@@ -62,6 +65,9 @@ internal abstract class PortClient(string title, string api, Abilities abilities
 
     /// <summary>Gets the objects to dispose, the last first, once the relay is closed.</summary>
     public Stack<IDisposable> Resources { get; } = [];
+
+    /// <summary>Returns the topic that stores a target's messages.</summary>
+    public virtual string TopicOf(string target) => Has(Abilities.UsesQueue) ? $"queue.{target}" : target;
 
     public bool Has(Abilities any) => (abilities & any) != 0;
 

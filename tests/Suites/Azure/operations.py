@@ -14,9 +14,11 @@ from waiting import require, retry
 
 HERE = Path(__file__).resolve().parent
 HUBS, PARTITIONS = 12, 4
-KEY = secrets.token_urlsafe(24)
-AMQP_DISTANCE = 350  # From a node's Kafka port.
+KEY = secrets.token_hex(24)  # It is valid Base64, as the key of an Event Grid token must be.
+AMQP_DISTANCE, GRID_DISTANCE, MANAGEMENT_DISTANCE = 350, 360, 370  # From a node's Kafka port.
 SETTINGS = {"amqp.listener": f"127.0.0.1:{{port+{AMQP_DISTANCE}}}", "azure.keys.suite": KEY, "console.enabled": "false",
+            "event-grid.listener": f"127.0.0.1:{{port+{GRID_DISTANCE}}}",
+            "amqp.management-listener": f"127.0.0.1:{{port+{MANAGEMENT_DISTANCE}}}",
             "share.coordinator.state.topic.num.partitions": 3}
 
 
@@ -33,7 +35,8 @@ def create_hubs(launcher):
 def run(nodes, pattern, evidence):
     """Returns the numbers of passed and failed scenarios. After a failure, `evidence` has the nodes' logs."""
     with tempfile.TemporaryDirectory(prefix="azure.") as directory:
-        port = free_port(*(distance + index for distance in (0, 101, 201, AMQP_DISTANCE) for index in range(nodes)))
+        distances = (0, 101, 201, AMQP_DISTANCE, GRID_DISTANCE, MANAGEMENT_DISTANCE)
+        port = free_port(*(distance + index for distance in distances for index in range(nodes)))
         launcher, counts = Launcher(directory, port, nodes, SETTINGS), {}
         ports = ",".join(str(port + AMQP_DISTANCE + index) for index in range(nodes))
         selection = [f"--test-name-pattern={pattern}"] if pattern else []
@@ -41,7 +44,9 @@ def run(nodes, pattern, evidence):
         try:
             launcher.start()
             create_hubs(launcher)
-            environment = {**os.environ, "AZURE_PORTS": ports, "AZURE_KEY": KEY, "NO_PROXY": "127.0.0.1"}
+            environment = {**os.environ, "AZURE_PORTS": ports, "AZURE_KEY": KEY, "NO_PROXY": "127.0.0.1",
+                           "GRID_PORTS": ",".join(str(port + GRID_DISTANCE + index) for index in range(nodes)),
+                           "MANAGEMENT_PORT": str(port + MANAGEMENT_DISTANCE)}
             with subprocess.Popen(command, cwd=HERE, env=environment, stdout=subprocess.PIPE, encoding="utf-8") as scenarios:
                 for line in scenarios.stdout:
                     print(line, end="", flush=True)

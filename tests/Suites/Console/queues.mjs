@@ -67,6 +67,22 @@ export async function queues({ browser, work, check, eventually }) {
         await click("Purge", dialog);
         await ready(hostile, 0);
 
+        await page.goto("/queues");
+        await click("Create Event Grid topic");
+        await dialog.getByLabel("Name").fill("Shop");
+        await click("Create", dialog);
+        await page.getByText("/Shop/api/events").waitFor();
+        await click("Add subscription");
+        await dialog.getByLabel("Name").fill("hook");
+        await dialog.getByLabel("URL").fill("http://127.0.0.1:9/hook?code=classified");
+        await dialog.getByLabel("Event types").fill("Paid, Sent");
+        await inspect("event-grid-form");
+        await click("Create", dialog);
+        await page.getByText(/the handshake with .* failed/).waitFor();
+        await page.getByText('{"includedEventTypes":["Paid","Sent"]}').waitFor();
+        await inspect("event-grid-subscription");
+        check("a webhook's query is not shown", !(await page.content()).includes("classified"));
+
         await fillEntities(api);
         await page.goto("/queues");
         await page.getByText("Service Bus subscription").waitFor();

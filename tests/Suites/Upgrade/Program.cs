@@ -41,6 +41,11 @@ foreach (var release in Release.All.Prepend(Release.FirstSteering).Where(static 
     await SteeringFixture.CheckAsync(program, work, release, report);
 }
 
+foreach (var release in Release.All.Prepend(Release.FirstEventGrid).Where(static release => release.HasEventGrid))
+{
+    await EventGridFixture.CheckAsync(program, work, release, report);
+}
+
 foreach (var release in Release.All)
 {
     await suite.OpenAsync(release);

@@ -29,6 +29,10 @@ internal sealed record Release(string Name, short Level, bool HasCommitLog, bool
     public static Release FirstSteering { get; } =
         new("steering-first", 33, HasCommitLog: false, HasLinks: false, HasQueues: false) { HasSteering = true };
 
+    /// <summary>Gets the first build with Event Grid. Its fixture has only that.</summary>
+    public static Release FirstEventGrid { get; } =
+        new("event-grid-first", 33, HasCommitLog: false, HasLinks: false, HasQueues: false) { HasEventGrid = true };
+
     public static IReadOnlyList<Release> All { get; } =
     [
         .. File.ReadLines("tests/Suites/Upgrade/versions").Where(static line => !line.StartsWith('#')).Select(static line => line.Split(' '))
@@ -44,6 +48,7 @@ internal sealed record Release(string Name, short Level, bool HasCommitLog, bool
                 HasImports = words.Contains("imports"),
                 HasLosses = words.Contains("losses"),
                 HasSteering = words.Contains("steering"),
+                HasEventGrid = words.Contains("event-grid"),
             }),
     ];
 
@@ -71,9 +76,15 @@ internal sealed record Release(string Name, short Level, bool HasCommitLog, bool
     /// <summary>Gets whether its fixture has paused groups, an unfinished live reset, and a deleted and a protected topic.</summary>
     public bool HasSteering { get; private init; }
 
+    /// <summary>
+    /// Gets whether its fixture has Event Grid's topics and subscriptions, and a message that was abandoned with a delay.
+    /// </summary>
+    public bool HasEventGrid { get; private init; }
+
     public string Fixture => $"tests/Suites/Upgrade/kept/{Name}.tar.gz";
 
     public static Release Find(string name) =>
-        All.Concat([FirstQueues, FirstMqtt, FirstImports, FirstLosses, FirstSteering]).FirstOrDefault(release => release.Name == name)
+        All.Concat([FirstQueues, FirstMqtt, FirstImports, FirstLosses, FirstSteering, FirstEventGrid])
+            .FirstOrDefault(release => release.Name == name)
         ?? throw new ArgumentException($"tests/Suites/Upgrade/versions does not list {name}.");
 }

@@ -48,6 +48,20 @@ public sealed class AmqpEndpointTests
     }
 
     [Fact]
+    public async Task Event_Grid_has_an_endpoint_and_a_key()
+    {
+        var kafka = application.AddActorBroker("messaging").WithProgram(GetType().Assembly.Location);
+
+        IResourceWithConnectionString events = kafka.AddEventGrid("events", port: 6500).Resource;
+
+        var endpoint = kafka.Resource.Annotations.OfType<EndpointAnnotation>().Single(static one => one.Name == "event-grid");
+        endpoint.AllocatedEndpoint = new AllocatedEndpoint(endpoint, "localhost", 6500);
+        Assert.Equal("Endpoint=http://localhost:6500;Key=AnyKeyWillDo", await events.ConnectionStringExpression.GetValueAsync(default));
+        Assert.Equal(["Endpoint", "Key"], events.GetConnectionProperties().Select(static one => one.Key));
+        Assert.Equal("127.0.0.1:6500", Resources.Setting(await Resources.ArgumentsOf(kafka.Resource), "event-grid.listener"));
+    }
+
+    [Fact]
     public async Task Only_the_first_container_opens_the_ports()
     {
         var kafka = application.AddActorBrokerContainer("messaging").WithAmqp().WithBrokers(2);

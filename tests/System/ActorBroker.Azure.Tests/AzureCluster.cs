@@ -39,6 +39,7 @@ public sealed class AzureCluster : IAsyncDisposable
         var cluster = new AzureCluster(await AmqpCluster.StartAsync(nodes, options =>
         {
             options.Config($"azure.keys.{Admin}", KeyOf(Admin)).Config($"azure.keys.{Alice}", KeyOf(Alice));
+            options.EventGrid = true;
             configure?.Invoke(options);
 
             // An overloaded machine can take longer than the default to put a token.

@@ -20,7 +20,7 @@ export interface Queue extends Named {
 /** What a Service Bus queue, topic or subscription has in addition. A list has neither its rules nor its destinations. */
 export interface Entity {
     kind: "queue" | "topic" | "subscription"; path: string; settings: Record<string, string>; topic?: string; subscriptions?: number;
-    rules?: Rule[]; destinations?: string[];
+    rules?: Rule[]; destinations?: string[]; event_grid?: true;
     counts?: Record<"total" | "active" | "deferred" | "scheduled" | "dead_letters" | "transfer_dead_letters" | "sessions", number>;
 }
 export interface Rule { name: string; filter: string; action: string | null }
@@ -84,7 +84,9 @@ export const lifetimeOf = (queue: Queue): string =>
     (queue.exclusive ? "exclusive" : queue.durable ? "durable" : "transient") + (queue.auto_delete ? ", auto-delete" : "");
 
 export const typeOf = (queue: Queue): string =>
-    (queue.service_bus ? `Service Bus ${queue.service_bus.kind}` : `${queue.type}, ${lifetimeOf(queue)}`);
+    (queue.service_bus
+        ? `${queue.service_bus.event_grid ? "Event Grid" : "Service Bus"} ${queue.service_bus.kind}`
+        : `${queue.type}, ${lifetimeOf(queue)}`);
 
 export const deadLettersOf = ({ service_bus: entity }: Queue): number | null =>
     (entity?.counts ? entity.counts.dead_letters + entity.counts.transfer_dead_letters : null);

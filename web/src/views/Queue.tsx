@@ -10,6 +10,7 @@ import { ago, bytes, count, none, plural, visible } from "../ui/format";
 import { ActionDialog, DeleteDialog, Dialog, Facts, Field, Page, Section, Show, Tag } from "../ui/parts";
 import { type Column, Table } from "../ui/Table";
 import { ProtectionDialog } from "./DeletedTopics";
+import { SubscribeDialog } from "./EventGridForms";
 import { QueueCharts } from "./QueueCharts";
 import { EntityCounts, EntitySections } from "./QueueEntity";
 import { Bindings } from "./QueueExchanges";
@@ -54,7 +55,12 @@ export function QueuePage({ vhost, name }: Named): JSX.Element {
     );
     const actions = queue && !queue.exclusive && mayChangeQueues() && (
         <>
-            {entity?.kind !== "subscription" && (
+            {entity?.event_grid && entity.kind === "topic" && (
+                <DialogButton label="Add subscription" kind="primary">
+                    {(done) => <SubscribeDialog topic={entity.settings["topic"] ?? ""} onClose={done} />}
+                </DialogButton>
+            )}
+            {entity?.kind !== "subscription" && !entity?.event_grid && (
                 <DialogButton label="Publish" kind="primary">
                     {(done) => <PublishDialog subject={{ vhost, name, kind: "queue" }} changed={changed} onClose={done} />}
                 </DialogButton>

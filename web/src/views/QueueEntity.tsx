@@ -28,7 +28,7 @@ export function EntitySections({ entity, vhost }: { entity: Entity; vhost: strin
     const heading = entity.kind === "topic" ? "Subscriptions" : "Forwards to";
     return (
         <>
-            {entity.kind === "subscription" && (
+            {entity.kind === "subscription" && !entity.event_grid && (
                 <Section title="Rules">
                     <Table label="Rules" rows={entity.rules ?? []} columns={ruleColumns} rowKey={(rule) => rule.name}
                         empty={<p>The subscription has no rules, so it gets no messages.</p>} />

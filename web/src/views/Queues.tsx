@@ -5,6 +5,7 @@ import { parts, useParam } from "../router";
 import { count, visible } from "../ui/format";
 import { Facts, Page, Show, Tabs } from "../ui/parts";
 import { type Column, matcher, Search, Table } from "../ui/Table";
+import { CreateTopicDialog } from "./EventGridForms";
 import { QueuePage, QueueState } from "./Queue";
 import { QueueCharts } from "./QueueCharts";
 import { Connections } from "./QueueConnections";
@@ -36,7 +37,12 @@ export function Queues(): JSX.Element {
     const Content = tabs.find((tab) => tab.id === section)?.page ?? List;
     const kind = Content === List ? "queue" : Content === Exchanges ? "exchange" : null;
     const create = kind && (
-        <DialogButton label={`Create ${kind}`} kind="primary">{(close) => <CreateDialog kind={kind} onClose={close} />}</DialogButton>
+        <>
+            <DialogButton label={`Create ${kind}`} kind="primary">{(close) => <CreateDialog kind={kind} onClose={close} />}</DialogButton>
+            {kind === "queue" && (
+                <DialogButton label="Create Event Grid topic">{(close) => <CreateTopicDialog onClose={close} />}</DialogButton>
+            )}
+        </>
     );
     return (
         <Page title="Queues" actions={create}>

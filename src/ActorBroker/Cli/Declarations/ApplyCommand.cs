@@ -79,8 +79,9 @@ internal sealed class ApplyCommand(CommandContext context)
         DeclaredCluster declared, DeclarationTarget target, ApplyPlan plan, CancellationToken cancellation) =>
         plan.TryAsync(0, "queues", async () =>
         {
-            var hasEntries = declared.Entities is [_, ..] || declared.Routing.Values.Any(static entries => entries.Count > 0);
-            var prunes = plan.Prunes && (declared.Entities is not null || declared.Routing.Count > 0);
+            var hasEntries = declared.Entities is [_, ..] || declared.EventGrid is [_, ..]
+                || declared.Routing.Values.Any(static entries => entries.Count > 0);
+            var prunes = plan.Prunes && ((declared.Entities ?? declared.EventGrid) is not null || declared.Routing.Count > 0);
             if (hasEntries || (prunes && await target.MayHaveStateAsync("queues")))
             {
                 await new RoutingPlanner(await target.OpenQueuesAsync(), declared, plan, cancellation).PlanAsync();

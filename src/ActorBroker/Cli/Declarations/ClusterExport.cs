@@ -72,6 +72,11 @@ internal sealed class ClusterExport(CommandContext context, DeclarationTarget ta
     private async Task<List<JsonObject>> ReadQueuesAsync(string kind)
     {
         var found = await (snapshot ??= ReadSnapshotAsync());
+        if (kind == "eventGrid")
+        {
+            return found.EventGrid.ConvertAll(static entity => entity.Values);
+        }
+
         if (kind == "serviceBus")
         {
             context.Warn(found.OmittedKeys == 0 ? null : $"{found.OmittedKeys} shared access key(s) of entities are not exported.");

@@ -40,6 +40,7 @@ internal sealed class DeclarationParser(DeclarationSource source, List<Declarati
                 Routing = RoutingKind.All.Where(kind => root[kind.Key] is not null)
                     .ToDictionary(static kind => kind, kind => UniqueEntries(root, kind.Key, kind.Parse, static one => one.Identity)!),
                 Entities = UniqueEntries(root, "serviceBus", DeclaredEntity.Parse, static one => one.QueueName),
+                EventGrid = UniqueEntries(root, "eventGrid", DeclaredGridEntity.ParseEntry, static one => one.QueueName),
                 MqttRules = Entries(root, "mqttRules", MqttRulePlanner.Parse),
                 Statements = UniqueEntries(root, "sql", DeclaredStatement.Parse, static one => one.Identity ?? new object()),
             };

@@ -16,13 +16,15 @@ internal sealed record DeclaredCluster(
     public static readonly string[] Kinds =
     [
         "topics", "users", "acls", "quotas", "schemas", "connectors", .. RoutingKind.All.Select(static kind => kind.Key), "serviceBus",
-        "mqttRules", "sql",
+        "eventGrid", "mqttRules", "sql",
     ];
 
     /// <summary>Gets the lists of RabbitMQ's objects that the file has.</summary>
     public Dictionary<RoutingKind, List<RoutingEntry>> Routing { get; init; } = [];
 
     public List<DeclaredEntity>? Entities { get; init; }
+
+    public List<DeclaredEntity>? EventGrid { get; init; }
 
     public List<MqttRule>? MqttRules { get; init; }
 

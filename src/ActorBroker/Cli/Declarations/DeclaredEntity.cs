@@ -3,9 +3,9 @@ using System.Text.Json.Nodes;
 namespace ActorBroker.Cli.Declarations;
 
 /// <summary>A Service Bus entity, in a file or in the cluster. The node checks its settings and rules.</summary>
-internal sealed record DeclaredEntity(int Line, JsonObject Values)
+internal record DeclaredEntity(int Line, JsonObject Values)
 {
-    public string Path =>
+    public virtual string Path =>
         Values["subscription"] is { } name ? $"{Values["topic"]}/Subscriptions/{name}" : $"{Values["queue"] ?? Values["topic"]}";
 
     /// <summary>Gets the name of the queue that stores the entity. Paths ignore case.</summary>
@@ -19,8 +19,12 @@ internal sealed record DeclaredEntity(int Line, JsonObject Values)
         .ToDictionary(static one => one.Key, static one => $"{one.Value}".ToLowerInvariant());
 
     /// <summary>Gets the queue names of what must exist for this entity.</summary>
-    public IEnumerable<string> Dependencies =>
+    public virtual IEnumerable<string> Dependencies =>
         Targets.Values.Concat(Values["subscription"] is null ? [] : [$"{Values["topic"]}".ToLowerInvariant()]);
+
+    /// <summary>Gets the names of what the entry sets.</summary>
+    public virtual IEnumerable<string> FieldNames =>
+        Settings.Select(static one => one.Key).Append("Rules").Where(name => Find(name) is not null);
 
     public static DeclaredEntity Parse(YamlValue value)
     {
@@ -30,7 +34,10 @@ internal sealed record DeclaredEntity(int Line, JsonObject Values)
             : throw entry.Error("an entity needs queue, or topic, or both topic and subscription.");
     }
 
+    /// <summary>Returns a copy of the entry for the node.</summary>
+    public virtual JsonObject Resolve(ApplyPlan plan) => Values.DeepClone().AsObject();
+
     /// <summary>Returns the text of a setting or of <c>Rules</c>; null if the entry leaves it out.</summary>
-    public string? Find(string name) => RoutingEntry.TextOf(
+    public virtual string? Find(string name) => RoutingEntry.TextOf(
         name == "Rules" ? Values["rules"] : Settings.FirstOrDefault(one => one.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Value);
 }

@@ -3,8 +3,9 @@ using ActorBroker.Cli.Queues;
 
 namespace ActorBroker.Cli.Declarations;
 
-/// <summary>Plans the new and changed Service Bus entities. A node compares them, and orders them by their forwarding.</summary>
-internal sealed class EntityPlanner(ManagementClient client, ApplyPlan plan, CancellationToken cancellation)
+/// <summary>Plans new and changed entities. A node compares them, and orders them by their forwarding.</summary>
+/// <param name="route">The route that declares them, up to the start of a query parameter.</param>
+internal sealed class EntityPlanner(ManagementClient client, string route, ApplyPlan plan, CancellationToken cancellation)
 {
     public const string Kind = "entity";
 
@@ -27,7 +28,7 @@ internal sealed class EntityPlanner(ManagementClient client, ApplyPlan plan, Can
 
             var old = current.GetValueOrDefault(entity.QueueName);
             var names = old is null
-                ? entity.Settings.Select(static one => one.Key).Append("Rules").Where(name => entity.Find(name) is not null)
+                ? entity.FieldNames
                 : $"{result!["detail"]}".Split(", ", StringSplitOptions.RemoveEmptyEntries).Union(Unchecked(entity));
             var fields = names.Select(name =>
                 new PlannedField(name, old is null ? null : old.Find(name) ?? "(default)", entity.Find(name)));
@@ -70,8 +71,8 @@ internal sealed class EntityPlanner(ManagementClient client, ApplyPlan plan, Can
 
     private async Task<JsonArray> SendAsync(IEnumerable<DeclaredEntity> entities, bool isDryRun)
     {
-        var path = $"service-bus?progress=true&dry_run={isDryRun}&reset={plan.Prunes}".ToLowerInvariant();
-        var body = new JsonArray([.. entities.Select(static one => one.Values.DeepClone())]);
+        var path = $"{route}progress=true&dry_run={isDryRun}".ToLowerInvariant();
+        var body = new JsonArray([.. entities.Select(one => one.Resolve(plan))]);
         return (await client.FollowAsync(path, body, static (_, _) => { }, cancellation))["entities"]!.AsArray();
     }
 }

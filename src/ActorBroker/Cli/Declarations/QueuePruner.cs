@@ -90,8 +90,9 @@ internal sealed class QueuePruner(ManagementClient client, DeclaredCluster decla
 
     private void PruneEntities()
     {
-        var wanted = declared.Entities ?? current.Entities;
-        var undeclared = current.Entities.ExceptBy(wanted.Select(static one => one.QueueName), static one => one.QueueName)
+        List<DeclaredEntity> wanted = [.. declared.Entities ?? current.Entities, .. declared.EventGrid ?? current.EventGrid];
+        var undeclared = current.Entities.Concat(current.EventGrid)
+            .ExceptBy(wanted.Select(static one => one.QueueName), static one => one.QueueName)
             .ToDictionary(static one => (RoutingKind.Queue, "/", one.QueueName));
         foreach (var (identity, _) in undeclared.Where(static one => one.Value.Find("AutoDeleteOnIdle") is not null))
         {

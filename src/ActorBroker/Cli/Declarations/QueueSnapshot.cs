@@ -7,6 +7,8 @@ namespace ActorBroker.Cli.Declarations;
 /// <param name="OmittedKeys">The number of shared access keys that entities have.</param>
 internal sealed record QueueSnapshot(List<RoutingEntry> Routing, List<DeclaredEntity> Entities, int OmittedKeys)
 {
+    public required List<DeclaredEntity> EventGrid { get; init; }
+
     public static async Task<QueueSnapshot> ReadAsync(ManagementClient client, CancellationToken cancellation)
     {
         var definitions = await client.GetAsync<JsonObject>("definitions", cancellation);
@@ -22,6 +24,11 @@ internal sealed record QueueSnapshot(List<RoutingEntry> Routing, List<DeclaredEn
             .Where(one => one["source"] is not "" && (one.Ends[1].Kind == RoutingKind.Exchange || known.Contains(one.Ends[1])))
             .OrderBy(static one => one.Host, StringComparer.Ordinal).ThenBy(static one => one.Name, StringComparer.Ordinal)
             .DistinctBy(static one => one.Identity));
-        return new(routing, entities, (int)bus["omitted_keys"]!);
+        return new(routing, entities, (int)bus["omitted_keys"]!)
+        {
+            // A node of release 1.0.0 does not have this list.
+            EventGrid =
+                [.. from entry in bus["event_grid"] as JsonArray ?? [] select new DeclaredGridEntity(0, entry.DeepClone().AsObject())],
+        };
     }
 }

@@ -21,7 +21,13 @@ internal sealed partial class RoutingPlanner(
             {
                 var newQueues = changed.Where(static one => one.Kind == RoutingKind.Queue && one.Host == "/")
                     .Select(static one => one.Name.ToLowerInvariant());
-                await new EntityPlanner(client, plan, cancellation).PlanAsync(entities, current.Entities, [.. newQueues]);
+                await new EntityPlanner(client, $"service-bus?reset={plan.Prunes}&", plan, cancellation)
+                    .PlanAsync(entities, current.Entities, [.. newQueues]);
+            }
+
+            if (kind == RoutingKind.Binding && declared.EventGrid is [_, ..] grid)
+            {
+                await new EntityPlanner(client, "event-grid?", plan, cancellation).PlanAsync(grid, current.EventGrid, []);
             }
 
             foreach (var entry in declared.Routing.GetValueOrDefault(kind, []))

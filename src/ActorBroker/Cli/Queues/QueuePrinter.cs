@@ -53,7 +53,7 @@ internal sealed class QueuePrinter(CommandContext context, bool asJson)
         foreach (var queue in entities)
         {
             var (kind, counts) = (queue["service_bus"]!["kind"], queue["service_bus"]!["counts"]);
-            queue["type"] = $"service-bus-{kind}";
+            queue["type"] = $"{(queue["service_bus"]!["event_grid"] is null ? "service-bus" : "event-grid")}-{kind}";
             queue["dead"] = (long?)counts?["dead_letters"] + (long?)counts?["transfer_dead_letters"];
         }
 
@@ -74,7 +74,8 @@ internal sealed class QueuePrinter(CommandContext context, bool asJson)
         var (counters, entity) = (queue["message_stats"], queue["service_bus"]);
         (string Name, string? Value)[] facts =
         [
-            ("Type", entity is not null ? $"Service Bus {entity["kind"]} {entity["path"]}"
+            ("Type", entity is not null
+                ? $"{(entity["event_grid"] is null ? "Service Bus" : "Event Grid")} {entity["kind"]} {entity["path"]}"
                 : $"{queue["type"]}, {lifetime}{((bool?)queue["auto_delete"] == true ? ", auto-delete" : "")}"),
             ("State", queue["node"] is { } node ? $"{queue["state"]} on {node}" : $"{queue["state"]}"),
             ("Deliveries", (bool?)queue["paused"] == true ? "paused" : null),
@@ -135,11 +136,16 @@ internal sealed class QueuePrinter(CommandContext context, bool asJson)
                 .Prepend(same.Key)),
     ]);
 
-    /// <summary>Prints the import of a Config.json.</summary>
+    /// <summary>Prints the import of an emulator's file.</summary>
     public void Entities(JsonObject report) => Lines(report,
     [
-        .. Items(report["entities"]).Select(static one =>
-            $"{one["result"],-10} {one["kind"]} {Cell(one["name"])}{(one["detail"] is { } detail ? $": {Cell(detail)}" : "")}"),
+        .. Items(report["entities"]).Select(static one => $"{one["result"],-10} {one["kind"]} {Cell(one["name"])}"
+            + (one["url"] is { } url ? $" at {Cell(url)}" : "") + (one["detail"] is { } detail ? $": {Cell(detail)}" : "")
+            + (one["warning"] is { } warning ? $" ({Cell(warning)})" : "")),
+        .. Items(report["entities"]).Any(static one => $"{one["url"]}" is ['/', ..])
+            ? ["This node has no port for publishers. Set event-grid.listener or event-grid.tls-listener."]
+            : (string[])[],
+        .. report["unused"] is JsonArray { Count: > 0 } unused ? [$"Not used: {string.Join(", ", unused.Select(Cell))}."] : (string[])[],
         $"{((bool?)report["dry_run"] == true ? "Dry run, so nothing was changed. " : "")}Created: {report["created"]}, "
             + $"updated: {report["updated"]}, unchanged: {report["unchanged"]}, rejected: {report["rejected"]}.",
     ]);

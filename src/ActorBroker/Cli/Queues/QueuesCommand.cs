@@ -44,7 +44,7 @@ internal sealed partial class QueuesCommand
     private readonly Option<int?> priority =
         CommonOptions.Number("--priority", "Only the matching policy with the highest priority applies.");
     private readonly Option<string?> connection = CommonOptions.Text("--connection", "name", "The connection, as --connections names it.");
-    private readonly Option<string?> file = CommonOptions.Text("--file", "file", "With --import: the definitions file or Config.json.");
+    private readonly Option<string?> file = CommonOptions.Text("--file", "file", "With --import: the definitions, or an emulator's file.");
     private readonly Option<bool> allowKafka = CommonOptions.Flag("--allow-kafka", "Let new users also use Kafka, REST and the console.");
     private readonly Option<bool> dryRun = CommonOptions.Flag("--dry-run", "Report what would be done, and change nothing.");
     private readonly Option<bool> yes = CommonOptions.Yes();
@@ -78,7 +78,7 @@ internal sealed partial class QueuesCommand
         Add("--delete-vhost", "Delete a virtual host with its queues and messages.", DeleteVirtualHostAsync, yes);
         Add("--connections", "List the clients' connections.", ListConnectionsAsync);
         Add("--disconnect", "Close a connection.", DisconnectAsync, connection, yes);
-        Add("--import", "Import RabbitMQ's definitions file, or the Config.json of an Azure emulator.", ImportAsync,
+        Add("--import", "Import RabbitMQ's definitions file, or an Azure emulator's Config.json or appsettings.json.", ImportAsync,
             file, dryRun, allowKafka);
         Add("--migrate", "Copy a running RabbitMQ's definitions, and move its messages here. Exit with 1 if any may remain.", MigrateAsync,
             source, sourceAmqp, targetAmqp, queue, follow, definitionsOnly, dryRun, yes);
@@ -272,12 +272,19 @@ internal sealed partial class QueuesCommand
     private async Task ImportAsync(QueuesCall call)
     {
         var path = call.Required(file);
+        if (path.EndsWith(".bicep", StringComparison.OrdinalIgnoreCase))
+        {
+            throw CommandException.Usage(
+                $"{path}: Bicep files and ARM templates are not supported. Declare the entities with actorbroker apply.");
+        }
+
         var definitions =
             JsonInput.Parse(TextInput.ReadText(path, TextInput.MaxDataBytes), path) is { ValueKind: JsonValueKind.Object } root
             ? JsonObject.Create(root)!
             : throw CommandException.Usage(
                 $"{path}: expected a JSON object, as in RabbitMQ's definitions file or an emulator's Config.json.");
-        if (root.EnumerateObject().Any(static field => field.Name.Equals("UserConfig", StringComparison.OrdinalIgnoreCase)))
+        if (root.EnumerateObject()
+            .Any(static field => field.Name.ToLowerInvariant() is "userconfig" or "topics" or "domains" or "resources"))
         {
             await ImportEntitiesAsync(call, definitions);
             return;

@@ -49,6 +49,10 @@ internal sealed record AzureOptions
     [NodeSetting("index-memory", Min = 65_536)]
     public long IndexMemoryBytes { get; init; } = 32L << 20;
 
+    /// <summary>Returns the keys that are valid now.</summary>
+    public IEnumerable<SharedAccessKey> ListKeys() =>
+        LiveKeys?.All.UnionBy(Keys.Values, static key => key.Name, StringComparer.OrdinalIgnoreCase) ?? Keys.Values;
+
     public SharedAccessKey? FindKey(string name) => LiveKeys?.Find(name) ?? Keys.GetValueOrDefault(name);
 }
 

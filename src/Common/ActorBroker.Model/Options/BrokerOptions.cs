@@ -118,6 +118,9 @@ public sealed record BrokerOptions
     [NodeSection("mqtt")]
     internal MqttOptions Mqtt { get; init; } = new();
 
+    [NodeSection("event-grid")]
+    internal EventGridOptions EventGrid { get; init; } = new();
+
     [NodeSection("stomp")]
     internal StompOptions Stomp { get; init; } = new();
 

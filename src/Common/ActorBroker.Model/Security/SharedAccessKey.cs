@@ -50,6 +50,8 @@ internal interface IKeySource
     /// <summary>Gets why the last change could not be applied; null if it was.</summary>
     string? Problem { get; }
 
+    IEnumerable<SharedAccessKey> All { get; }
+
     /// <summary>Returns the key with a name, ignoring case.</summary>
     SharedAccessKey? Find(string name);
 }

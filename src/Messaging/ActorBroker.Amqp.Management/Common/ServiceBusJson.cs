@@ -1,4 +1,8 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorBroker.Azure.Administration.Deliveries;
+using ActorBroker.Azure.Administration.Emulator;
 using ActorBroker.Azure.Administration.Settings;
 using ActorBroker.Client;
 using ActorBroker.Queues;
@@ -11,6 +15,8 @@ namespace ActorBroker.Amqp.Management.Common;
 /// <summary>Writes the field <c>service_bus</c> of a queue that is a Service Bus entity.</summary>
 internal static class ServiceBusJson
 {
+    private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     /// <param name="stats">Null if the entity's node is unavailable.</param>
     public static JsonObject Of(ManagementCall call, QueueDefinition queue, QueueStats? stats)
     {
@@ -21,6 +27,12 @@ internal static class ServiceBusJson
             ["settings"] = new JsonObject(new EntitySettings(call.Service.Context.Options).Read(entity)
                 .Select(static setting => KeyValuePair.Create<string, JsonNode?>(setting.Key, setting.Value))),
         };
+        if (entity.Grid is not null)
+        {
+            view["event_grid"] = true;
+            view["settings"] = GridSettingsOf(call, entity);
+        }
+
         if (entity.TopicPath is { } topic)
         {
             view["topic"] = BusEntity.NameOf(topic).Name;
@@ -43,7 +55,7 @@ internal static class ServiceBusJson
     {
         view["rules"] = new JsonArray(
         [
-            .. queue.Bus!.Rules.Select(static rule => new JsonObject
+            .. queue.Bus!.Rules.Where(_ => queue.Bus.Grid is null).Select(static rule => new JsonObject
             {
                 ["name"] = rule.Name, ["filter"] = TextOf(rule.Sql) ?? TextOf(rule.Correlation!), ["action"] = TextOf(rule.Action),
             }),
@@ -55,6 +67,15 @@ internal static class ServiceBusJson
                 .Select(static next => JsonValue.Create(next.Name.Name)),
         ]);
     }
+
+    /// <summary>Returns the fields of the declaration as text, with a topic's URL or the state of a webhook's handshake.</summary>
+    private static JsonObject GridSettingsOf(ManagementCall call, BusEntity entity) => ConfigValue.ObjectOf(
+    [
+        ("url", entity.Kind == BusKind.Topic ? GridUrls.OfTopic(call.Service.Context, GridSettings.NamesOf(entity).Topic) : null),
+        .. GridDeclarations.Write(entity).Select(static field =>
+            (field.Key, (JsonNode?)(field.Value is JsonValue ? $"{field.Value}" : field.Value!.ToJsonString(Readable)))),
+        ("handshake", entity.Grid!.NeedsHandshake ? "pending" : entity.Grid.IsValidated ? "done" : null),
+    ]);
 
     private static JsonObject CountsOf(BusCounts counts) => new()
     {

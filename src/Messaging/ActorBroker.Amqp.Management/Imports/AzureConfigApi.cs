@@ -10,14 +10,18 @@ internal static class AzureConfigApi
 {
     public static ManagementRoute[] Routes =>
     [
-        new("POST", "azure-config", "Imports the Config.json of a Service Bus or Event Hubs emulator, and lists each result.", ImportAsync)
+        new("POST", "azure-config", "Imports the configuration file of an Azure emulator, and lists each result.", ImportAsync)
         {
             Query = ["dry_run", ProgressResponse.Parameter],
         },
-        new("GET", "service-bus", "Exports the Service Bus entities with their settings and rules.", ExportAsync),
+        new("GET", "service-bus", "Exports the entities of Service Bus and Event Grid, without their secrets.", ExportAsync),
         new("POST", "service-bus", "Creates or updates a list of exported entities, and lists each result.", DeclareAsync)
         {
             Query = ["dry_run", "reset", ProgressResponse.Parameter],
+        },
+        new("POST", "event-grid", "Creates or replaces Event Grid topics and subscriptions, and lists each result.", DeclareGridAsync)
+        {
+            Query = ["dry_run", ProgressResponse.Parameter],
         },
     ];
 
@@ -29,7 +33,8 @@ internal static class AzureConfigApi
             .Select(static queue => queue.Bus!).ToList();
         return call.WriteAsync(new JsonObject
         {
-            ["entities"] = new JsonArray([.. entities.Select(FormatOf(call).Write)]),
+            ["entities"] = new JsonArray([.. entities.Where(static entity => entity.Grid is null).Select(FormatOf(call).Write)]),
+            ["event_grid"] = new JsonArray([.. entities.Where(static entity => entity.Grid is not null).Select(GridDeclarations.Write)]),
             ["omitted_keys"] = entities.Sum(static entity => entity.Keys?.Count ?? 0),
         });
     }
@@ -39,6 +44,12 @@ internal static class AzureConfigApi
         var (format, resets) = (FormatOf(call), call.QueryFlag("reset"));
         var entries = ConfigValue.Parse(await call.Request.ReadBodyAsync()) with { Place = "serviceBus" };
         await RunAsync(call, new(call.Service, call.Caller, entries.Items.Select(entry => format.Read(entry, resets)).ToList()));
+    }
+
+    private static async Task DeclareGridAsync(ManagementCall call)
+    {
+        var entries = ConfigValue.Parse(await call.Request.ReadBodyAsync()) with { Place = "eventGrid" };
+        await RunAsync(call, new(call.Service, call.Caller, entries.Items.Select(GridDeclarations.Read).ToList()));
     }
 
     private static async Task ImportAsync(ManagementCall call) =>
@@ -56,12 +67,17 @@ internal static class AzureConfigApi
             report[NameOf(outcome)] = results.Count(one => one.Outcome == outcome);
         }
 
-        report["entities"] = new JsonArray(
-        [
-            .. results.Select(static one =>
-                new JsonObject { ["kind"] = one.Kind, ["name"] = one.Name, ["result"] = NameOf(one.Outcome), ["detail"] = one.Detail }),
-        ]);
+        report["entities"] = new JsonArray([.. results.Select(Write)]);
+        report["unused"] = new JsonArray([.. import.Unused.Select(static place => (JsonNode)place)]);
         await call.WriteAsync(report);
+    }
+
+    private static JsonObject Write(ImportedItem item)
+    {
+        var view = ConfigValue.ObjectOf(
+            ("kind", item.Kind), ("name", item.Name), ("result", NameOf(item.Outcome)), ("url", item.Url), ("warning", item.Warning));
+        view.Insert(3, "detail", item.Detail);
+        return view;
     }
 
     private static string NameOf(ImportOutcome outcome) => outcome.ToString().ToLowerInvariant();

@@ -179,7 +179,8 @@ internal static class QueueApi
         view["messages_dlx"] = stats.PendingDeadLetters;
         view["head_message_enqueued_at"] = stats.HeadEnqueuedMs;
         view["message_stats"] = CountersOf([stats]);
-        view["problem"] = stats.FindProblem(call.Service.Shared.NowMs) ?? call.Service.Topology.Access.FindDenial(queue);
+        view["problem"] = stats.FindProblem(call.Service.Shared.NowMs) ?? call.Service.Topology.Access.FindDenial(queue)
+            ?? stats.DestinationProblem;
         return AddTotals(view, [stats]);
     }
 }

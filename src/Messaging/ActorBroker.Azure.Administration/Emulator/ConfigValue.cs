@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using ActorBroker.Model.Text;
 using ActorBroker.Queues.Topology;
 
@@ -52,6 +54,9 @@ internal readonly record struct ConfigValue(JsonElement Element, string Place)
         _ => throw Error(IsMissing ? "the field is missing" : "expected a string, a number, true or false"),
     };
 
+    /// <summary>Gets a Boolean; null if the value is missing.</summary>
+    public bool? Flag => IsMissing ? null : bool.TryParse(Text, out var flag) ? flag : throw Error("expected true or false");
+
     /// <summary>Gets a field, which can be missing.</summary>
     public ConfigValue this[string name] =>
         Fields.Find(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is (not null, var value)
@@ -71,6 +76,16 @@ internal readonly record struct ConfigValue(JsonElement Element, string Place)
                 + $"{error.BytePositionInLine + 1}: {TextInput.Excerpt(error.Message.Split(" LineNumber:")[0])}");
         }
     }
+
+    /// <summary>Creates an object without the fields that are null or empty objects.</summary>
+    public static JsonObject ObjectOf(params (string Name, JsonNode? Value)[] fields) => new(fields
+        .Where(static field => field.Value is not (null or JsonObject { Count: 0 }))
+        .Select(static field => KeyValuePair.Create(field.Name, field.Value)));
+
+    /// <summary>Returns a whole number from 1 to a maximum; null if the value is missing.</summary>
+    public int? ToNumber(int max) => IsMissing ? null
+        : int.TryParse(Text, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= max ? number
+        : throw Error($"expected a whole number from 1 to {max}");
 
     /// <summary>Rejects any other field, so that a misspelled one is not ignored.</summary>
     public ConfigValue WithOnly(params string[] names) =>

@@ -20,16 +20,31 @@ internal sealed record EmulatorHub(string Name, int Partitions) : EmulatorItem("
 /// <summary>An item that cannot be imported. The file's other items can.</summary>
 internal sealed record InvalidItem(string Kind, string Name, string Reason) : EmulatorItem(Kind, Name);
 
-/// <summary>Reads the Config.json of Microsoft's emulators for Service Bus and Event Hubs.</summary>
+/// <summary>Reads the Config.json of Microsoft's emulators for Service Bus and Event Hubs, or a file of <see cref="GridConfig"/>.</summary>
 internal sealed class EmulatorConfig(EntitySettings settings, long nowMs)
 {
     private const int MaxItems = 10_000;
+
+    /// <summary>Gets the places of the fields that have no effect, and are accepted nevertheless.</summary>
+    public List<string> Unused { get; } = [];
 
     /// <summary>Returns the items of all namespaces, in the order of the file.</summary>
     /// <exception cref="QueueException">The file is malformed, or is not such a configuration.</exception>
     public List<EmulatorItem> Read(ReadOnlyMemory<byte> file)
     {
-        var config = ConfigValue.Parse(file)["UserConfig"].WithOnly("Namespaces", "NamespaceConfig", "Logging", "LoggingConfig");
+        var root = ConfigValue.Parse(file);
+        HashSet<(bool IsHub, string Name)> seen = [];
+        var items = (GridConfig.Recognizes(root) ? new GridConfig(Unused).Read(root) : ReadNamespaces(root)).Take(MaxItems + 1)
+            .Select(item => seen.Add((item.Kind == "hub", item.Name.ToLowerInvariant()))
+                ? item
+                : new InvalidItem(item.Kind, item.Name, "The name appears twice. Names ignore case, and all namespaces are merged."))
+            .ToList();
+        return items.Count <= MaxItems ? items : throw root.Error($"a file can have at most {MaxItems} entities");
+    }
+
+    private IEnumerable<EmulatorItem> ReadNamespaces(ConfigValue root)
+    {
+        var config = root["UserConfig"].WithOnly("Namespaces", "NamespaceConfig", "Logging", "LoggingConfig");
         if (config["Namespaces"].IsMissing && config["NamespaceConfig"].IsMissing)
         {
             throw config.Error("expected Namespaces for Service Bus, or NamespaceConfig for Event Hubs");
@@ -38,13 +53,7 @@ internal sealed class EmulatorConfig(EntitySettings settings, long nowMs)
         var entities = config["Namespaces"].Items.Select(static space => space.WithOnly("Name", "Queues", "Topics"))
             .SelectMany(space => space["Queues"].Items.Select(ReadQueue).Concat(space["Topics"].Items.SelectMany(ReadTopic)));
         var hubs = config["NamespaceConfig"].Items.SelectMany(static space => space.WithOnly("Type", "Name", "Entities")["Entities"].Items);
-        HashSet<(bool IsHub, string Name)> seen = [];
-        var items = entities.Concat(hubs.Select(ReadHub)).Take(MaxItems + 1)
-            .Select(item => seen.Add((item.Kind == "hub", item.Name.ToLowerInvariant()))
-                ? item
-                : new InvalidItem(item.Kind, item.Name, "The name appears twice. Names ignore case, and all namespaces are merged."))
-            .ToList();
-        return items.Count <= MaxItems ? items : throw config.Error($"a file can have at most {MaxItems} entities");
+        return entities.Concat(hubs.Select(ReadHub));
     }
 
     public static EmulatorItem Try(string kind, string name, Func<EmulatorItem> read)

@@ -1,5 +1,7 @@
+using ActorBroker.Azure.Administration.Deliveries;
 using ActorBroker.Azure.Administration.Settings;
 using ActorBroker.Client;
+using ActorBroker.Model.Security;
 using ActorBroker.Protocol;
 using ActorBroker.Queues;
 using ActorBroker.Queues.Entities;
@@ -18,7 +20,13 @@ internal enum ImportOutcome
 }
 
 /// <param name="Detail">The reason for a rejection, or what an update changes.</param>
-internal sealed record ImportedItem(string Kind, string Name, ImportOutcome Outcome, string? Detail = null);
+internal sealed record ImportedItem(string Kind, string Name, ImportOutcome Outcome, string? Detail = null)
+{
+    /// <summary>Gets the URL to which the publishers of an Event Grid topic send.</summary>
+    public string? Url { get; init; }
+
+    public string? Warning { get; init; }
+}
 
 /// <summary>Creates the entities and hubs of an emulator's Config.json, and updates those that exist. It deletes no entity.</summary>
 internal sealed class EmulatorImport
@@ -38,7 +46,7 @@ internal sealed class EmulatorImport
 
     /// <exception cref="QueueException">The file is malformed, or the user may not create one of its entities.</exception>
     public EmulatorImport(QueueService service, Caller caller, ReadOnlyMemory<byte> file)
-        : this(service, caller, new EmulatorConfig(new(service.Context.Options), service.Shared.NowMs).Read(file))
+        : this(service, caller, new EmulatorConfig(new(service.Context.Options), service.Shared.NowMs), file)
     {
     }
 
@@ -55,7 +63,15 @@ internal sealed class EmulatorImport
         }
     }
 
+    private EmulatorImport(QueueService service, Caller caller, EmulatorConfig config, ReadOnlyMemory<byte> file)
+        : this(service, caller, config.Read(file)) => Unused = config.Unused;
+
+    /// <inheritdoc cref="EmulatorConfig.Unused"/>
+    public IReadOnlyList<string> Unused { get; } = [];
+
     public (long Done, long Total) Progress => (results.Count(static result => result is not null), results.Length);
+
+    private TopologyState State => trial?.State ?? service.Topology.State;
 
     /// <summary>Imports each item that it can, and returns the results in the order of the file.</summary>
     public async Task<ImportedItem[]> RunAsync(bool isDryRun, CancellationToken cancellation)
@@ -116,9 +132,15 @@ internal sealed class EmulatorImport
                 EmulatorHub hub => await ImportHubAsync(hub),
                 _ => (ImportOutcome.Rejected, ((InvalidItem)item).Reason),
             };
-            return new(item.Kind, item.Name, outcome, detail);
+            var grid = item is EmulatorEntity { Entity: { Grid: not null } declared } && outcome != ImportOutcome.Rejected
+                ? declared : null;
+            return new(item.Kind, item.Name, outcome, detail)
+            {
+                Url = grid?.Kind == BusKind.Topic ? GridUrls.OfTopic(service.Context, GridSettings.NamesOf(grid).Topic) : null,
+                Warning = grid is null ? null : new GridChange(grid, service.Context).FindWarning(State),
+            };
         }
-        catch (Exception error) when (error is ServiceException or KafkaException)
+        catch (Exception error) when (error is ServiceException or KafkaException or EncryptionException)
         {
             return new(item.Kind, item.Name, ImportOutcome.Rejected, error.Message);
         }
@@ -127,20 +149,22 @@ internal sealed class EmulatorImport
     private async Task<(ImportOutcome, string?)> ImportEntityAsync(EmulatorEntity item)
     {
         var (wanted, found) = (item.Entity, await directory.FindAsync(item.Name));
+        var grid = wanted.Grid is null ? null : new GridChange(wanted, service.Context);
         if ((trial is null ? found : trial.State.FindEntity(item.Name)) is not { Bus: { } current } definition)
         {
+            wanted = grid?.Apply(null, State) ?? wanted;
             await (trial is null ? directory.CreateAsync(wanted) : TryAsync(wanted, null));
             return (ImportOutcome.Created, null);
         }
 
-        if (current.Kind != wanted.Kind)
+        if (current.Kind != wanted.Kind || (current.Grid is null) != (grid is null))
         {
             return (ImportOutcome.Rejected, $"The {current.Description} has the same name.");
         }
 
         var changed = Merge(current);
         var (before, after) = (settings.Read(current), settings.Read(changed));
-        List<string> differences =
+        var differences = grid is not null ? GridChange.Compare(current, changed) :
         [
             .. before.Keys.Union(after.Keys).Where(name => before.GetValueOrDefault(name) != after.GetValueOrDefault(name)),
             .. changed.Rules.SequenceEqual(current.Rules) ? [] : (string[])["Rules"],
@@ -153,7 +177,7 @@ internal sealed class EmulatorImport
         await (trial is null ? directory.UpdateAsync(item.Name, Merge) : TryAsync(changed, definition));
         return (ImportOutcome.Updated, string.Join(", ", differences));
 
-        BusEntity Merge(BusEntity entity) => settings.Write(entity, item.Settings) with
+        BusEntity Merge(BusEntity entity) => grid?.Apply(entity, State) ?? settings.Write(entity, item.Settings) with
         {
             Rules = item.Rules?.Select(rule => entity.Rules.FirstOrDefault(known => AreEqual(known, rule)) ?? rule).ToList()
                 ?? entity.Rules,

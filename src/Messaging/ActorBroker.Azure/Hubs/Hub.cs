@@ -43,15 +43,15 @@ internal sealed class Hub
             throw new QueueException(QueueError.AccessRefused, $"The key of a Service Bus entity does not open the event hub '{name}'.");
         }
 
-        var topic = Resolve(user, name) ?? name;
+        var topic = Resolve(user.Context, name) ?? name;
         user.Caller.Demand(operation, AclResourceType.Topic, topic);
         return new(user, topic, (user.Context.FindTopic(topic) ?? throw Missing(user, name)).TopicId);
     }
 
     /// <summary>Returns the name of a hub's topic, without checking permissions; null if it does not exist.</summary>
-    public static string? Resolve(LinkUser user, string name) =>
-        user.Context.FindTopic(name) is not null ? name
-        : name.ToLowerInvariant() is var lower && user.Context.FindTopic(lower) is not null ? lower
+    public static string? Resolve(ServiceContext context, string name) =>
+        context.FindTopic(name) is not null ? name
+        : name.ToLowerInvariant() is var lower && context.FindTopic(lower) is not null ? lower
         : null;
 
     /// <summary>Throws if the topic has been deleted, or the user has lost the permission.</summary>

@@ -17,7 +17,7 @@ internal static class HubNodes
     private const string IdempotentCapability = "com.microsoft:idempotent-producer";
 
     /// <summary>Returns whether a path's first segment names a topic.</summary>
-    public static bool Exists(LinkUser user, string path) => Hub.Resolve(user, path.Split('/', 2)[0]) is not null;
+    public static bool Exists(LinkUser user, string path) => Hub.Resolve(user.Context, path.Split('/', 2)[0]) is not null;
 
     /// <summary>Opens <c>HUB</c> or <c>HUB/Partitions/ID</c> for sending. Any other path is a missing entity.</summary>
     public static LinkTarget OpenTarget(LinkUser user, string path, Attach request)

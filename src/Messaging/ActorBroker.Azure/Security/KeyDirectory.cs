@@ -32,6 +32,13 @@ internal sealed class KeyDirectory(ServiceContext context)
         SharedAccessKey? Find() => IsOpen && HasName(Emulator, name) ? Emulator : context.Options.Azure.FindKey(name);
     }
 
+    /// <summary>Returns the users of the node's keys that a client has proved without naming them, as Event Grid's clients do.</summary>
+    public IEnumerable<AdmittedUser> FindByValue(Func<SharedAccessKey, Secret?> match) =>
+        from key in context.Options.Azure.ListKeys()
+        where match(key) is not null
+        orderby key.Name.ToUpperInvariant()
+        select new AdmittedUser($"User:{key.Name}", PrincipalGroups.None, key.Rights);
+
     /// <param name="path">What the client wants to use; null for anything.</param>
     public async Task<List<AccessGrant>> FindInEntitiesAsync(string name, string? path, Func<SharedAccessKey, Secret?> match)
     {

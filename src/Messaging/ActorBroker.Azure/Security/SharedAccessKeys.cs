@@ -26,11 +26,12 @@ internal sealed class SharedAccessKeys(ServiceContext context)
 
     /// <summary>Verifies a JWT, or a token of the form <c>SharedAccessSignature sr=…&amp;sig=…&amp;se=…&amp;skn=…</c>.</summary>
     /// <param name="path">What the client wants to use, as <see cref="EntityPath"/> returns it. The token must cover it.</param>
+    /// <param name="entity">The entity whose keys apply, if the path does not end with one.</param>
     /// <exception cref="ServiceException">The token is malformed, forged, expired or for another path (401).</exception>
-    public Task<AccessGrant> VerifyAsync(string? token, string path, IPAddress from) =>
+    public Task<AccessGrant> VerifyAsync(string? token, string path, IPAddress from, string? entity = null) =>
         token?.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase) == true ? VerifyJwtAsync(token[BearerScheme.Length..], from)
         : token?.Contains(' ', StringComparison.Ordinal) == false && token.AsSpan().Count('.') == 2 ? VerifyJwtAsync(token, from)
-        : VerifySignatureAsync(token, path);
+        : VerifySignatureAsync(token, path, entity ?? path);
 
     /// <summary>Returns the grants of a key that a client presents as a password; empty if no key matches.</summary>
     public async Task<List<AccessGrant>> VerifyPasswordAsync(string name, string password) =>
@@ -38,7 +39,10 @@ internal sealed class SharedAccessKeys(ServiceContext context)
         : password.Length == BusKey.ValueLength ? await keys.FindInEntitiesAsync(name, null, key => key.Match(password))
         : [];
 
-    private static ServiceException Rejected(string reason) => new(401, "INVALID_TOKEN", reason);
+    /// <summary>Returns whether a token's end has passed. Clients sign by the real clock, whatever a test's clock shows.</summary>
+    public static bool HasPassed(long endSeconds) => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() >= endSeconds;
+
+    public static ServiceException Rejected(string reason) => new(401, "INVALID_TOKEN", reason);
 
     private static (string Resource, string Signature, string Expiry, string Name) Parse(string? token)
     {
@@ -57,24 +61,21 @@ internal sealed class SharedAccessKeys(ServiceContext context)
         string? Single(string field) => fields[field].ToList() is [var value] ? value : null;
     }
 
-    private async Task<AccessGrant> VerifySignatureAsync(string? token, string path)
+    private async Task<AccessGrant> VerifySignatureAsync(string? token, string path, string entity)
     {
         var (resource, signature, expiry, name) = Parse(token);
         name = WebUtility.UrlDecode(name);
         var grant = keys.FindInNamespace(name, Match)
-            ?? (await keys.FindInEntitiesAsync(name, path, Match)).FirstOrDefault()
-            ?? throw Rejected($"InvalidSignature: The token is not signed with a key of azure.keys or of '{EntityPath.RootOf(path)}'. "
+            ?? (await keys.FindInEntitiesAsync(name, entity, Match)).FirstOrDefault()
+            ?? throw Rejected($"InvalidSignature: The token is not signed with a key of azure.keys or of '{EntityPath.RootOf(entity)}'. "
                 + (IsOpen
                     ? $"The node has no keys, so it accepts {EmulatorKeyName} with the value {EmulatorKey}."
                     : "Check SharedAccessKeyName and SharedAccessKey."));
         var scope = EntityPath.OfUri(WebUtility.UrlDecode(resource));
         var endSeconds = long.Parse(expiry, CultureInfo.InvariantCulture);
-        return HasExpired() ? throw Rejected("ExpiredToken: The token has expired. Check the clocks of the client and the node.")
+        return HasPassed(endSeconds) ? throw Rejected("ExpiredToken: The token has expired. Check the clocks of the client and the node.")
             : !EntityPath.Covers(scope, path) ? throw Rejected($"InvalidAudience: The token is for '{scope}', and not for '{path}'.")
-            : grant with { IsValid = () => !HasExpired() && grant.IsValid() };
-
-        // Clients sign by the real clock, whatever a test's clock shows.
-        bool HasExpired() => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() >= endSeconds;
+            : grant with { IsValid = () => !HasPassed(endSeconds) && grant.IsValid() };
 
         Secret? Match(SharedAccessKey key) => key.Match(Uri.UnescapeDataString(signature), value =>
             Convert.ToBase64String(HMACSHA256.HashData(Encoding.UTF8.GetBytes(value), Encoding.UTF8.GetBytes($"{resource}\n{expiry}"))));

@@ -51,6 +51,9 @@ internal sealed class BusEntry(long offset, EntryRow row)
     /// <summary>Gets whether the message is delivered before those of earlier records, because it has replaced one.</summary>
     public bool IsDisplaced => IsActiveInMain && Sequence != Offset + 1;
 
+    /// <summary>Gets whether the message was abandoned with a delay. It keeps its age and its delivery count when it is due.</summary>
+    public bool IsDelayed => State == BusState.Scheduled && DeliveryCount > 0;
+
     public bool IsFree => Lock is null && !IsMoving && !IsFinished;
 
     /// <summary>Gets whether a client can see the entry as a message.</summary>

@@ -53,7 +53,8 @@ internal sealed class BusLocks(BusStore store, QueueCounters counters, Random ra
             : null;
 
     /// <param name="isLogged">Whether even the outcomes that need no record must have one, as in a transaction.</param>
-    public void Settle(BusEntry entry, BusOutcome outcome, FieldTable? properties, bool isLogged)
+    /// <param name="retryAtMs">See <see cref="LockSettlement.RetryAtMs"/>.</param>
+    public void Settle(BusEntry entry, BusOutcome outcome, FieldTable? properties, bool isLogged, long? retryAtMs = null)
     {
         entry.IsRedelivered = true;
         entry.DeliveryCount += outcome is BusOutcome.Abandon or BusOutcome.Defer && entry.DeliveryCount < int.MaxValue ? 1 : 0;
@@ -75,8 +76,14 @@ internal sealed class BusLocks(BusStore store, QueueCounters counters, Random ra
                 break;
             case BusOutcome.Abandon when entry is { Part: Subqueue.Main, State: BusState.Active } && entry.DeliveryCount >= maxCount:
                 var reason = BusRecords.Reason(
-                    "MaxDeliveryCountExceeded", $"Message could not be consumed after {maxCount} delivery attempts.");
+                    store.Settings.Grid is null ? "MaxDeliveryCountExceeded" : "MaxDeliveryAttemptsExceeded",
+                    $"Message could not be consumed after {maxCount} delivery attempts.");
                 DeadLetter(entry, new([.. properties?.Fields.Where(field => !reason.TryGet(field.Key, out _)) ?? [], .. reason.Fields]));
+                break;
+            case BusOutcome.Abandon when entry.IsActiveInMain && retryAtMs is { } atMs:
+                // A scheduled message does not expire, so it must be active again by then.
+                store.Hold(entry);
+                store.Moves.Add(new(entry, BusState.Scheduled, entry.Part, properties) { RetryAtMs = Math.Min(atMs, entry.DueMs) });
                 break;
             case var _ when isLogged || properties is { Count: > 0 }:
                 store.Move(entry, entry.State, entry.Part, properties);
@@ -111,7 +118,8 @@ internal sealed class BusLocks(BusStore store, QueueCounters counters, Random ra
         }
         else if (store.Settings.DeadLettersOnExpiry)
         {
-            DeadLetter(entry, BusRecords.Reason("TTLExpiredException", "The message expired and was dead lettered."));
+            var reason = store.Settings.Grid is null ? "TTLExpiredException" : "TimeToLiveExceeded";
+            DeadLetter(entry, BusRecords.Reason(reason, "The message expired and was dead lettered."));
         }
         else
         {

@@ -15,6 +15,9 @@ internal sealed record BusMove(BusEntry Entry, BusState State, Subqueue Part, Fi
 
     /// <summary>Gets whether a dead letter becomes a new message, without its reason and its history.</summary>
     public bool IsReplay { get; init; }
+
+    /// <summary>Gets the time for which an abandoned message is scheduled.</summary>
+    public long? RetryAtMs { get; init; }
 }
 
 /// <summary>Creates and verifies the records that an entity writes about its messages. See docs/formats/service-bus.md.</summary>
@@ -51,7 +54,15 @@ internal static class BusRecords
         if (move.IsActivation || move.IsReplay)
         {
             // The note keeps the message from restarting its window of duplicate detection.
-            return [message with { Note = new() { EnqueuedMs = nowMs } }, Finish([entry.Sequence])];
+            BusNote active = entry.IsDelayed
+                ? new() { EnqueuedMs = entry.EnqueuedMs, DeliveryCount = entry.DeliveryCount }
+                : new() { EnqueuedMs = nowMs };
+            return [message with { Note = active }, Finish([entry.Sequence])];
+        }
+
+        if (move.RetryAtMs is { } retryAtMs)
+        {
+            message = message with { Properties = message.Properties with { ScheduledMs = retryAtMs } };
         }
 
         var note = new BusNote(move.State, move.Part)

@@ -454,7 +454,7 @@ internal sealed class ActiveEntity : IActiveQueue
         RenewSession renew => new() { LockedUntilMs = core.RenewSession(core.RequireSession(renew.Session, nowMs), nowMs) },
         GetSessionState state => queries.GetState(state.Session, nowMs),
         ListSessions list => queries.ListSessions(list),
-        _ => new() { Stats = [Stats] },
+        _ => new() { Stats = [Stats with { DestinationProblem = services.DestinationProblems.GetValueOrDefault(queue.Id) }] },
     };
 
     private PeerReply Retire(RetireQueue request)

@@ -140,8 +140,9 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
         }
 
         var canceled = request.Cancellations.Distinct()
-            .Select(
-            sequence => (Sequence: sequence, Entry: Store.Index.Find(sequence) is { State: BusState.Scheduled } entry ? entry : null))
+            .Select(sequence => (
+                Sequence: sequence,
+                Entry: Store.Index.Find(sequence) is { State: BusState.Scheduled, IsDelayed: false } entry ? entry : null))
             .ToList();
         if (canceled.Exists(static one => one.Entry is { IsMoving: true }))
         {
@@ -163,7 +164,8 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
         {
             if (locked[index] is { Lock: not null, IsFinished: false } entry)
             {
-                parts.Core.Locks.Settle(entry, request.Settlements[index].Outcome, request.Settlements[index].Properties, isLogged);
+                var settlement = request.Settlements[index];
+                parts.Core.Locks.Settle(entry, settlement.Outcome, settlement.Properties, isLogged, settlement.RetryAtMs);
             }
             else if (channel.SettledTokens?.Remove(request.Settlements[index].Token) != true)
             {

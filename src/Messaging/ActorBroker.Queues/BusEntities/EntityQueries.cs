@@ -137,7 +137,7 @@ internal sealed class EntityQueries(QueueMailbox mailbox, EntityParts parts)
                 return null;
             }
 
-            if (entry is { IsFree: true, State: BusState.Active } && entry.EnqueuedMs < request.BeforeMs)
+            if (entry is { IsFree: true } and ({ State: BusState.Active } or { IsDelayed: true }) && entry.EnqueuedMs < request.BeforeMs)
             {
                 Store.Finish(entry, Exit.Purged);
                 progress.Count++;

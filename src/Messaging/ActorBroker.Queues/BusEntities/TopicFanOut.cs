@@ -174,6 +174,11 @@ internal sealed class TopicFanOut(TransferSource source, EntityWriter writer)
     private void AddCopies(Subscriber subscriber, BusEntry entry, QueueMessage message, long nowMs)
     {
         var settings = subscriber.Queue.Bus!;
+        if (settings.Grid?.Filter is { } filter && !GridMatcher.Matches(filter, message))
+        {
+            return;
+        }
+
         var count = 0;
         var copies = RuleEvaluator.Apply(settings.Rules, message, new(entry.Sequence, entry.EnqueuedMs, name.Name), out var failures);
         foreach (var copy in copies)

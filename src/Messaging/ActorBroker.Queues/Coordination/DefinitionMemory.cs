@@ -50,12 +50,15 @@ internal sealed class DefinitionMemory(ServiceContext context, TopologyStore sto
 
     private static (string User, long Bytes) CostOf(Definition definition) => definition switch
     {
-        QueueDefinition queue => Cost(queue.Creator, queue.Arguments, QueueBytes + (DefinitionBytes * (queue.Bus?.Rules.Count ?? 0))),
+        QueueDefinition queue => Cost(queue.Creator, queue.Arguments, QueueBytes + (DefinitionBytes * PartsOf(queue.Bus))),
         ExchangeDefinition exchange => Cost(exchange.Owner?.Principal, exchange.Arguments),
         BindingDefinition binding => Cost(binding.Owner?.Principal, binding.Arguments),
         PolicyDefinition or VirtualHostDefinition or RabbitUser or RabbitPermission => Cost(null, FieldTable.Empty),
         _ => (MemoryBudget.Node, 0),
     };
+
+    private static int PartsOf(BusEntity? entity) => (entity?.Rules.Count ?? 0) + (entity?.Grid?.Filter?.Conditions?.Count ?? 0)
+        + (entity?.Grid?.Filter?.EventTypes?.Count ?? 0) + (entity?.Grid?.Properties?.Count ?? 0);
 
     private static (string User, long Bytes) Cost(string? user, FieldTable arguments, long extraBytes = 0) => (
         user ?? MemoryBudget.Node,

@@ -22,4 +22,8 @@ internal enum BusOutcome
 }
 
 /// <param name="Properties">The application properties to add or replace, such as DeadLetterReason.</param>
-internal sealed record LockSettlement(Guid Token, BusOutcome Outcome, FieldTable? Properties = null);
+internal sealed record LockSettlement(Guid Token, BusOutcome Outcome, FieldTable? Properties = null)
+{
+    /// <summary>Gets the time for which an abandoned message is scheduled; null to unlock it. It needs services.version 2.</summary>
+    public long? RetryAtMs { get; init; }
+}

@@ -34,7 +34,7 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
             : null;
     }
 
-    /// <summary>Returns the entities of a kind that the user may describe, ordered by name.</summary>
+    /// <summary>Returns the Service Bus entities of a kind that the user may describe, ordered by name.</summary>
     /// <param name="topic">The topic whose subscriptions are listed.</param>
     public async ValueTask<List<QueueDefinition>> ListAsync(BusKind kind, string? topic = null)
     {
@@ -42,7 +42,8 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
         return
         [
             .. (topic is null ? state.Queues.Values : state.SubscriptionsOf(BusEntity.NameOf(topic)))
-                .Where(queue => queue.Bus?.Kind == kind && permissions.AllowsQueue(AclOperation.Describe, queue.Name))
+                .Where(queue => queue.Bus is { Grid: null } entity && entity.Kind == kind)
+                .Where(queue => permissions.AllowsQueue(AclOperation.Describe, queue.Name))
                 .OrderBy(static queue => queue.Name.Name, StringComparer.Ordinal),
         ];
     }
@@ -151,6 +152,11 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
                 $"Topic:{queue.Topic}", $"forwards to '{entity.ForwardTo}', dead letters to '{entity.ForwardDeadLettersTo}'");
         }
 
+        if (entity.Grid is { Destination: not GridDestination.Pull } grid && grid.Target != before?.Grid?.Target)
+        {
+            caller.AuditChange($"Topic:{queue.Topic}", $"delivers to '{grid.Target}'");
+        }
+
         foreach (var rule in before?.Rules.Except(entity.Rules) ?? [])
         {
             caller.AuditChange($"Topic:{queue.Topic}", $"removed the rule '{rule.Name}'");
@@ -176,7 +182,7 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
     public void Check(BusEntity settings, BusEntity? before, TopologyState state)
     {
         var frozen = before is null ? null
-            : settings.Kind != before.Kind ? "kind"
+            : settings.Kind != before.Kind || (settings.Grid is null) != (before.Grid is null) ? "kind"
             : settings.RequiresSession != before.RequiresSession ? "RequiresSession"
             : settings.DetectsDuplicates != before.DetectsDuplicates ? "RequiresDuplicateDetection"
             : null;
@@ -197,7 +203,15 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
         }
 
         BusEntityRules.Validate(settings, state);
-        TierLimits.Of(service.Context.Options)?.CheckEntity(settings, before, state);
+        if (settings.Grid is { } grid)
+        {
+            CheckGrid(settings, grid, before?.Grid, state);
+        }
+        else
+        {
+            TierLimits.Of(service.Context.Options)?.CheckEntity(settings, before, state);
+        }
+
         foreach (var rule in settings.Rules.Except(before?.Rules ?? []))
         {
             RuleEvaluator.Validate(BusEntityRules.FindNameProblem(rule.Name) is { } problem
@@ -210,6 +224,31 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
             is { } repeated)
         {
             throw new QueueException(QueueError.AlreadyExists, $"The messaging entity '{settings.Path}/Rules/{repeated}' already exists.");
+        }
+    }
+
+    private void CheckGrid(BusEntity settings, GridSettings grid, GridSettings? before, TopologyState state)
+    {
+        if (service.Context.ServicesVersion < GridSettings.MinVersion)
+        {
+            throw QueueException.Invalid($"Event Grid needs the feature services.version {GridSettings.MinVersion}. Finalize the upgrade.");
+        }
+
+        var isSameDestination = (grid.Destination, grid.Target) == (before?.Destination, before?.Target);
+        if (!isSameDestination && StoredFlow.Of(settings, state).FirstOrDefault(static one => one.Kind == FlowRole.Forwarding) is { } flow)
+        {
+            permissions.DemandQueue(AclOperation.Read, BusEntity.NameOf(settings.Path));
+            if (flow.Writes is { } resource)
+            {
+                caller.Demand(AclOperation.Write, AclResourceType.Topic, resource);
+            }
+        }
+
+        // Without a handshake, the node would post a user's data to any server that it can reach.
+        if (grid.SkipsHandshake && !(isSameDestination && before!.SkipsHandshake) && !permissions.MayAlterCluster)
+        {
+            throw new QueueException(
+                QueueError.AccessRefused, "A webhook without a handshake needs Alter on the cluster. Set disableValidation to false.");
         }
     }
 }

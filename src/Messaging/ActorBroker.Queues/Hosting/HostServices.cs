@@ -57,6 +57,11 @@ internal sealed class HostServices(ServiceContext context, TopologyStore topolog
     /// <summary>Gets this node's exclusive queues, until they retire. One that disappears otherwise has been lost.</summary>
     public ConcurrentDictionary<Guid, QueueDefinition> ExclusiveQueues { get; } = [];
 
+    /// <summary>
+    /// Gets why the destinations of Event Grid subscriptions fail, by queue id. That does not make the service unhealthy.
+    /// </summary>
+    public ConcurrentDictionary<Guid, string> DestinationProblems { get; } = [];
+
     public QueueTotals Totals { get; } = new();
 
     /// <summary>Returns whether an auto-delete queue has ever had a consumer.</summary>

@@ -61,6 +61,8 @@ internal sealed class QueueHosts(HostServices services, QueueHome home, QueueLoa
         return new() { Uncounted = [.. Uncounted.Select(static queue => queue.Id)], Stats = WithRates(hosts.Values) };
     }
 
+    public bool HasHost(Guid queue) => hosts.ContainsKey(queue);
+
     /// <summary>Returns the latest statistics of one queue, if it is loaded.</summary>
     public PeerReply FindStats(Guid queue) => new() { Stats = WithRates(hosts.TryGetValue(queue, out var host) ? [host] : []) };
 
@@ -149,7 +151,11 @@ internal sealed class QueueHosts(HostServices services, QueueHome home, QueueLoa
         .. from host in some
            let stats = host.Stats
            where stats is not null && !host.IsStopped
-           select stats with { Rates = host.Rates.Read(stats.Counters, services.Context.Time.NowMs()) },
+           select stats with
+           {
+               Rates = host.Rates.Read(stats.Counters, services.Context.Time.NowMs()),
+               DestinationProblem = services.DestinationProblems.GetValueOrDefault(stats.Queue),
+           },
     ];
 
     /// <summary>Returns whether they are new. The lock waits for a host that is being opened by the earlier definitions.</summary>

@@ -18,6 +18,9 @@ internal sealed record QueueStats(
     /// <summary>Gets the recent rates. Only <see cref="ListQueueStats"/> returns them, and release 0.5.0 does not.</summary>
     public QueueRates? Rates { get; init; }
 
+    /// <summary>Gets why an Event Grid subscription's last handshake or delivery has failed. Only replies have it.</summary>
+    public string? DestinationProblem { get; init; }
+
     public DeadLetterLoss? LastLoss { get; init; }
 
     /// <summary>Gets when the oldest message that is ready or unacknowledged was enqueued. It is known only on the leader's node.</summary>

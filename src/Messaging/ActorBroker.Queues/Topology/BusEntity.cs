@@ -89,6 +89,9 @@ internal sealed record BusEntity(BusKind Kind, string Path)
     /// <summary>Gets the authorization rules; null if there are none. They need <c>services.version</c> 1.</summary>
     public IReadOnlyList<BusKey>? Keys { get; init; }
 
+    /// <summary>Gets the settings of an Event Grid topic or subscription; null for an entity of Service Bus.</summary>
+    public GridSettings? Grid { get; init; }
+
     /// <summary>Gets a subscription's rules, in the order of their creation.</summary>
     public IReadOnlyList<BusRule> Rules { get; init; } = [];
 
@@ -100,7 +103,7 @@ internal sealed record BusEntity(BusKind Kind, string Path)
             : null;
 
     [JsonIgnore]
-    public string Description => $"{Kind.ToString().ToLowerInvariant()} '{Path}'";
+    public string Description => $"{(Grid is null ? "" : "Event Grid ")}{Kind.ToString().ToLowerInvariant()} '{Path}'";
 
     /// <summary>Returns the name of the queue that stores an entity. Paths ignore case.</summary>
     public static EntityName NameOf(string path) => new(VirtualHostDefinition.Default, path.ToLowerInvariant());

@@ -1,4 +1,5 @@
 using ActorBroker.Model.Options;
+using ActorBroker.Model.Security;
 using ActorBroker.Queues.Messages;
 
 namespace ActorBroker.Queues.Topology;
@@ -8,6 +9,7 @@ internal static class BusEntityRules
 {
     public const int MaxRules = 2000;
     public const int MaxSessionIdLength = 128;
+    public const int MaxGridNameLength = 100;
 
     private const int MaxPathLength = 260;
     private const int MaxNameLength = 50;
@@ -27,6 +29,8 @@ internal static class BusEntityRules
             { MaxMessageKilobytes: < 1 or > 1 << 20 } => "MaxMessageSizeInKilobytes must be between 1 and 1,048,576",
             { RequiresSession: true, ForwardTo: not null } => "an entity that requires sessions cannot forward its messages",
             { Rules.Count: > MaxRules } => $"a subscription can have at most {MaxRules} rules",
+            { TopicPath: { } path } when state.FindEntity(path)?.Bus is { } topic && (topic.Grid is null) != (entity.Grid is null) =>
+                $"the {topic.Description} belongs to {(topic.Grid is null ? "Service Bus" : "Event Grid")}",
             _ => null,
         };
         var current = state.FindEntity(entity.Path)?.Bus;
@@ -86,8 +90,18 @@ internal static class BusEntityRules
     private static QueueException Disabled(BusEntity entity) =>
         new(QueueError.Disabled, $"The messaging entity '{entity.Path}' is currently disabled: its status is {entity.Status}.");
 
+    private static bool IsGridName(string name) => name.Length <= MaxGridNameLength && SharedAccessKey.IsName(name) && name.Trim('.') != "";
+
     private static string? FindPathProblem(BusEntity entity)
     {
+        if (entity.Grid is not null)
+        {
+            var (topicName, subscription) = GridSettings.NamesOf(entity);
+            return IsGridName(topicName) && (entity.Kind == BusKind.Topic ? subscription is null : IsGridName(subscription!))
+                ? null
+                : $"a name must have 1 to {MaxGridNameLength} ASCII letters, digits, hyphens, underscores or periods";
+        }
+
         if (entity.Kind == BusKind.Subscription)
         {
             return FindNameProblem(entity.TopicPath is { } topic ? entity.Path[(topic.Length + BusEntity.SubscriptionInfix.Length)..] : "");

@@ -55,6 +55,16 @@ internal sealed record StoredFlow(FlowRole Kind, StoredUser? User, string? Reads
             yield return new(FlowRole.Forwarding, entity.Forwarder, ResourceOf(entity.Path), ResourceOf(target));
         }
 
+        if (entity.Grid is { Destination: not GridDestination.Pull } grid)
+        {
+            yield return new(FlowRole.Forwarding, entity.Forwarder, ResourceOf(entity.Path), grid.Destination switch
+            {
+                GridDestination.ServiceBus => ResourceOf(grid.Target),
+                GridDestination.EventHub => grid.Target,
+                _ => null,
+            });
+        }
+
         if (entity.ForwardDeadLettersTo is { } letters)
         {
             yield return new(FlowRole.DeadLetters, entity.DeadLetterForwarder, ResourceOf(entity.Path), ResourceOf(letters));

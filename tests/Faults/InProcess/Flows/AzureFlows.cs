@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ActorBroker.FaultHarness;
 using Azure.Messaging.EventHubs;
 using Azure.Messaging.EventHubs.Consumer;
@@ -8,7 +9,8 @@ using Azure.Messaging.ServiceBus.Administration;
 
 namespace ActorBroker.Guarantees.Flows;
 
-internal abstract class ServiceBusFlow(string name, string title) : Flow(name, title, FlowRoles.Store, "amqp", "azure-administration")
+internal abstract class ServiceBusFlow(string name, string title, params string[] services)
+    : Flow(name, title, FlowRoles.Store, ["amqp", "azure-administration", .. services])
 {
     protected static readonly TimeSpan LockDuration = TimeSpan.FromSeconds(5);
     protected static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
@@ -43,10 +45,12 @@ internal abstract class ServiceBusFlow(string name, string title) : Flow(name, t
         var receiver = await ReceiverAsync();
         foreach (var message in await receiver.ReceiveMessagesAsync(100, Backoff * 5, cancellation))
         {
-            Recorder.Receive($"{message.Body}");
+            Recorder.Receive(BodyOf(message));
             await receiver.CompleteMessageAsync(message, cancellation);
         }
     }
+
+    protected virtual string BodyOf(ServiceBusReceivedMessage message) => $"{message.Body}";
 
     protected async Task<ServiceBusReceiver> ReceiverAsync()
     {
@@ -90,6 +94,30 @@ internal sealed class SubscriptionFlow() : ServiceBusFlow("events", "Service Bus
             return topics.Length == 2;
         });
     }
+}
+
+internal sealed class EventGridFlow() : ServiceBusFlow("grid", "Event Grid subscription", "event-grid")
+{
+    private string[] topics = [];
+
+    public override string[] Topics => topics;
+
+    protected override async Task CreateAsync(CancellationToken cancellation)
+    {
+        await EnsureAsync(Administration.CreateQueueAsync(new CreateQueueOptions(Name) { LockDuration = LockDuration }, cancellation));
+        object[] entries = [new { topic = Name, inputSchema = "CustomEventSchema" },
+            new { topic = Name, subscription = "all", serviceBus = Name }];
+        await Site.CallAsync("POST", $"{Site.Entry.AmqpManagementAddress}api/event-grid", entries, cancellation);
+        var all = (await Site.Admin.ListTopicsAsync(cancellation: cancellation)).Select(topic => topic.Name);
+        topics = [.. all.Where(topic => topic.StartsWith($"queue.{Name}.", StringComparison.Ordinal)).OrderBy(topic => topic.Length)];
+        topics = topics.Length == 2
+            ? [.. topics, $"queue.{Name}"] : throw new InvalidOperationException("The entities have no topics yet.");
+    }
+
+    protected override Task WriteAsync(string body, CancellationToken cancellation) =>
+        Site.CallAsync("POST", $"{Site.Entry.EventGridAddress}{Name}/api/events", new[] { new { body } }, cancellation);
+
+    protected override string BodyOf(ServiceBusReceivedMessage message) => $"{JsonNode.Parse(message.Body)!["body"]}";
 }
 
 internal sealed class HubProducerFlow() : Flow("hub_producer", "Event Hubs producer", FlowRoles.Writer, "amqp")

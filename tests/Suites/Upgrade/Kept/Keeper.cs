@@ -64,6 +64,11 @@ internal static class Keeper
             await SteeringFixture.KeepAsync(program, work, release, kept);
         }
 
+        if (release.HasEventGrid)
+        {
+            await EventGridFixture.KeepAsync(program, work, release, kept);
+        }
+
         await using var file = File.Create(release.Fixture);
         await using var compressed = new GZipStream(file, CompressionLevel.SmallestSize);
         await using var archive = new TarWriter(compressed);

@@ -7,6 +7,7 @@ using ActorBroker.Azure.Tests.ServiceBus;
 using ActorBroker.Client;
 using Azure.Core;
 using Azure.Core.Pipeline;
+using Azure.Messaging.EventGrid;
 using Azure.Messaging.EventHubs.Producer;
 using Azure.Messaging.ServiceBus;
 using Azure.Messaging.ServiceBus.Administration;
@@ -62,6 +63,22 @@ public sealed class TokenCredentialTests : IDisposable
             await Record.ExceptionAsync(() => sender.SendMessageAsync(new())) is UnauthorizedAccessException);
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_token_publishes_to_Event_Grid_with_its_groups()
+    {
+        await using var cluster = await StartAsync();
+        await using var topic = await EventGrid.TestTopic.CreateAsync(cluster);
+
+        await PublishAsync("shop");
+
+        Assert.Equal(401, (await Assert.ThrowsAsync<global::Azure.RequestFailedException>(() => PublishAsync("other"))).Status);
+
+        Task PublishAsync(string role) =>
+            new EventGridPublisherClient(topic.EndpointOf(), Issue(issuer, role), topic.Options())
+                .SendEventAsync(EventGrid.TestTopic.Event("1"));
+    }
+
     private static ServiceBusClient Connect(AzureCluster cluster, TokenCredential credential) => new("127.0.0.1", credential, new()
     {
         RetryOptions = { MaxRetries = 0 },
@@ -85,7 +102,8 @@ public sealed class TokenCredentialTests : IDisposable
         File.WriteAllText(keySet, $$"""{"keys":[{"kty":"RSA","kid":"1","e":"AQAB","n":"{{modulus}}"}]}""");
         return AzureCluster.StartAsync(1, options => options.User(AzureCluster.Admin, AzureClusters.Password).Topic("events")
             .Config("sasl.enabled-mechanisms", "PLAIN,OAUTHBEARER").Config("sasl.oauthbearer.jwks-url", new Uri(keySet).AbsoluteUri)
-            .Config("sasl.oauthbearer.expected-audience", "https://servicebus.azure.net,https://eventhubs.azure.net")
+            .Config("sasl.oauthbearer.expected-audience", "https://servicebus.azure.net,https://eventhubs.azure.net,"
+                + "https://eventgrid.azure.net")
             .Config("sasl.oauthbearer.groups-claim", "roles")
             .Acl(new(new(AclResourceType.Topic, "*"), "Group:shop", AclOperation.All)).Tls = true);
     }

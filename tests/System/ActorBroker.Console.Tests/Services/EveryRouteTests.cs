@@ -76,6 +76,7 @@ public sealed partial class EveryRouteTests(SecuredCluster cluster)
         ["POST /rabbitmq/api/definitions"] = ("", """{"queues":[{"vhost":"/","name":"new"}]}"""),
         ["POST /rabbitmq/api/azure-config"] = ("", """{"UserConfig":{"Namespaces":[{"Queues":[{"Name":"new"}]}]}}"""),
         ["POST /rabbitmq/api/service-bus"] = ("", """[{"queue":"new"}]"""),
+        ["POST /rabbitmq/api/event-grid"] = ("", """[{"topic":"new"}]"""),
         ["POST /sql/definitions/check"] =
             ("", """{"requests":[{"ksql":"CREATE STREAM s (a INT) WITH (KAFKA_TOPIC='classified', FORMAT='JSON', PARTITIONS=1);"}]}"""),
         ["POST /sql/ksql"] = ("", """{"ksql":"ASSERT TOPIC classified;"}"""),

@@ -56,6 +56,27 @@ public sealed class QueuesCommandTests(QueuesCommandTests.QueueNode node) : ICla
         Assert.EndsWith("queues: 0, bindings: 0. Unchanged: 1.\n", await OkAsync("--import", "--file", path));
     }
 
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task An_Event_Grid_file_is_imported_with_its_URLs_and_its_unused_keys(string encoding)
+    {
+        var (path, topic) = (Path.Combine(Scratch.Create("queues").FullName, "appsettings.json"), $"orders-{encoding}");
+        await File.WriteAllTextAsync(path, $$"""
+            { // The simulator's own port and key.
+              "Topics": [{ "name": "{{topic}}", "port": 60101, "key": "k",
+                "subscribers": [{ "name": "audit", "endpoint": "http://127.0.0.1:9/?code=classified", }] }] }
+            """, System.Text.Encoding.GetEncoding(encoding));
+
+        var import = await InDefaultHostAsync("--import", "--file", path);
+
+        Assert.Equal(0, import.ExitCode);
+        Assert.Matches($@"(?s)/{topic}/api/events\n.*Set event-grid.listener.*Not used: Topics\[0\].port, Topics\[0\].key\.", import.Out);
+        Assert.Matches($"{topic}.event-grid/subscriptions/audit +event-grid-subscription", (await InDefaultHostAsync("--list")).Out);
+        Assert.Matches(@"(?s)Event Grid subscription.*endpoint = http://127.0.0.1:9/\?\[hidden\].*handshake = pending",
+            (await InDefaultHostAsync("--describe", "--queue", $"{topic}.event-grid/subscriptions/audit")).Out);
+    }
+
     [Fact]
     public async Task An_emulator_s_config_is_imported_with_a_report_and_its_entities_are_shown()
     {
@@ -76,10 +97,10 @@ public sealed class QueuesCommandTests(QueuesCommandTests.QueueNode node) : ICla
             (await InDefaultHostAsync("--purge", "--queue", "events/subscriptions/audit", "--subqueue", "dead-letters")).Out);
         Assert.Contains("leaves out 2", (await InDefaultHostAsync("--export")).Error);
         Assert.Contains("Remove --vhost", (await RunAsync("--import", "--file", path)).Error);
-
-        Task<CommandRun> InDefaultHostAsync(params string[] arguments) =>
-            CommandRun.Of([.. ArgumentsFor(arguments).Select(argument => argument == host ? "/" : argument)]);
     }
+
+    private Task<CommandRun> InDefaultHostAsync(params string[] arguments) =>
+        CommandRun.Of([.. ArgumentsFor(arguments).Select(argument => argument == host ? "/" : argument)]);
 
     [Fact]
     public async Task A_declined_prompt_deletes_nothing()

@@ -32,6 +32,20 @@ public sealed class WholeClusterTests : IAsyncLifetime
 
         """;
 
+    private const string Events = """
+        serviceBus: [{queue: orders}]
+        eventGrid:
+          - {topic: orders, subscription: bus, serviceBus: orders, properties: {Label: {type: dynamic, value: subject}}}
+          - {topic: orders, inputSchema: EventGridSchema}
+          - topic: orders
+            subscription: Audit
+            endpoint: http://127.0.0.1:9/audit
+            retryPolicy: {maxDeliveryAttempts: 5}
+            filter: {advancedFilters: [{operatorType: NumberInRange, key: data.total, values: [[1, 2.5]]}]}
+          - {topic: orders, subscription: work, pull: true, receiveLockDurationInSeconds: 90}
+
+        """;
+
     private const string Queries = """
         topics: [{name: sales, partitions: 2}, {name: staff}]
         schemas: [{subject: staff-value, schema: '{"type": "record", "name": "Clerk", "fields": [{"name": "id", "type": "int"}]}'}]
@@ -56,6 +70,7 @@ public sealed class WholeClusterTests : IAsyncLifetime
 
     [Theory]
     [InlineData(Messaging, "zone: \"7\"", "rank: 7", "type: quorum", "type: int64", "rules: []", "PT1M30S", "bill.#", "plant/a,b/#")]
+    [InlineData(Events, "127.0.0.1:9/audit", "NumberInRange", "2.5", "pull: true", "maxDeliveryAttempts: 5")]
     [InlineData(Queries, "state: paused", "auto.offset.reset: earliest", "total < 0", "linger.ms", "CREATE TYPE")]
     [InlineData(
         "topics: [{name: t}]\nqueues: [{name: q}]\nbindings: [{source: amq.kafka.t, destination: q, routingKey: '#'}]\n", "kafka.t")]
@@ -136,6 +151,8 @@ public sealed class WholeClusterTests : IAsyncLifetime
     [InlineData("bindings: [{source: absent, destination: old}]", "no exchange 'absent'")]
     [InlineData("policies: [{name: p, pattern: x, definition: {max-lenght: 1}}]", "max-lenght")]
     [InlineData("serviceBus: [{queue: q, settings: {LockDuration: 5}}]", "ISO 8601")]
+    [InlineData("eventGrid: [{topic: absent, subscription: s, pull: true}]", "could not be found")]
+    [InlineData("eventGrid: [{topic: t, inputShema: x}]", "inputSchema")]
     [InlineData("mqttRules: [{filter: a/#/b, topic: t}]", "a rule needs a filter")]
     [InlineData("serviceBus: [{queue: twin}]\nqueues: [{name: twin}]", "the same name")]
     [InlineData("sql: [DROP STREAM s]", "expected CREATE")]
@@ -153,6 +170,27 @@ public sealed class WholeClusterTests : IAsyncLifetime
         Assert.Contains("line 2", run.Error);
         Assert.Contains(message, run.Error);
         Assert.DoesNotContain(await kafka.Admin.ListTopicsAsync(), static topic => topic.Name == "fresh");
+    }
+
+    [Fact]
+    public async Task A_webhook_s_secrets_are_in_no_plan_or_export_and_a_prune_leaves_Service_Bus_alone()
+    {
+        var plan = await ApplyAsync(kafka, """
+            serviceBus: [{queue: kept}]
+            eventGrid:
+              - {topic: t}
+              - topic: t
+                subscription: s
+                endpoint: http://127.0.0.1:9/?code=classified
+                properties: {K: {type: static, value: classified}}
+
+            """);
+        var export = await ExportAsync(kafka);
+
+        Assert.DoesNotContain("classified", plan + export);
+        Assert.Equal("No changes.\n", await ApplyAsync(kafka, export));
+        var pruned = (await ApplyAsync(kafka, "eventGrid: [{topic: t}]\n", "--prune")).Split('\n');
+        Assert.Equal("- entity t.event-grid/Subscriptions/s", Assert.Single(pruned, static line => line.StartsWith('-')));
     }
 
     [Fact]

@@ -1,0 +1,61 @@
+using System.Globalization;
+using ActorBroker.Model.Text;
+using ActorBroker.Queues.Messages;
+using ActorBroker.Queues.Topology;
+
+namespace ActorBroker.Azure.Administration.Sending;
+
+/// <summary>Sets the system properties of a message by their names in Service Bus's HTTP API.</summary>
+internal static class BrokerProperties
+{
+    private static readonly Dictionary<string, Func<MessageProperties, string, MessageProperties>> Setters =
+        new(StringComparer.OrdinalIgnoreCase)
+        {
+            ["MessageId"] = static (all, text) => all with { MessageId = text },
+            ["CorrelationId"] = static (all, text) => all with { CorrelationId = text },
+            ["SessionId"] = static (all, text) => all with { GroupId = text },
+            ["ReplyToSessionId"] = static (all, text) => all with { ReplyToGroupId = text },
+            ["Label"] = static (all, text) => all with { Subject = text },
+            ["To"] = static (all, text) => all with { To = text },
+            ["ReplyTo"] = static (all, text) => all with { ReplyTo = text },
+            ["ContentType"] = static (all, text) => all with { ContentType = text },
+            ["TimeToLive"] = static (all, text) =>
+                WithTtl(all, double.TryParse(text, CultureInfo.InvariantCulture, out var seconds) ? seconds : 0),
+            ["TimeToLiveTimeSpan"] = static (all, text) =>
+                WithTtl(all, TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var span) ? span.TotalSeconds : 0),
+            ["ScheduledEnqueueTimeUtc"] = static (all, text) =>
+                DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+                    ? all with { ScheduledMs = time.ToUnixTimeMilliseconds() }
+                    : throw QueueException.Invalid("ScheduledEnqueueTimeUtc must be a time such as Wed, 02 Jan 2030 13:04:05 GMT."),
+        };
+
+    /// <summary>What only the broker sets. Azure ignores these, so that a received message can be sent again.</summary>
+    private static readonly HashSet<string> Received = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "DeliveryCount", "EnqueuedSequenceNumber", "EnqueuedTimeUtc", "LockToken", "LockedUntil", "LockedUntilUtc", "SequenceNumber",
+        "State", "ForcePersistence",
+    };
+
+    public static bool IsPartitionKey(string name) => name.Equals("PartitionKey", StringComparison.OrdinalIgnoreCase);
+
+    public static bool IsSettable(string name) => IsPartitionKey(name) || Setters.ContainsKey(name);
+
+    /// <exception cref="QueueException">The name is unknown, or the text does not fit it.</exception>
+    public static QueueMessage Set(QueueMessage message, string name, string text) =>
+        Received.Contains(name) ? message
+        : RawText.Encode(text).Length > MessageDecoder.MaxShortBytes
+            ? throw QueueException.Invalid($"{TextInput.Excerpt(name, 60)} can have at most {MessageDecoder.MaxShortBytes} bytes.")
+        : IsPartitionKey(name) ? message with { RoutingKey = text }
+        : Setters.TryGetValue(name, out var set) ? message with { Properties = set(message.Properties, text) }
+        : throw QueueException.Invalid(
+            $"The broker property '{TextInput.Excerpt(name, 60)}' is unknown. Expected PartitionKey, {string.Join(", ", Setters.Keys)}.");
+
+    /// <summary>A time that is too long for a message to carry stands for none.</summary>
+    private static MessageProperties WithTtl(MessageProperties properties, double seconds)
+    {
+        var text = Math.Ceiling(seconds * 1000).ToString("F0", CultureInfo.InvariantCulture);
+        return seconds > 0
+            ? properties with { Expiration = MessageProperties.ParseTtl(text) is null ? null : text }
+            : throw QueueException.Invalid("TimeToLive must be a number of seconds above 0.");
+    }
+}
