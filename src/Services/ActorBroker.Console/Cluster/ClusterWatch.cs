@@ -37,6 +37,10 @@ internal sealed class ClusterWatch(KafkaAdmin admin, TimeProvider time)
     private long lastLook;
     private long settingsAt;
 
+    /// <summary>Orders the surveys of groups and the changes, so that a slow survey cannot bring back an older list.</summary>
+    private long groupsSequence;
+    private long shownGroupsSequence;
+
     /// <summary>The picture as it is; the first ones lack what takes longer.</summary>
     /// <exception cref="KafkaException">The cluster cannot be asked.</exception>
     public async Task<ClusterPicture> LookAsync(CancellationToken cancellation)
@@ -76,7 +80,17 @@ internal sealed class ClusterWatch(KafkaAdmin admin, TimeProvider time)
     }
 
     /// <summary>Somebody moved or deleted a group.</summary>
-    public void GroupsChanged() => Update(static before => before with { Groups = null });
+    public void GroupsChanged() => ShowGroups(null, Interlocked.Increment(ref groupsSequence));
+
+    /// <summary>Reads all groups with their lag, and puts them into the picture.</summary>
+    public async Task<IReadOnlyList<GroupLag>> LoadGroupsAsync(CancellationToken cancellation = default)
+    {
+        var sequence = Interlocked.Increment(ref groupsSequence);
+        var groups = await admin.Survey.GroupsAsync(cancellation: cancellation).ConfigureAwait(false);
+        var lags = await GroupLag.ReadAsync(admin, groups, picture, cancellation).ConfigureAwait(false);
+        ShowGroups(lags, sequence);
+        return lags;
+    }
 
     private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -93,7 +107,7 @@ internal sealed class ClusterWatch(KafkaAdmin admin, TimeProvider time)
         while (true)
         {
             var began = time.NowMs();
-            foreach (var load in (Func<Task>[])[LoadTopicsAsync, LoadOffsetsAsync, LoadGroupsAsync, LoadSettingsAsync])
+            foreach (var load in (Func<Task>[])[LoadTopicsAsync, LoadOffsetsAsync, () => LoadGroupsAsync(), LoadSettingsAsync])
             {
                 await TryAsync(load).ConfigureAwait(false);
             }
@@ -143,11 +157,16 @@ internal sealed class ClusterWatch(KafkaAdmin admin, TimeProvider time)
         Update(before => before with { Ends = ends });
     }
 
-    private async Task LoadGroupsAsync()
+    private void ShowGroups(IReadOnlyList<GroupLag>? groups, long sequence)
     {
-        var groups = await admin.Survey.GroupsAsync().ConfigureAwait(false);
-        var lags = await GroupLag.ReadAsync(admin, groups, picture, CancellationToken.None).ConfigureAwait(false);
-        Update(before => before with { Groups = lags });
+        lock (gate)
+        {
+            if (sequence > shownGroupsSequence)
+            {
+                shownGroupsSequence = sequence;
+                picture = picture with { Groups = groups };
+            }
+        }
     }
 
     private async Task LoadSettingsAsync()

@@ -82,13 +82,7 @@ internal static class GroupEndpoints
         var picture = await request.Watch().LookAsync(request.Cancellation).ConfigureAwait(false);
 
         // The first picture comes with the topics alone.
-        var groups = picture.Groups;
-        if (groups is null)
-        {
-            var surveyed = await request.User.Admin.Survey.GroupsAsync(cancellation: request.Cancellation).ConfigureAwait(false);
-            groups = await GroupLag.ReadAsync(request.User.Admin, surveyed, picture, request.Cancellation).ConfigureAwait(false);
-        }
-
+        var groups = picture.Groups ?? await request.Watch().LoadGroupsAsync(request.Cancellation).ConfigureAwait(false);
         return [.. groups.Select(GroupTable.Row).Where(row => type is null || row.Type == type)];
     }
 
