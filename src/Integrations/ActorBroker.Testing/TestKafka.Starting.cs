@@ -1,20 +1,8 @@
-using ActorBroker.Client;
-using ActorBroker.Model.Text;
-using ActorBroker.Protocol;
-
 namespace ActorBroker.Testing;
 
 /// <summary>The start of a cluster, and the reasons why it fails.</summary>
 public sealed partial class TestKafka
 {
-    private static void ThrowIfFailed<T>(IEnumerable<OperationResult<T>> results, Func<T, string> action)
-    {
-        foreach (var result in results.Where(static result => result.Error != ErrorCode.None))
-        {
-            throw new KafkaException(result.Error, $"Failed to {action(result.Item)}: {result.Message ?? $"{result.Error}"}");
-        }
-    }
-
     private async Task BeginAsync(CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -25,14 +13,7 @@ public sealed partial class TestKafka
             await StartNodesAsync(limit.Token).ConfigureAwait(false);
             ThrowIfPortIsMissing();
             step = "creating its ACLs, topics and entities";
-            if (options.Acls.Count > 0)
-            {
-                var results = await Admin.Acls.CreateAsync(options.Acls, limit.Token).ConfigureAwait(false);
-                ThrowIfFailed(results, static acl => $"create the ACL {acl}");
-            }
-
-            await CreateTopicsAsync(limit.Token).ConfigureAwait(false);
-            await ImportAzureConfigsAsync(limit.Token).ConfigureAwait(false);
+            await new InitialContents(options, Admin, nodes[0]).CreateAsync(limit.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException error) when (limit.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
@@ -76,54 +57,6 @@ public sealed partial class TestKafka
         if (nodes[0].PortProblems.FirstOrDefault(problem => nodes.All(node => node.PortProblems.Contains(problem))) is { } failure)
         {
             throw new IOException($"The cluster {failure}");
-        }
-    }
-
-    private async Task CreateTopicsAsync(CancellationToken cancellation)
-    {
-        var image = nodes[0].Image!;
-        if (options.Topics.Where(topic => image.FindTopic(topic.Name) is null).ToList() is [_, ..] missing)
-        {
-            var results = await Admin.CreateTopicsAsync(missing, cancellation: cancellation).ConfigureAwait(false);
-            ThrowIfFailed(results, static topic => $"create the topic '{topic.Name}'");
-        }
-
-        foreach (var topic in options.Topics)
-        {
-            if (image.FindTopic(topic.Name) is { } stored)
-            {
-                await UpdateTopicAsync(topic, stored.Partitions.Count, cancellation).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private async Task UpdateTopicAsync(NewTopic topic, int partitions, CancellationToken cancellation)
-    {
-        if (topic.Partitions > partitions)
-        {
-            var added = await Admin.CreatePartitionsAsync([new(topic.Name, topic.Partitions)], cancellation: cancellation)
-                .ConfigureAwait(false);
-            ThrowIfFailed(added, static name => $"add partitions to the topic '{name}'");
-        }
-
-        Dictionary<ConfigResource, IReadOnlyList<ConfigChange>> changes = new()
-        {
-            [ConfigResource.Topic(topic.Name)] =
-                [.. topic.Configs.Select(static config => new ConfigChange(config.Key, ConfigOperation.Set, config.Value))],
-        };
-        var altered = await Admin.AlterConfigsAsync(changes, cancellation: cancellation).ConfigureAwait(false);
-        ThrowIfFailed(altered, static resource => $"configure the topic '{resource.Name}'");
-    }
-
-    private async Task ImportAzureConfigsAsync(CancellationToken cancellation)
-    {
-        foreach (var path in options.AzureConfigs)
-        {
-            var file = TextInput.ReadBytes(path, TextInput.MaxDataBytes).ToArray();
-            if (await nodes[0].ImportAzureConfigAsync(file, cancellation).ConfigureAwait(false) is [_, ..] rejected)
-            {
-                throw new ArgumentException($"Failed to import {path}:\n{string.Join('\n', rejected)}");
-            }
         }
     }
 }

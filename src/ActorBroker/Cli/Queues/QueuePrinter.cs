@@ -55,12 +55,14 @@ internal sealed class QueuePrinter(CommandContext context, bool asJson)
             var (kind, counts) = (queue["service_bus"]!["kind"], queue["service_bus"]!["counts"]);
             queue["type"] = $"{(queue["service_bus"]!["event_grid"] is null ? "service-bus" : "event-grid")}-{kind}";
             queue["dead"] = (long?)counts?["dead_letters"] + (long?)counts?["transfer_dead_letters"];
+            queue["retrying"] = queue["service_bus"]!["event_grid"] is null ? null : (long?)counts?["scheduled"];
         }
 
         Table(queues,
         [
             ("VHOST", "vhost"), ("NAME", "name"), ("TYPE", "type"), ("DURABLE", "durable"), ("STATE", "state"),
             ("#READY", "messages_ready"), ("#UNACKED", "messages_unacknowledged"), .. entities is [] ? [] : new[] { ("#DEAD", "dead") },
+            .. entities.Exists(static queue => queue["retrying"] is not null) ? new[] { ("#RETRYING", "retrying") } : [],
             ("#CONSUMERS", "consumers"), ("POLICY", "policy"),
         ]);
     }

@@ -133,7 +133,7 @@ internal sealed partial class QueuesCommand
         if ((long?)definitions["omitted_entities"] is > 0 and var entities)
         {
             call.Context.Warn(
-                $"RabbitMQ's format cannot describe Service Bus entities, so the export leaves out {entities}. A backup has them.");
+                $"RabbitMQ's format cannot describe Azure's entities, so the export leaves out {entities}. A backup has them.");
         }
 
         if ((long?)definitions["omitted_users"] is > 0 and var users)

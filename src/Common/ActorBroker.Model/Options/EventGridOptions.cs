@@ -28,9 +28,9 @@ internal sealed record EventGridOptions
     public IReadOnlyList<string> DeniedNetworks { get; init; } = [];
 
     /// <summary>
-    /// The maximum number of deliveries that one subscription has in flight. It is lower if a node's subscriptions would otherwise have
-    /// more than 64 times that together.
+    /// The maximum number of deliveries that one subscription has in flight. It has more than 64 only while those hang. A node's
+    /// subscriptions share eight times this number.
     /// </summary>
-    [NodeSetting("max-concurrent-deliveries", Min = 1, Max = 1000)]
-    public int MaxConcurrentDeliveries { get; init; } = 64;
+    [NodeSetting("max-concurrent-deliveries", Min = 1, Max = 4096)]
+    public int MaxConcurrentDeliveries { get; init; } = 512;
 }

@@ -16,7 +16,7 @@ internal sealed record DeliveryFailure(string Outcome, string Detail)
     /// <summary>Gets whether the event must not be sent again.</summary>
     public bool IsFinal { get; init; }
 
-    /// <summary>Gets whether the destination seems to be unavailable, whatever the event.</summary>
+    /// <summary>Gets whether the destination is unavailable, whatever the event.</summary>
     public bool IsOutage { get; init; }
 
     public TimeSpan MinDelay { get; init; }
@@ -26,7 +26,8 @@ internal sealed record DeliveryFailure(string Outcome, string Detail)
     public LockSettlement ToSettlement(Guid token, int earlierAttempts, long nowMs)
     {
         var properties = FieldTable.Of(
-            ("deliveryAttempts", (earlierAttempts + 1).ToString(CultureInfo.InvariantCulture)), ("lastDeliveryOutcome", Outcome));
+            ("deliveryAttempts", (earlierAttempts + 1).ToString(CultureInfo.InvariantCulture)), ("lastDeliveryOutcome", Outcome),
+            ("lastDeliveryAttemptTime", DateTimeOffset.FromUnixTimeMilliseconds(nowMs).ToString("O", CultureInfo.InvariantCulture)));
         if (IsFinal)
         {
             return new(token, BusOutcome.DeadLetter, properties.With(BusRecords.Reason("UndeliverableDueToClientError", Detail)));

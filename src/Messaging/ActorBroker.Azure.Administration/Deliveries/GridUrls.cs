@@ -24,12 +24,13 @@ internal static class GridUrls
     public static Guid CreateCode(BusEntity subscription, long nowMs)
     {
         var seconds = (uint)(nowMs / 1000);
-        var code = HMACSHA256.HashData(subscription.Secret.ToByteArray(), Encoding.UTF8.GetBytes($"{subscription.Revision} {seconds}"));
+        var signed = $"{seconds} {subscription.Grid!.Target} {subscription.Grid.Query?.Value}";
+        var code = HMACSHA256.HashData(subscription.Secret.ToByteArray(), Encoding.UTF8.GetBytes(signed));
         BinaryPrimitives.WriteUInt32LittleEndian(code, seconds);
         return new(code.AsSpan(0, 16));
     }
 
-    /// <summary>Returns whether a code is recent, and was sent for the subscription as it is now.</summary>
+    /// <summary>Returns whether a code is recent, and was sent to the subscription's present URL.</summary>
     public static bool IsValidCode(BusEntity subscription, Guid code, long nowMs)
     {
         var given = code.ToByteArray();

@@ -26,7 +26,9 @@ internal readonly record struct OutgoingEvent(QueueDelivery Delivery, ReadOnlyMe
     public static OutgoingEvent Of(QueueDelivery delivery, GridSchema? wanted)
     {
         var message = delivery.Message;
-        var schema = GridEvent.DeclaredSchemaOf(message) ?? Detect(GridEvent.Of(message).Root);
+        var schema = GridEvent.DeclaredSchemaOf(message) ?? (GridEvent.Of(message).Root.ValueKind == JsonValueKind.Object
+            ? GridSchema.CustomEventSchema
+            : throw new FormatException("A Kafka producer has written a record that is not a JSON object."));
         return (schema, wanted ?? schema) switch
         {
             var (actual, target) when actual == target => new(delivery, message.Body, schema),
@@ -75,12 +77,6 @@ internal readonly record struct OutgoingEvent(QueueDelivery Delivery, ReadOnlyMe
             }
         }
     }
-
-    private static GridSchema Detect(JsonElement root) =>
-        root.ValueKind != JsonValueKind.Object ? throw new FormatException("The message is not a JSON object.")
-        : GridEvent.FieldOf(root, "specversion").ValueKind == JsonValueKind.String ? GridSchema.CloudEvents
-        : GridEvent.FieldOf(root, "eventType").ValueKind == JsonValueKind.String ? GridSchema.EventGridSchema
-        : GridSchema.CustomEventSchema;
 
     private static ReadOnlyMemory<byte> Convert(GridEvent source)
     {

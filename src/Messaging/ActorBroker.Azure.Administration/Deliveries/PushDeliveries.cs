@@ -7,7 +7,7 @@ namespace ActorBroker.Azure.Administration.Deliveries;
 internal sealed class PushDeliveries(QueueService queues, SocketsHttpHandler handler) : IPushDeliveries, IDisposable
 {
     /// <summary>The number of subscriptions that can have a full window at the same time.</summary>
-    private const int FullWindows = 64;
+    private const int FullWindows = 8;
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 

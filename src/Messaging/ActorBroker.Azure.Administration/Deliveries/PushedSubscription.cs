@@ -48,7 +48,7 @@ internal sealed partial class PushedSubscription(QueueService queues, QueueDefin
     }
 
     /// <inheritdoc cref="SubscriptionPump.Tick"/>
-    public void Tick(int windowSize) => pump?.Tick(windowSize);
+    public void Tick(int maxInFlight) => pump?.Tick(maxInFlight);
 
     /// <summary>Starts no further attempts.</summary>
     public void Stop() => _ = stopping.CancelAsync();
@@ -104,7 +104,7 @@ internal sealed partial class PushedSubscription(QueueService queues, QueueDefin
         while (await webhook.HandshakeAsync(schema, stopping.Token) is { } failure)
         {
             Report($"the handshake with {entity.Grid.Target} failed: {failure.Detail}");
-            var pauseMs = DeliveryWindow.PauseMs(queues.Shared.NowMs - startedMs);
+            var pauseMs = PushWindow.PauseMs(queues.Shared.NowMs - startedMs);
             Volatile.Write(ref handshakeAtMs, queues.Shared.NowMs + pauseMs);
             var pause = Task.Delay(TimeSpan.FromMilliseconds(pauseMs), queues.Context.Time, stopping.Token);
             isStarting = false;

@@ -21,7 +21,7 @@ internal sealed class SubscriptionPump(
 
     private readonly Lock gate = new();
     private readonly QueueClient client = queues.Outlets.Queues.Of(queue);
-    private readonly DeliveryWindow window = new();
+    private readonly PushWindow window = new();
     private readonly List<LockSettlement> unsettled = [];
     private readonly TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource? drained;
@@ -43,7 +43,7 @@ internal sealed class SubscriptionPump(
         }
     }
 
-    /// <inheritdoc cref="DeliveryWindow.ProbeAtMs"/>
+    /// <inheritdoc cref="PushWindow.ProbeAtMs"/>
     public long ProbeAtMs => window.ProbeAtMs;
 
     /// <summary>Delivers until it is stopped or the entity ends it, and then finishes the attempts in flight.</summary>
@@ -75,11 +75,11 @@ internal sealed class SubscriptionPump(
     }
 
     /// <summary>Stores the results so far, and asks for more events.</summary>
-    public void Tick(int windowSize)
+    public void Tick(int maxInFlight)
     {
         lock (gate)
         {
-            window.Size = windowSize;
+            window.Review(inFlight, maxInFlight, queues.Shared.NowMs);
         }
 
         Replenish();

@@ -107,8 +107,15 @@ internal sealed class Webhook : IEventDestination
         }
     }
 
-    private static DeliveryFailure Rejection(HttpResponseMessage response, string advice = "") =>
-        new($"{response.StatusCode}", $"it responded with status {(int)response.StatusCode}{advice}");
+    private static DeliveryFailure Rejection(HttpResponseMessage response, string advice = "") => new(
+        (int)response.StatusCode switch
+        {
+            408 => "TimedOut",
+            413 => "PayloadTooLarge",
+            429 or 503 => "Busy",
+            _ => $"{response.StatusCode}",
+        },
+        $"it responded with status {(int)response.StatusCode}{advice}");
 
     private static DeliveryFailure? JudgeOrigin(HttpResponseMessage response) =>
         response.Headers.TryGetValues("WebHook-Allowed-Origin", out var origins)
@@ -144,11 +151,11 @@ internal sealed class Webhook : IEventDestination
     {
         >= 200 and <= 204 => null,
         400 or 401 or 403 or 413 => Rejection(response) with { IsFinal = true },
-        >= 300 and < 400 => Rejection(response, ", and redirects are not followed") with { IsOutage = true },
+        >= 300 and < 400 => Rejection(response, ", and redirects are not followed"),
         408 => Rejection(response) with { MinDelay = TimeSpan.FromMinutes(2) },
-        429 => Rejection(response) with { IsOutage = true, MinDelay = DelayOf(response.Headers.RetryAfter) },
-        503 => Rejection(response) with { IsOutage = true, MinDelay = TimeSpan.FromSeconds(30) },
-        var status => Rejection(response) with { IsOutage = status is 404 or 502 or 504 },
+        429 => Rejection(response) with { MinDelay = DelayOf(response.Headers.RetryAfter) },
+        503 => Rejection(response) with { MinDelay = TimeSpan.FromSeconds(30) },
+        _ => Rejection(response),
     };
 
     private TimeSpan DelayOf(RetryConditionHeaderValue? header) => header?.Delta ?? header?.Date - context.Time.GetUtcNow() ?? default;
@@ -177,15 +184,18 @@ internal sealed class Webhook : IEventDestination
             var kind = (error as HttpRequestException)?.HttpRequestError;
             return new(kind == HttpRequestError.NameResolutionError ? "ResolutionError" : "SocketError", Describe(error))
             {
-                // A receiver can also close the connection because of one event.
+                // Once a receiver has seen an event, the failure may be that event's.
                 IsOutage = kind is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError
                     or HttpRequestError.SecureConnectionError,
             };
         }
 
         // The message about an invalid response would quote it, and the receiver need not be one that the user may read.
-        static string Describe(Exception error) => error is HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse }
-            ? "its response is not valid HTTP"
-            : TextInput.Excerpt(error.GetBaseException().Message.TrimEnd('.'), 200);
+        static string Describe(Exception error) => (error as HttpRequestException)?.HttpRequestError switch
+        {
+            HttpRequestError.InvalidResponse => "its response is not valid HTTP",
+            HttpRequestError.ConfigurationLimitExceeded => "its response is too large",
+            _ => TextInput.Excerpt(error.GetBaseException().Message.TrimEnd('.'), 200),
+        };
     }
 }

@@ -90,7 +90,7 @@ internal readonly record struct ConfigValue(JsonElement Element, string Place)
     /// <summary>Rejects any other field, so that a misspelled one is not ignored.</summary>
     public ConfigValue WithOnly(params string[] names) =>
         Fields.Find(one => !names.Contains(one.Name, StringComparer.OrdinalIgnoreCase)) is (not null, var unknown)
-            ? throw unknown.Error($"the field is unknown. Expected {string.Join(", ", names)}")
+            ? throw unknown.Error($"the field is unknown. Expected {string.Join(", ", names)}. Correct or remove it")
             : this;
 
     public QueueException Error(string problem) => QueueException.Invalid($"{(Place is "" ? "Config.json" : Place)}: {problem}.");

@@ -15,7 +15,7 @@ internal sealed partial class GridConfig(List<string> unused)
     [
         "port", "key", "serviceBusConnectionString", "serviceBusNamespace", "serviceBusSharedAccessKeyName", "serviceBusSharedAccessKey",
         "eventHubConnectionString", "eventHubNamespace", "eventHubSharedAccessKeyName", "eventHubSharedAccessKey",
-        "storageQueueConnectionString",
+        "storageQueueConnectionString", "httpsPort",
     ];
 
     private static readonly string[] ConnectionFields = ["connectionString", "namespace", "sharedAccessKeyName", "sharedAccessKey"];

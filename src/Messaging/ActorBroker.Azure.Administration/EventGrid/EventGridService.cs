@@ -90,7 +90,7 @@ internal sealed class EventGridService : IHttpService
         var body = request.Http.Request.ContentLength > PublishedEvents.MaxRequestBytes ? null : await request.ReadBodyAsync();
         var messages = new PublishedEvents(name, isNamespace ? GridSchema.CloudEvents : schema) { ChecksAttributeNames = isNamespace }
             .Read(request.Http.Request, body?.Length <= PublishedEvents.MaxRequestBytes ? body : throw PublishedEvents.RequestTooLarge());
-        await EntitySender.SendAsync(queues, request.Caller, entity, messages);
+        await EntitySender.SendAsync(queues, request.Caller, entity, messages, areEvents: true);
         await (isNamespace ? WriteAsync(request.Http.Response, "{}"u8.ToArray()) : Task.CompletedTask);
     }
 
@@ -111,17 +111,13 @@ internal sealed class EventGridService : IHttpService
         var queues = context.FindTopic(context.Options.Queues.Topic) is null ? null : await GetQueuesAsync(request);
         var path = GridSettings.PathOf(request.Route("topic"), request.Route("subscription"));
         var queue = queues is null ? null : (await queues.Topology.GetCurrentAsync()).FindEntity(path);
-        if (queue?.Bus?.Grid?.IsValidated != true)
+        if (queue?.Bus is not { Grid: { } grid } entity || !Guid.TryParse(request.Http.Request.Query["id"], out var code)
+            || !GridUrls.IsValidCode(entity, code, queues!.Shared.NowMs))
         {
-            var isValid = queue?.Bus is { Grid.NeedsHandshake: true } entity
-                && Guid.TryParse(request.Http.Request.Query["id"], out var code)
-                && GridUrls.IsValidCode(entity, code, queues!.Shared.NowMs);
-            await (isValid
-                ? PushedSubscription.ConfirmAsync(queues!, queue!)
-                : throw QueueException.Invalid(
-                    "The validation URL is wrong, or more than ten minutes old. Use that of the latest handshake."));
+            throw QueueException.Invalid("The validation URL is wrong, or more than ten minutes old. Use that of the latest handshake.");
         }
 
+        await (grid.NeedsHandshake ? PushedSubscription.ConfirmAsync(queues, queue) : Task.CompletedTask);
         await WriteAsync(request.Http.Response, "\"The webhook has been validated.\""u8.ToArray());
     }
 

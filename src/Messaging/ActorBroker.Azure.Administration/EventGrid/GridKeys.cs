@@ -79,8 +79,21 @@ internal sealed class GridKeys(ServiceContext context)
         // The signature covers the text as the client has encoded it.
         var signed = Encoding.UTF8.GetBytes(token[..end]);
         var signature = Uri.UnescapeDataString(token[(end + SignatureField.Length)..]);
-        return key => key.Match(signature, value => System.Buffers.Text.Base64.IsValid(value)
-            ? Convert.ToBase64String(HMACSHA256.HashData(Convert.FromBase64String(value), signed))
+        return key => key.Match(signature, value => Decode(value) is { } bytes
+            ? Convert.ToBase64String(HMACSHA256.HashData(bytes, signed))
             : RandomNumberGenerator.GetHexString(32));
+    }
+
+    /// <summary>
+    /// Decodes Base64 as the SDKs do, which ignore the unused bits of the last character. .NET 11 rejects such a key, but the emulators'
+    /// examples have one.
+    /// </summary>
+    private static byte[]? Decode(string key)
+    {
+        var digits = key.TrimEnd('=');
+        var padded = digits.PadRight((digits.Length + 3) / 4 * 4, 'A');
+        return System.Buffers.Text.Base64.IsValid(padded, out var length) && length == padded.Length / 4 * 3
+            ? Convert.FromBase64String(padded)[..(digits.Length * 3 / 4)]
+            : null;
     }
 }

@@ -5,6 +5,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using System.Web;
 using ActorBroker.Azure.Administration.Deliveries;
 using ActorBroker.Model.Text;
 using ActorBroker.Queues.Messages;
@@ -97,7 +98,7 @@ internal sealed class PublishedEvents(string topic, GridSchema? required)
                 name[3..].ToLowerInvariant() is var attribute and not ("data" or "data_base64" or "datacontenttype")
                     ? attribute
                     : throw QueueException.Invalid($"The header {name} is not allowed. The body and Content-Type have its value."),
-                Uri.UnescapeDataString(value.ToString() is ['"', .. var quoted, '"'] ? quoted : value.ToString()));
+                Unescape(name, value.ToString() is ['"', .. var quoted, '"'] ? quoted : value.ToString()));
         }
 
         if (type is not null)
@@ -115,6 +116,11 @@ internal sealed class PublishedEvents(string topic, GridSchema? required)
             writer.WriteBase64String("data_base64", body);
         }
     });
+
+    private static string Unescape(string header, string value) =>
+        HttpUtility.UrlDecodeToBytes(value.Replace("+", "%2B", StringComparison.Ordinal)) is var bytes && Utf8.IsValid(bytes)
+            ? Encoding.UTF8.GetString(bytes)
+            : throw QueueException.Invalid($"The header {header} is not percent-encoded UTF-8.");
 
     private static byte[] Write(Action<Utf8JsonWriter> writeFields)
     {
@@ -152,6 +158,7 @@ internal sealed class PublishedEvents(string topic, GridSchema? required)
     /// <summary>Returns a time in ISO 8601, which is all that the receiving SDKs read. Azure accepts other forms too.</summary>
     private static string? ReadTime(JsonElement value) => IsTime(value) ? TextOf(value)
         : DateTimeOffset.TryParse(TextOf(value), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            && TextOf(value)!.Contains(time.ToString("yyyy", CultureInfo.InvariantCulture), StringComparison.Ordinal)
             ? time.ToString("O", CultureInfo.InvariantCulture)
             : null;
 

@@ -128,8 +128,8 @@ internal sealed class PullCall(ServiceRequest request, QueueService queues, Enti
             }
             catch (FormatException error)
             {
-                invalid.Add(
-                    new DeliveryFailure("BadRequest", error.Message) { IsFinal = true }.ToSettlement(token, delivery.Note.Returns, 0));
+                var failure = new DeliveryFailure("BadRequest", error.Message) { IsFinal = true };
+                invalid.Add(failure.ToSettlement(token, delivery.Note.Returns, queues.Shared.NowMs));
             }
         }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ActorBroker.Model.Text;
 using ActorBroker.Queues.Messages;
 using ActorBroker.Queues.Topology;
 
@@ -29,26 +28,18 @@ internal static class BrokerProperties
                     : throw QueueException.Invalid("ScheduledEnqueueTimeUtc must be a time such as Wed, 02 Jan 2030 13:04:05 GMT."),
         };
 
-    /// <summary>What only the broker sets. Azure ignores these, so that a received message can be sent again.</summary>
-    private static readonly HashSet<string> Received = new(StringComparer.OrdinalIgnoreCase)
-    {
-        "DeliveryCount", "EnqueuedSequenceNumber", "EnqueuedTimeUtc", "LockToken", "LockedUntil", "LockedUntilUtc", "SequenceNumber",
-        "State", "ForcePersistence",
-    };
-
     public static bool IsPartitionKey(string name) => name.Equals("PartitionKey", StringComparison.OrdinalIgnoreCase);
 
     public static bool IsSettable(string name) => IsPartitionKey(name) || Setters.ContainsKey(name);
 
-    /// <exception cref="QueueException">The name is unknown, or the text does not fit it.</exception>
+    /// <summary>Sets a property. Azure ignores any other name, so that a received message can be sent again.</summary>
+    /// <exception cref="QueueException">The text does not fit the property.</exception>
     public static QueueMessage Set(QueueMessage message, string name, string text) =>
-        Received.Contains(name) ? message
+        !IsSettable(name) ? message
         : RawText.Encode(text).Length > MessageDecoder.MaxShortBytes
-            ? throw QueueException.Invalid($"{TextInput.Excerpt(name, 60)} can have at most {MessageDecoder.MaxShortBytes} bytes.")
+            ? throw QueueException.Invalid($"{name} can have at most {MessageDecoder.MaxShortBytes} bytes.")
         : IsPartitionKey(name) ? message with { RoutingKey = text }
-        : Setters.TryGetValue(name, out var set) ? message with { Properties = set(message.Properties, text) }
-        : throw QueueException.Invalid(
-            $"The broker property '{TextInput.Excerpt(name, 60)}' is unknown. Expected PartitionKey, {string.Join(", ", Setters.Keys)}.");
+        : message with { Properties = Setters[name](message.Properties, text) };
 
     /// <summary>A time that is too long for a message to carry stands for none.</summary>
     private static MessageProperties WithTtl(MessageProperties properties, double seconds)

@@ -15,7 +15,8 @@ internal static class EntitySender
 
     /// <summary>Completes when the messages are stored, and the caller is within its quota. An entity stores all or none.</summary>
     /// <exception cref="QueueException">The queue has rejected them, or is unavailable.</exception>
-    public static async Task SendAsync(QueueService queues, Caller caller, EntityHandle target, List<QueueMessage> messages)
+    public static async Task SendAsync(
+        QueueService queues, Caller caller, EntityHandle target, List<QueueMessage> messages, bool areEvents = false)
     {
         var name = target.Queue.Name.Name;
         if (target.Queue.Bus is { } entity)
@@ -24,7 +25,7 @@ internal static class EntitySender
             messages = messages.ConvertAll(message => message.RoutingKey is "" ? message with { RoutingKey = name } : message);
             (entity.Grid is null ? TierLimits.Of(queues.Context.Options) : null)?.CheckMessages(entity, messages);
             var stored = new Confirmation();
-            target.Send(messages, stored.Set);
+            target.Send(messages, stored.Set, areEvents);
             await stored.Task;
         }
         else

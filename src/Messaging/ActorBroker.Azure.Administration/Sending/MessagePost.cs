@@ -25,6 +25,11 @@ internal sealed record MessagePost(string Entity, int? Partition)
     public async Task RunAsync(ServiceRequest request, QueueService queues, AdmittedUser user)
     {
         var (caller, context) = (request.Caller, queues.Context);
+        if (Entity.Split('/') is [var first, "publishers" or "Publishers", _] && Hub.Resolve(context, first) is not null)
+        {
+            throw QueueException.Invalid($"Publisher policies are not supported. Send to /{first}/messages, with a PartitionKey.");
+        }
+
         var queue = Partition is null ? (await queues.Topology.GetCurrentAsync()).FindEntity(Entity) : null;
         var hub = queue is null && !user.HasEntityKey ? Hub.Resolve(context, Entity) : null;
         var resource = hub ?? ResourceNames.OfQueue(queue?.Name ?? BusEntity.NameOf(Entity));

@@ -19,6 +19,7 @@ internal static class PostedMessages
     {
         "Accept", "Authorization", "BrokerProperties", "Cache-Control", "Connection", "Cookie", "Date", "Expect", "Forwarded", "Host",
         "Keep-Alive", "Origin", "Pragma", "Referer", "TE", "Transfer-Encoding", "Upgrade", "User-Agent", "Via", "X-Real-IP",
+        "ServiceBusAuthorization",
     };
 
     private static readonly string[] TransportPrefixes = ["Accept-", "Content-", "Proxy-", "Sec-", "X-Forwarded-", "x-ms-"];

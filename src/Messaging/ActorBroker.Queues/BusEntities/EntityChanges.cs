@@ -79,7 +79,9 @@ internal sealed class EntityChanges(HostServices services, QueueMailbox mailbox,
         if (!messages.All(message => message.Origin is null || Store.FindOrigin(message.Origin.Value) is not null)
             || messages[0].Origin is null)
         {
-            var error = isTransfer ? BusEntityRules.FindTransferError(settings) : BusEntityRules.FindSendError(settings)
+            var error = settings is { Kind: BusKind.Topic, Grid: not null } && request is not SendToEntity { AreEvents: true }
+                ? new(QueueError.NotAllowed, $"The {settings.Description} accepts events only through event-grid.listener.")
+                : isTransfer ? BusEntityRules.FindTransferError(settings) : BusEntityRules.FindSendError(settings)
                 ?? messages.Select(message => BusEntityRules.FindMessageError(queue, message, services.Options))
                     .FirstOrDefault(static found => found is not null);
 

@@ -234,7 +234,8 @@ internal sealed class EntityDirectory(QueueService service, Caller caller)
             throw QueueException.Invalid($"Event Grid needs the feature services.version {GridSettings.MinVersion}. Finalize the upgrade.");
         }
 
-        var isSameDestination = (grid.Destination, grid.Target) == (before?.Destination, before?.Target);
+        var isSameDestination = (grid.Destination, grid.Target, grid.Query) == (before?.Destination, before?.Target, before?.Query)
+            && (grid.Properties ?? []).SequenceEqual(before?.Properties ?? []);
         if (!isSameDestination && StoredFlow.Of(settings, state).FirstOrDefault(static one => one.Kind == FlowRole.Forwarding) is { } flow)
         {
             permissions.DemandQueue(AclOperation.Read, BusEntity.NameOf(settings.Path));

@@ -52,8 +52,9 @@ internal sealed class EntityHandle(QueueService service, QueuePermissions permis
 
     /// <summary>Stores messages atomically. Those with a time in the future are scheduled.</summary>
     /// <param name="complete">Gets null or the error, on any thread. It must not block.</param>
+    /// <param name="areEvents">See <see cref="SendToEntity.AreEvents"/>.</param>
     /// <exception cref="QueueException">See <see cref="CheckSend"/>. The callback is not called then.</exception>
-    public void Send(IReadOnlyList<QueueMessage> messages, Action<QueueException?> complete)
+    public void Send(IReadOnlyList<QueueMessage> messages, Action<QueueException?> complete, bool areEvents = false)
     {
         CheckSend(messages);
         if (messages.Count == 0)
@@ -65,6 +66,7 @@ internal sealed class EntityHandle(QueueService service, QueuePermissions permis
         var request = new SendToEntity(IsTransfer: false)
         {
             Messages = [.. messages.Select(static (one, index) => WithOrigin(one, index == 0))],
+            AreEvents = areEvents,
         };
         Client.Call(request, (reply, _) => complete(reply switch
         {

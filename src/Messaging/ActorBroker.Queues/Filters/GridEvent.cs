@@ -70,23 +70,20 @@ internal sealed class GridEvent
     }
 
     /// <summary>Returns the value at a path such as <c>data.order.total</c>; undefined if it is missing.</summary>
-    /// <remarks>The envelope's fields have the names of both schemas. All fields of a custom event are also its data.</remarks>
+    /// <remarks>An event also has the fields of its CloudEvents form. A custom event without data is its own data.</remarks>
     public JsonElement Find(string path)
     {
         var names = path.Split('.');
-        var first = FieldOf(Root, names[0]) is { ValueKind: not JsonValueKind.Undefined } found ? found
-            : (names[0].ToLowerInvariant(), Schema) switch
-            {
-                ("data", GridSchema.CustomEventSchema) => Root,
-                (_, GridSchema.CustomEventSchema) => default,
-                ("eventtype", _) => FieldOf(Root, "type"),
-                ("type", _) => FieldOf(Root, "eventType"),
-                ("topic", _) => FieldOf(Root, "source"),
-                ("source", _) => FieldOf(Root, "topic"),
-                ("eventtime", _) => FieldOf(Root, "time"),
-                ("time", _) => FieldOf(Root, "eventTime"),
-                _ => default,
-            };
+        var first = (Schema, names[0].ToLowerInvariant()) switch
+        {
+            (GridSchema.CloudEvents, "eventtype") => FieldOf(Root, "type"),
+            (GridSchema.CloudEvents, "eventid") => FieldOf(Root, "id"),
+            (GridSchema.EventGridSchema, "type") => FieldOf(Root, "eventType"),
+            (GridSchema.EventGridSchema, "source") => FieldOf(Root, "topic"),
+            (GridSchema.EventGridSchema, "time") => FieldOf(Root, "eventTime"),
+            (GridSchema.CustomEventSchema, "data") when FieldOf(Root, "data").ValueKind == JsonValueKind.Undefined => Root,
+            _ => FieldOf(Root, names[0]),
+        };
         return names.Skip(1).Aggregate(first, FieldOf);
     }
 }

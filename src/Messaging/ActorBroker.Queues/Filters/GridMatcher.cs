@@ -18,7 +18,17 @@ internal static class GridMatcher
         return filter.EventTypes?.Contains(GridEvent.TextOf(candidate.Find("eventType")), StringComparer.OrdinalIgnoreCase) != false
             && subject.StartsWith(filter.SubjectPrefix ?? "", comparison)
             && subject.EndsWith(filter.SubjectSuffix ?? "", comparison)
-            && (filter.Conditions ?? []).All(condition => Matches(condition, candidate.Find(condition.Key), filter.SearchesArrays));
+            && (filter.Conditions ?? []).All(condition => Matches(condition, Read(candidate, condition), filter.SearchesArrays));
+    }
+
+    /// <summary>A string operator compares any attribute of a CloudEvent as text, but not a field of its data.</summary>
+    private static JsonElement Read(GridEvent candidate, GridCondition condition)
+    {
+        var value = candidate.Find(condition.Key);
+        return value.ValueKind is JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False && condition.Texts is not null
+            && candidate.Schema == GridSchema.CloudEvents && !condition.Key.Split('.')[0].Equals("data", IgnoreCase)
+                ? JsonElement.Parse($"\"{value.GetRawText()}\"")
+                : value;
     }
 
     private static bool Matches(GridCondition condition, JsonElement value, bool searchesArrays)

@@ -14,7 +14,12 @@ internal abstract record BusRequest : PeerMessage
 /// <summary>Stores messages atomically, and sets their sequence numbers. Each has an origin, or follows one that has.</summary>
 /// <param name="IsTransfer">Whether another entity sends them. Their notes then apply, and a subscription sets its statistics.</param>
 /// <param name="IsCounted">Whether they already count towards the entity's size, because a transaction has stored them there.</param>
-internal sealed record SendToEntity(bool IsTransfer, bool IsCounted = false) : BusRequest;
+internal sealed record SendToEntity(bool IsTransfer, bool IsCounted = false) : BusRequest
+{
+    /// <summary>Gets whether Event Grid's API has checked the messages. An Event Grid topic accepts no others.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AreEvents { get; init; }
+}
 
 /// <summary>Sets sequence numbers that no other message gets, for messages that a transaction schedules.</summary>
 internal sealed record ReserveSequences(int Count) : BusRequest;

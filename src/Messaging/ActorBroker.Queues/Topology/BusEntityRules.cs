@@ -124,7 +124,8 @@ internal static class BusEntityRules
         : state.FindEntity(target) switch
         {
             null => throw QueueException.NoEntity(target),
-            { Bus.Kind: BusKind.Subscription } or { Topic: null } => $"it cannot forward to '{target}', only to a durable queue or a topic",
+            { Bus.Kind: BusKind.Subscription } or { Topic: null } or { Bus.Grid: not null } =>
+                $"it cannot forward to '{target}', only to a durable queue or a topic",
             _ => null,
         };
 }

@@ -17,7 +17,7 @@ namespace ActorBroker.FaultHarness;
 internal sealed class EventGridWorkload(SecuredCluster cluster) : NodeWorkload(cluster, "event-grid"), IDisposable
 {
     private const int Port = 6500;
-    private const string Receiver = $"http://{BridgeNetwork.ClientAddress}:{Port}/";
+    private const string Receiver = $"http://{BridgeNetwork.ClientAddress}:8080/";
 
     private readonly SecuredCluster secured = cluster;
     private readonly HttpListener webhooks = new() { Prefixes = { Receiver } };

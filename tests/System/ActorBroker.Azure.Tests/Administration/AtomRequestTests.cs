@@ -45,7 +45,8 @@ public sealed class AtomRequestTests(AzureClusters clusters) : IDisposable
         await ExpectAsync(400, "cannot be stored", $"PUT /{name}", Entry("Subscription", ""));
         await ExpectAsync(400, "must not be empty", $"PUT /{name}/%2F%2Fx", Entry("Queue", ""));
         await ExpectAsync(404, "\uFFFD", "DELETE /%01");
-        await ExpectAsync(400, "over AMQP", $"POST /{name}/messages", "text");
+        await ExpectAsync(404, "could not be found", $"POST /{name}/messages", "text");
+        await ExpectAsync(400, "over AMQP", $"POST /{name}/messages/head", "text");
         await ExpectAsync(400, "$top", "GET /$Resources/queues?$top=0");
     }
 

@@ -19,7 +19,7 @@ public sealed class MessagePostTests(AzureClusters clusters)
 
         Assert.Equal((201, ""), await PostAsync(
             $"{queue}/messages?timeout=60", "<a/>", "application/xml", $"{queue}/messages",
-            ("BrokerProperties", """{"MessageId":"m","Label":"l","TimeToLive":90,"PartitionKey":"k","State":"Active"}"""),
+            ("BrokerProperties", """{"MessageId":"m","Label":"l","TimeToLive":90,"PartitionKey":"k","ViaPartitionKey":"v"}"""),
             ("Priority", "\"5\""), ("Count", "7"), ("Urgent", "true"), ("Plain", "text")));
 
         await using var client = Cluster.CreateClient(1);
@@ -73,7 +73,6 @@ public sealed class MessagePostTests(AzureClusters clusters)
     [InlineData("absent", "", "{}", 404)]
     [InlineData(null, "other", "{}", 401)]
     [InlineData(null, "", "{", 400)]
-    [InlineData(null, "", """{"Lable":"x"}""", 400)]
     [InlineData(null, "", """{"TimeToLive":-1}""", 400)]
     public async Task A_bad_request_stores_nothing(string? target, string scope, string properties, int status)
     {

@@ -64,4 +64,18 @@ public sealed class DestinationTests(AzureClusters clusters)
         await Assert.ThrowsAsync<ArgumentException>(() => admin.CreateSubscriptionAsync(path, "other"));
         await Assert.ThrowsAsync<ArgumentException>(async () => await admin.UpdateTopicAsync(await admin.GetTopicAsync(path)));
     }
+
+    [Fact]
+    public async Task No_other_protocol_sends_or_forwards_to_a_topic()
+    {
+        await using var topic = await TestTopic.CreateAsync(clusters.Single);
+        await using var client = clusters.Single.CreateClient();
+        var path = $"{topic.Name}.event-grid";
+
+        var sent = await Record.ExceptionAsync(() => client.CreateSender(path).SendMessageAsync(new("{}")));
+        var forwarded = await Record.ExceptionAsync(() => clusters.Single.CreateAsync(entity => entity with { ForwardTo = path }));
+
+        Assert.Contains("only through event-grid.listener", sent?.Message);
+        Assert.Contains("cannot forward", forwarded?.Message);
+    }
 }

@@ -47,12 +47,19 @@ public sealed class FilterTests(AzureClusters clusters)
         $"'advancedFilters':[{{'operatorType':'{name}','key':'{key}',{operand}}}],'enableAdvancedFilteringOnArrays':'{searchesArrays}'",
             expected);
 
-    private async Task CheckAsync(string filter, string expected)
+    [Theory]
+    [InlineData("'includedEventTypes':['Paid']", "a")]
+    [InlineData("'advancedFilters':[{'operatorType':'StringBeginsWith','key':'level','values':['5']}]", "a")]
+    [InlineData("'advancedFilters':[{'operatorType':'StringBeginsWith','key':'data.level','values':['5']}]", "")]
+    public Task A_CloudEvent_s_extensions_are_text_and_replace_no_attribute(string filter, string expected) => CheckAsync(
+        filter, expected, "[{'specversion':'1.0','id':'a','source':'s','type':'Paid','eventtype':'old','level':55,'data':{'level':55}}]");
+
+    private async Task CheckAsync(string filter, string expected, string events = Events)
     {
         await using var topic = await TestTopic.CreateAsync(clusters.Single);
         await topic.SubscribeAsync("some", $"'pull':true,'filter':{{{filter}}}");
 
-        Assert.Equal(200, (await topic.PostAsync("@/api/events", Events)).Status);
+        Assert.Equal(200, (await topic.PostAsync("@/api/events", events)).Status);
 
         var messages = (await topic.Management.GetAsync($"{topic.QueueOf("some")}/peek?count=10")).AsArray();
         Assert.Equal(expected, string.Concat(messages.Select(static one => JsonNode.Parse($"{one!["payload"]}")!["id"])));

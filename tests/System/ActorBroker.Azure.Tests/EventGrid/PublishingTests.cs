@@ -79,22 +79,23 @@ public sealed class PublishingTests(AzureClusters clusters)
     [Fact]
     public async Task Keys_are_matched_by_value_and_tokens_by_path_and_time()
     {
-        const string Key = "TheLocal+DevelopmentKey=";
+        // The SDK cannot decode this key on .NET 11, so it signs with the canonical form of the same bytes.
+        const string Key = "TheLocal+DevelopmentKey=", SigningKey = "TheLocal+DevelopmentKew=";
         await using var cluster = await AzureCluster.StartAsync(1, static options => options.Config("azure.keys.signing", Key)
             .Config("azure.keys.reader.primary", "cmVhZGVy").Config("azure.keys.reader.rights", "Listen"));
         await using var topic = await TestTopic.CreateAsync(cluster);
         var later = DateTimeOffset.Now.AddHours(1).ToOffset(TimeSpan.FromHours(-5));
 
         await topic.Publisher(key: Key).SendEventAsync(new CloudEvent("s", "t", 1));
-        await SendSignedAsync(topic.EndpointOf(), later, Key);
-        await SendSignedAsync(cluster.Kafka.EventGridAddress, later, Key);
+        await SendSignedAsync(topic.EndpointOf(), later, SigningKey);
+        await SendSignedAsync(cluster.Kafka.EventGridAddress, later, SigningKey);
         Assert.Equal(200, (await topic.PostAsync($"@/api/events?aeg-sas-key={Key}", $"[{Valid}]", headers: ("Authorization", ""))).Status);
 
         await DeniedAsync(topic.Publisher(key: "wrong").SendEventAsync(TestTopic.Event("1")), "not one of");
         await DeniedAsync(topic.Publisher(key: "cmVhZGVy").SendEventAsync(TestTopic.Event("1")), "right Send");
-        await DeniedAsync(SendSignedAsync(topic.EndpointOf(), later.AddHours(-2), Key), "expired");
+        await DeniedAsync(SendSignedAsync(topic.EndpointOf(), later.AddHours(-2), SigningKey), "expired");
         await DeniedAsync(SendSignedAsync(topic.EndpointOf(), later, "b3RoZXI="), "not signed");
-        await DeniedAsync(SendSignedAsync(new(cluster.Kafka.EventGridAddress, topic.Name[..^1]), later, Key), "is for");
+        await DeniedAsync(SendSignedAsync(new(cluster.Kafka.EventGridAddress, topic.Name[..^1]), later, SigningKey), "is for");
         Assert.Equal(401, (await topic.PostAsync("@/api/events", $"[{Valid}]", headers: ("Authorization", ""))).Status);
 
         Task SendSignedAsync(Uri resource, DateTimeOffset expiry, string key) => new EventGridPublisherClient(
@@ -139,6 +140,8 @@ public sealed class PublishingTests(AzureClusters clusters)
         Assert.Contains("queue.secret", await DeclareAsync("'serviceBus':'secret'"));
         Assert.Contains("Alter on the cluster", await DeclareAsync("'endpoint':'http://127.0.0.1:9/','disableValidation':true"));
         Assert.Equal("", await DeclareAsync($"'serviceBus':'{topic.Name}'"));
+        await topic.SubscribeAsync("s", "'endpoint':'http://127.0.0.1:9/?a','disableValidation':true");
+        Assert.Contains("Alter on the cluster", await DeclareAsync("'endpoint':'http://127.0.0.1:9/?b','disableValidation':true"));
 
         async Task<string> DeclareAsync(string fields)
         {

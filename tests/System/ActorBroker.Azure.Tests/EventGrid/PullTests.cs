@@ -50,6 +50,16 @@ public sealed class PullTests(AzureClusters clusters)
         Assert.Single(await topic.WaitForDeadLettersAsync("work", 1));
     }
 
+    [Fact]
+    public async Task A_conversion_ignores_extra_fields_with_the_names_of_attributes()
+    {
+        await using var topic = await CreateAsync(clusters.Single, "");
+
+        await topic.PostAsync("@/api/events", "[{'id':'1','subject':'s','eventType':'t','eventTime':'2030-01-02','type':7,'source':''}]");
+
+        Assert.Equal("1", Assert.Single(await ReceiveAsync(topic)).Id);
+    }
+
     [Theory]
     [InlineData("application/json", "{'a':1}", "data", "{\"a\":1}")]
     [InlineData("text/plain", "hi", "data_base64", "\"aGk=\"")]

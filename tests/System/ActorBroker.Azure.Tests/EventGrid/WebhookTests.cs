@@ -76,6 +76,7 @@ public sealed class WebhookTests(AzureClusters clusters)
         (await http.GetAsync(UrlOf(webhook.Handshakes.Last()))).EnsureSuccessStatusCode();
 
         Assert.Equal("1", (await webhook.WaitAsync(1))[0].Id);
+        Assert.Equal(400, (int)(await http.GetAsync(old)).StatusCode);
 
         static Uri UrlOf(Delivery handshake) => new($"{JsonNode.Parse(handshake.Body)![0]!["data"]!["validationUrl"]}");
     }
@@ -83,8 +84,8 @@ public sealed class WebhookTests(AzureClusters clusters)
     [Theory]
     [InlineData(500, "InternalServerError", 10, 30, 60, 300)]
     [InlineData(302, "Found", 10, 30, 60, 300)]
-    [InlineData(503, "ServiceUnavailable", 30, 30, 60, 300)]
-    [InlineData(408, "RequestTimeout", 120, 120, 120, 300)]
+    [InlineData(503, "Busy", 30, 30, 60, 300)]
+    [InlineData(408, "TimedOut", 120, 120, 120, 300)]
     [Trait("Category", "Slow")]
     public async Task The_clock_drives_the_retries_until_the_attempts_run_out(int status, string outcome, params int[] seconds)
     {
@@ -178,21 +179,39 @@ public sealed class WebhookTests(AzureClusters clusters)
     public async Task A_backlog_keeps_its_attempts_during_an_outage()
     {
         await using var topic = await TestTopic.CreateAsync(Single);
-        var status = 502;
-        await using var dead = await TestWebhook.StartAsync(Single.Kafka.Time, _ => status);
+        await using var dead = new TestWebhook(Single.Kafka.Time);
         await using var healthy = await TestWebhook.StartAsync(Single.Kafka.Time);
-        await topic.SubscribeAsync("dead", $"'endpoint':'{dead.Url}'");
+        await topic.SubscribeAsync("dead", $"'endpoint':'{dead.Url}','disableValidation':true");
         await topic.SubscribeAsync("healthy", $"'endpoint':'{healthy.Url}'");
         await topic.PublishAsync([.. Enumerable.Range(0, 3000).Select(static number => $"{number}")]);
-        await Task.WhenAll(healthy.WaitAsync(3000), dead.WaitAsync(256));
+        await healthy.WaitAsync(3000);
 
         Single.Kafka.Advance(TimeSpan.FromMinutes(5));
-
-        Assert.InRange(dead.Deliveries.Count, 260, 400);
-        status = 200;
+        await dead.StartAsync();
         Single.Kafka.Advance(TimeSpan.FromMinutes(1));
+
         await topic.WaitForCountAsync("dead", "total", 0);
         Assert.Equal(3000, dead.Deliveries.DistinctBy(static one => one.Id).Count());
+        Assert.InRange(dead.Deliveries.Sum(static one => int.Parse(one.Headers["aeg-delivery-count"], null)), 256, 400);
+    }
+
+    [Theory]
+    [InlineData(404, 600)]
+    [InlineData(503, 600)]
+    [InlineData(0, 200)]
+    [Trait("Category", "Slow")]
+    public async Task Many_stuck_events_hold_back_no_other(int status, int count)
+    {
+        await using var topic = await TestTopic.CreateAsync(Single);
+        await using var webhook = await TestWebhook.StartAsync(Single.Kafka.Time, _ => status);
+        webhook.Respond = status == 0 ? static (_, http) => Task.Delay(Timeout.Infinite, http.RequestAborted) : webhook.Respond;
+        await topic.SubscribeAsync("stuck", $"'endpoint':'{webhook.Url}'");
+
+        await topic.PublishAsync([.. Enumerable.Range(0, count).Select(static number => $"{number}"), "last"]);
+
+        await Eventually.Holds(() => webhook.Deliveries.Any(static one => one.Id == "last"));
+        Assert.True(
+            webhook.Deliveries.First(static one => one.Id == "last").Time - webhook.Deliveries.First().Time < TimeSpan.FromSeconds(30));
     }
 
     [Theory]

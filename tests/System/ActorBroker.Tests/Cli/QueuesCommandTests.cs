@@ -75,6 +75,7 @@ public sealed class QueuesCommandTests(QueuesCommandTests.QueueNode node) : ICla
         Assert.Matches($"{topic}.event-grid/subscriptions/audit +event-grid-subscription", (await InDefaultHostAsync("--list")).Out);
         Assert.Matches(@"(?s)Event Grid subscription.*endpoint = http://127.0.0.1:9/\?\[hidden\].*handshake = pending",
             (await InDefaultHostAsync("--describe", "--queue", $"{topic}.event-grid/subscriptions/audit")).Out);
+        Assert.Equal(0, (await InDefaultHostAsync("--delete", "--queue", $"{topic}.event-grid")).ExitCode);
     }
 
     [Fact]
