@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
 using ActorBroker.Protocol;
@@ -89,7 +90,16 @@ internal static class PartitionRecords
 
     private static List<int>? MaybeValues(ImmutableArray<NodeId>? ids) => ids is { } known ? Values(known) : null;
 
-    private static ImmutableArray<NodeId> Ids(List<int> values) => [.. values.Select(value => new NodeId(value))];
+    private static ImmutableArray<NodeId> Ids(List<int> values)
+    {
+        var ids = values.Count == 0 ? [] : new NodeId[values.Count];
+        for (var index = 0; index < ids.Length; index++)
+        {
+            ids[index] = new NodeId(values[index]);
+        }
+
+        return ImmutableCollectionsMarshal.AsImmutableArray(ids);
+    }
 
     private static ImmutableArray<NodeId>? MaybeIds(List<int>? values) => values is null ? null : Ids(values);
 }

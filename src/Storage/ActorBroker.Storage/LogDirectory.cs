@@ -320,7 +320,7 @@ public sealed class LogDirectory : IDisposable
     internal void ReclaimSpace(long minFreeBytes, long nowMs)
     {
         RefreshSpace(minFreeBytes);
-        var isUrgent = State.IsFull || State.Space.AvailableBytes == 0;
+        var isUrgent = State.NeedsSpace;
         var removed = State.Deletions.RunDue(isUrgent ? long.MaxValue : nowMs);
         State.Reserve?.Restore();
         if (isUrgent && removed > 0)

@@ -19,17 +19,17 @@ internal sealed class LogPlacement(DirectoryState state, PartitionDirectory dire
         catch (DiskFullException)
         {
             // The new name needs space, and this deletion may be the only way to get any.
-            state.Guard(Remove);
+            state.Guard(() => Remove(gradually: false));
             return;
         }
 
-        state.Deletions.Add(long.CreateSaturating((Int128)state.WallClockMs + delayMs), Remove);
+        state.Deletions.Add(long.CreateSaturating((Int128)state.WallClockMs + delayMs), () => Remove(gradually: !state.NeedsSpace));
 
-        void Remove()
+        void Remove(bool gradually)
         {
             foreach (var segment in all)
             {
-                segment.DeleteFiles();
+                segment.DeleteFiles(gradually);
             }
 
             state.FileSystem.DeleteDirectory(directory.Path);

@@ -232,7 +232,8 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
                 continue;
             }
 
-            segment.Log.Sync();
+            // A closed segment of a topic that does not sync can be in memory as a whole.
+            segment.Log.Sync(pacedBytes: i < content.Segments.Length - 1 ? segment.Size : 0);
             segment.OffsetIndex.Sync();
             segment.TimeIndex.Sync();
             if (segment.Aborted.Count > 0)

@@ -73,6 +73,9 @@ public sealed class DirectoryState(string path, FileHandleCache handles, Func<lo
     /// <summary>Asks for a flush of a log in the background; null where nobody flushes (tests).</summary>
     internal Action<IFlushable>? RequestFlush { get; set; }
 
+    /// <summary>Gets whether deletions must free their space immediately.</summary>
+    internal bool NeedsSpace => IsFull || Space.AvailableBytes == 0;
+
     /// <summary>Sees to it that nothing of a log is replayed from the commit log; null where there is none (tests).</summary>
     internal Action<PartitionDirectory>? ForgetCommits { get; set; }
 

@@ -39,6 +39,9 @@ public interface IFileSystem
     /// <summary>Removes a file; nothing happens when it is not there.</summary>
     void DeleteFile(string path);
 
+    /// <summary>Removes a large file like <see cref="DeleteFile"/>, but may free its space later, so that the disk stays responsive.</summary>
+    void DeleteFileGradually(string path, long length) => DeleteFile(path);
+
     /// <summary>Removes a directory and everything in it; nothing happens when it is not there.</summary>
     void DeleteDirectory(string path);
 
@@ -91,6 +94,14 @@ public interface IFile : IDisposable
 
     /// <summary>Has the system begin to write a range to the disk, so that a later <see cref="Sync"/> finds less to do. A hint: it promises nothing, and leaves errors to that sync.</summary>
     void BeginWriteBack(long position, long length)
+    {
+    }
+
+    /// <summary>
+    /// Writes a range to the disk and waits for it, without making it durable. An error counts as a failed <see cref="Sync"/>, because
+    /// the next sync does not report it again.
+    /// </summary>
+    void WriteBack(long position, long length)
     {
     }
 

@@ -31,6 +31,8 @@ public sealed class PartitionDirectory(string path)
 /// Safe for use from several threads; who may write is the log's matter.</summary>
 internal sealed class LogFile(FileHandleCache handles, PartitionDirectory directory, string name)
 {
+    private const int WriteBackStepBytes = 1 << 20;
+
     private readonly Lock gate = new();
     private string name = name;
     private IFile? file;
@@ -142,7 +144,8 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
     }
 
     /// <summary>fsync; a deleted file needs none.</summary>
-    public void Sync()
+    /// <param name="pacedBytes">The length to write back in steps first, so that syncs of other files wait for one step at most.</param>
+    public void Sync(long pacedBytes = 0)
     {
         IFile file;
         try
@@ -155,6 +158,11 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
         }
         try
         {
+            for (var position = 0L; position + WriteBackStepBytes < pacedBytes; position += WriteBackStepBytes)
+            {
+                file.WriteBack(position, WriteBackStepBytes);
+            }
+
             file.Sync();
         }
         finally
@@ -232,7 +240,8 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
     }
 
     /// <summary>Removes the file. Leases stay valid until they are released.</summary>
-    public void Delete()
+    /// <param name="pacedBytes">The file's length if its space may be freed gradually, or else 0.</param>
+    public void Delete(long pacedBytes = 0)
     {
         lock (gate)
         {
@@ -242,10 +251,18 @@ internal sealed class LogFile(FileHandleCache handles, PartitionDirectory direct
             }
 
             deleted = true;
-            handles.FileSystem.DeleteFile(Path);
             if (leases == 0)
             {
                 CloseNow();
+            }
+
+            if (pacedBytes > 0)
+            {
+                handles.FileSystem.DeleteFileGradually(Path, pacedBytes);
+            }
+            else
+            {
+                handles.FileSystem.DeleteFile(Path);
             }
         }
     }

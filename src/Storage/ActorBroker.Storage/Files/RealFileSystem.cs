@@ -61,6 +61,25 @@ public sealed partial class RealFileSystem : IFileSystem
         }
     });
 
+    public void DeleteFileGradually(string path, long length)
+    {
+        var handle = SystemLibrary.IsLinux ? Posix.TryOpen(path, FileOpenMode.Existing) : null;
+        try
+        {
+            DeleteFile(path);
+        }
+        catch
+        {
+            handle?.Dispose();
+            throw;
+        }
+
+        if (SystemLibrary.IsLinux && handle is not null)
+        {
+            GradualDeletion.Begin(handle, length);
+        }
+    }
+
     public void DeleteDirectory(string path) => Translate(path, static p =>
     {
         try
@@ -242,6 +261,15 @@ public sealed partial class RealFileSystem : IFileSystem
             }
         }
 
+        public void WriteBack(long position, long length)
+        {
+            using var blocking = BlockingScope.Begin();
+            if (SystemLibrary.IsLinux && Posix.WriteBack(handle, position, length) is { } error)
+            {
+                throw FileErrors.IsDiskFull(error) ? new DiskFullException(path, error) : error;
+            }
+        }
+
         public void AdviseSequential()
         {
             if (SystemLibrary.IsLinux && Environment.Is64BitProcess)
@@ -264,11 +292,14 @@ public sealed partial class RealFileSystem : IFileSystem
         private const int CloseOnExecFlag = 0x80000;
         private const int EverybodyReadsAndWrites = 0b110_110_110;
         private const uint WriteRangeFlag = 2;
+        private const uint WriteRangeAndWaitFlags = 7;
         private const int KeepSizeFlag = 1;
         private const int SequentialAdvice = 2;
         private const int NotPermitted = 1;
         private const int Interrupted = 4;
         private const int NoSuchCall = 22;
+        private const int NotImplemented = 38;
+        private const int NotSupported = 95;
 
         private static readonly Version FirstWithErrors = new(5, 8);
 
@@ -395,6 +426,14 @@ public sealed partial class RealFileSystem : IFileSystem
             }
         }
 
+        /// <summary>Returns the write error, if any. Where the call is not available, the following sync does all the work.</summary>
+        [SupportedOSPlatform("linux")]
+        public static IOException? WriteBack(SafeFileHandle file, long position, long length) =>
+            Environment.Is64BitProcess && SyncFileRange(file, position, length, WriteRangeAndWaitFlags) != 0
+            && Marshal.GetLastPInvokeError() is var code and not (NotPermitted or Interrupted or NoSuchCall or NotImplemented or NotSupported)
+                ? new IOException($"cannot write back a file: {Marshal.GetPInvokeErrorMessage(code)}", code)
+                : null;
+
         [SupportedOSPlatform("linux")]
         public static void AdviseSequential(SafeFileHandle file) => _ = Advise(file, 0, 0, SequentialAdvice);
 
@@ -407,7 +446,7 @@ public sealed partial class RealFileSystem : IFileSystem
         private static partial int Allocate(SafeFileHandle file, int mode, long position, long length);
 
         [SupportedOSPlatform("linux")]
-        [LibraryImport("libc", EntryPoint = "sync_file_range")]
+        [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
         private static partial int SyncFileRange(SafeFileHandle file, long position, long length, uint flags);
 
         [SupportedOSPlatform("linux")]

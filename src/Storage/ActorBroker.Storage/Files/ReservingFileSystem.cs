@@ -46,6 +46,8 @@ internal sealed class ReservingFileSystem(IFileSystem files, SpaceReserve[] rese
 
     public void DeleteFile(string path) => Retry(path, () => files.DeleteFile(path));
 
+    public void DeleteFileGradually(string path, long length) => Retry(path, () => files.DeleteFileGradually(path, length));
+
     public void DeleteDirectory(string path) => Retry(path, () => files.DeleteDirectory(path));
 
     public IReadOnlyList<FileEntry> List(string directory) => files.List(directory);
@@ -149,6 +151,8 @@ internal sealed class ReservingFileSystem(IFileSystem files, SpaceReserve[] rese
         public void Sync() => file.Sync();
 
         public void BeginWriteBack(long position, long length) => file.BeginWriteBack(position, length);
+
+        public void WriteBack(long position, long length) => file.WriteBack(position, length);
 
         public void AdviseSequential() => file.AdviseSequential();
 

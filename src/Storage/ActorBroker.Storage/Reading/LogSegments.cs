@@ -254,7 +254,7 @@ internal sealed class LogSegments(DirectoryState state, PartitionDirectory direc
     {
         foreach (var segment in segments)
         {
-            segment.DeleteFiles();
+            segment.DeleteFiles(gradually: !state.NeedsSpace);
         }
     });
 

@@ -319,11 +319,13 @@ internal sealed class Segment
         }
     }
 
-    public void DeleteFiles()
+    /// <param name="gradually">Whether the space is not needed immediately.</param>
+    public void DeleteFiles(bool gradually = false)
     {
+        const int MinPacedBytes = 16 << 20;
         foreach (var file in Files)
         {
-            file.Delete();
+            file.Delete(pacedBytes: gradually && file == Log && Size >= MinPacedBytes ? Size : 0);
         }
     }
 

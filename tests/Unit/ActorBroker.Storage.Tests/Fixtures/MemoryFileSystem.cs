@@ -242,6 +242,14 @@ internal sealed class MemoryFileSystem(int seed = 0) : IFileSystem
         }
     }
 
+    public int GradualDeletions { get; private set; }
+
+    public void DeleteFileGradually(string path, long length)
+    {
+        GradualDeletions++;
+        DeleteFile(path);
+    }
+
     public void DeleteFile(string path)
     {
         Check("unlink", path);
@@ -427,6 +435,8 @@ internal sealed class MemoryFileSystem(int seed = 0) : IFileSystem
         }
 
         public void BeginWriteBack(long position, long length) => owner.WrittenBack.Enqueue((path, position, length));
+
+        public void WriteBack(long position, long length) => owner.Check("writeback", path);
 
         public void AdviseSequential() => owner.SequentialAdvices++;
 
