@@ -14,9 +14,14 @@ internal sealed class EncryptedTransport : LinkTransport
     /// <summary>Encrypted at once: as much as a sender writes itself.</summary>
     private const int RoundBytes = 128 * 1024;
 
+    /// <summary>The most plaintext in a TLS record.</summary>
+    private const int RecordBytes = 16 * 1024;
+
     private readonly List<ArraySegment<byte>> unsent = [];
+    private readonly byte[] joined = new byte[RecordBytes];
     private readonly Below below;
     private readonly SslStream stream;
+    private int joinedBytes;
 
     private EncryptedTransport(Socket socket, HandshakeClock clock)
         : base(socket)
@@ -112,7 +117,7 @@ internal sealed class EncryptedTransport : LinkTransport
             {
                 var segment = segments[whole];
                 var piece = segment.Count <= room ? segment : segment[..room];
-                stream.Write(piece.Array!, piece.Offset, piece.Count);
+                Write(piece);
                 room -= piece.Count;
                 if (piece.Count == segment.Count)
                 {
@@ -124,6 +129,7 @@ internal sealed class EncryptedTransport : LinkTransport
                 }
             }
 
+            WriteJoined();
             segments.RemoveRange(0, whole);
             unsent.Add(below.Take());
         }
@@ -132,6 +138,33 @@ internal sealed class EncryptedTransport : LinkTransport
             // What is half encrypted cannot be sent, and nothing after it.
             Socket.Dispose();
             throw new IOException(error.GetBaseException().Message, error);
+        }
+    }
+
+    /// <summary>Joins small pieces, because each record costs both ends as much as copying many KiB.</summary>
+    private void Write(ReadOnlySpan<byte> piece)
+    {
+        if (piece.Length > RecordBytes - joinedBytes)
+        {
+            WriteJoined();
+        }
+
+        if (piece.Length >= RecordBytes)
+        {
+            stream.Write(piece);
+            return;
+        }
+
+        piece.CopyTo(joined.AsSpan(joinedBytes));
+        joinedBytes += piece.Length;
+    }
+
+    private void WriteJoined()
+    {
+        if (joinedBytes > 0)
+        {
+            stream.Write(joined, 0, joinedBytes);
+            joinedBytes = 0;
         }
     }
 
