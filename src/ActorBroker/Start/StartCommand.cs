@@ -18,6 +18,7 @@ internal static class StartCommand
     /// <param name="opened">Called when the node has opened its logs.</param>
     public static async Task<int> RunAsync(IReadOnlyList<string> args, Action? opened, CancellationToken cancellation)
     {
+        StartPreload.Begin();
         LoadedOptions loaded;
         SettingSources sources;
         IDisposable? zooKeeperClaim;

@@ -154,11 +154,14 @@ public sealed partial class Broker
         // The controller's word that it is unfenced may be here before the image that says so, and whom it leads. The registration before was unfenced too, if the node was killed.
         await cluster.WhenAsync(image => image.Brokers.GetValueOrDefault(NodeId) is { Fenced: false } self && self.Epoch == epoch, Bounded(0), time).ConfigureAwait(false);
         var led = cluster.Image.Topics.Values.SelectMany(topic => topic.Partitions.Where(partition => partition.Leader == NodeId)
-            .Select(partition => (topic.Name, partition.Index))).ToList();
+            .Select(partition => (topic.Name, partition.Index, partition.LeaderEpoch))).ToList();
         await WhenApplied(_ => true, led.Select(partition => partition.Name)).ConfigureAwait(false);
         // What the replica manager told the replicas before is on its way to their mailboxes: who answers on the same way has seen it.
-        var heard = led.Select(partition => partitions.Find(partition.Name, partition.Index)).OfType<Partition>()
-            .Select(partition => partition.WhenHeardAsync(Bounded(0)));
+        var heard =
+            from one in led
+            let partition = partitions.Find(one.Name, one.Index)
+            where partition is not null && !(partition.IsServing && partition.LeaderEpoch >= one.LeaderEpoch)
+            select partition.WhenHeardAsync(Bounded(0));
         try
         {
             await Task.WhenAll(heard).ConfigureAwait(false);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Engine;
 using ActorBroker.Metadata;
 using ActorBroker.Model;
+using ActorBroker.Model.Configs;
 using ActorBroker.Replicas.Partitions;
 using ActorBroker.Storage;
 using Akka;
@@ -30,6 +31,9 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
     private readonly List<(HashSet<Partition> Missing, IActorRef ReplyTo)> waiting = [];
     private readonly List<EarlyRequest> early = [];
     private ICancelable[] upkeep = [];
+
+    /// <summary>The settings of the last topic whose replicas were started. Its other partitions share them.</summary>
+    private (long Version, TopicId Topic, TopicConfig Config)? lastConfig;
 
     /// <summary>The image after the last change that this actor has carried out; the node may have applied more. Null while this process is not registered.</summary>
     private ClusterImage? heard;
@@ -255,7 +259,7 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
             return;
         }
 
-        var config = settings.ConfigOf(image, topic.Name);
+        var config = ConfigOf(image, topic);
         var known = partitions.Find(id);
         var mirror = MirrorAssignment.From(image, topic.Id, assigned.Index);
         var partition = known
@@ -277,6 +281,16 @@ public sealed partial class ReplicaManagerActor : HandlerActor, IWithTimers
             partition.TellEntity(new ReplicaActor.Configure(config), Self);
             Assign(partition, image, assigned);
         }
+    }
+
+    private TopicConfig ConfigOf(ClusterImage image, TopicImage topic)
+    {
+        if (lastConfig is not { } last || last.Version != image.Version || last.Topic != topic.Id)
+        {
+            lastConfig = last = (image.Version, topic.Id, settings.ConfigOf(image, topic.Name));
+        }
+
+        return last.Config;
     }
 
     private void OnAssigned(ClusterImage image, TopicImage topic, PartitionImage assigned)

@@ -24,6 +24,9 @@ namespace ActorBroker.Replicas.Partitions;
 /// </summary>
 public sealed class ReplicaActor : UntypedActor
 {
+    /// <summary>Shared, because Akka.NET runs its HOCON parser for each new deployment.</summary>
+    private static readonly Deploy OnReplicaDispatcher = new Deploy().WithDispatcher(ReplicaDispatcher.Id);
+
     private readonly ReplicaLifetime lifetime;
 
     private ReplicaActor(RestartState known, LogManager logs, ReplicaSettings settings) => lifetime = new ReplicaLifetime(known, logs, settings, Context);
@@ -126,7 +129,7 @@ public sealed class ReplicaActor : UntypedActor
     public static Props Props(LogManager logs, ReplicaSettings settings, object passivate)
     {
         var known = new RestartState { Passivate = passivate };
-        return ActorProps.Of(() => new ReplicaActor(known, logs, settings)).WithDispatcher(ReplicaDispatcher.Id);
+        return ActorProps.Of(() => new ReplicaActor(known, logs, settings)).WithDeploy(OnReplicaDispatcher);
     }
 
     protected override void PreStart() => lifetime.Start();

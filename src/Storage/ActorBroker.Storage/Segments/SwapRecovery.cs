@@ -20,15 +20,15 @@ internal static class SwapRecovery
     /// <param name="entries">What the directory has.</param>
     public static bool Run(FileHandleCache handles, PartitionDirectory directory, IReadOnlyList<FileEntry> entries)
     {
-        var fileSystem = handles.FileSystem;
-        var names = entries.Where(entry => !entry.IsDirectory).Select(entry => entry.Name).ToHashSet();
-        var cleaned = names.Where(name => name.EndsWith(LogFileNames.CleanedFileSuffix, StringComparison.Ordinal)).ToList();
-        var swaps = names.Where(name => name.EndsWith(LogFileNames.SwapFileSuffix, StringComparison.Ordinal)).ToList();
-        if (cleaned.Count == 0 && swaps.Count == 0)
+        if (!entries.Any(static entry => !entry.IsDirectory && IsOfCompaction(entry.Name)))
         {
             return false;
         }
 
+        var fileSystem = handles.FileSystem;
+        var names = entries.Where(entry => !entry.IsDirectory).Select(entry => entry.Name).ToHashSet();
+        var cleaned = names.Where(name => name.EndsWith(LogFileNames.CleanedFileSuffix, StringComparison.Ordinal)).ToList();
+        var swaps = names.Where(name => name.EndsWith(LogFileNames.SwapFileSuffix, StringComparison.Ordinal)).ToList();
         var unfinished = cleaned.Count == 0 ? Last : cleaned.Min(name => OffsetOf(name, LogFileNames.CleanedFileSuffix));
         foreach (var name in cleaned.Concat(swaps.Where(name => OffsetOf(name, LogFileNames.SwapFileSuffix) >= unfinished)))
         {
@@ -50,6 +50,9 @@ internal static class SwapRecovery
         fileSystem.SyncDirectory(directory.Path);
         return true;
     }
+
+    private static bool IsOfCompaction(string name) => name.EndsWith(LogFileNames.CleanedFileSuffix, StringComparison.Ordinal)
+        || name.EndsWith(LogFileNames.SwapFileSuffix, StringComparison.Ordinal);
 
     /// <summary>Removes the segments whose offsets a compacted one covers. One whose log file is gone has none of its other files left: what lies
     /// there under their names is the compacted segment's.</summary>
