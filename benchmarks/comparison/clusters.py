@@ -13,7 +13,8 @@ from beside_kafka import KAFKA_CLUSTER, Cluster, is_running
 
 failovers = importlib.import_module("failovers")  # The module is untyped.
 
-TLS_PORT_OFFSET = 50
+TLS_PORT_OFFSET, NODE_PORT_OFFSET = 50, 60
+USER, PASSWORD = "shop", "benchmark"
 PROGRAM = os.environ.get("ACTORBROKER", str(Path(__file__).resolve().parents[2] / "artifacts/actorbroker/actorbroker"))
 LOAD_TOPIC, STREAM_TOPIC, END_TO_END_TOPIC = "load", "stream", "delivery"
 # Retention recycles the page cache, as in a cluster in service, and keeps the load from filling the disk.
@@ -57,6 +58,42 @@ class ComparedCluster(Cluster):
         addresses = [f"127.0.0.1:{self.port + TLS_PORT_OFFSET + index}" for index in range(self.nodes)]
         wire.tls_listeners.update(addresses)
         self.tls_bootstrap = ",".join(addresses)
+
+    @property
+    def key_store(self) -> str:
+        return f"{self.dir}/node.pem"
+
+    @property
+    def authority(self) -> str:
+        return f"{self.dir}/ca.crt"
+
+    def secure(self) -> None:
+        """Adds a listener with TLS and passwords, ACLs, and mutual TLS between the nodes. The plain listener remains for administration."""
+        create = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes"]
+        extensions = ["subjectAltName=IP:127.0.0.1", "basicConstraints=CA:FALSE", "extendedKeyUsage=serverAuth,clientAuth"]
+        subprocess.run([*create, "-subj", "/CN=ca", "-keyout", "ca.key", "-out", "ca.crt"], cwd=self.dir, check=True, capture_output=True)
+        issue = [*create, "-subj", "/CN=node", "-CA", "ca.crt", "-CAkey", "ca.key", "-keyout", "-"]
+        issue += [word for extension in extensions for word in ("-addext", extension)]
+        Path(self.key_store).write_bytes(subprocess.run(issue, cwd=self.dir, check=True, capture_output=True).stdout)
+        advertised = f"PLAINTEXT://127.0.0.1:{{port}},CLIENTS://127.0.0.1:{{port+{TLS_PORT_OFFSET}}}"
+        protocols = "PLAINTEXT:PLAINTEXT,CLIENTS:SASL_SSL"
+        if self.is_ours:
+            listeners = advertised
+            own = ["cluster.tls.mode=required", f"cluster.tls.keystore.location={self.key_store}",
+                   f"cluster.tls.truststore.location={self.authority}"]
+        else:
+            advertised += f",NODES://127.0.0.1:{{port+{NODE_PORT_OFFSET}}}"
+            listeners = f"{advertised},CONTROLLER://127.0.0.1:{{port+101}}"
+            protocols += ",NODES:SSL,CONTROLLER:SSL"
+            own = ["inter.broker.listener.name=NODES", "ssl.truststore.type=PEM", f"ssl.truststore.location={self.authority}",
+                   *(f"listener.name.{name}.ssl.client.auth=required" for name in ("nodes", "controller"))]
+        login = f'org.apache.kafka.common.security.plain.PlainLoginModule required user_{USER}="{PASSWORD}";'
+        self.settings = [
+            f"listeners={listeners}", f"advertised.listeners={advertised}", f"listener.security.protocol.map={protocols}",
+            "ssl.keystore.type=PEM", f"ssl.keystore.location={self.key_store}", "sasl.enabled.mechanisms=PLAIN",
+            f"listener.name.clients.plain.sasl.jaas.config={login}", "super.users=User:ANONYMOUS;User:CN=node",
+            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", *own]
+        self.tls_bootstrap = ",".join(f"127.0.0.1:{self.port + TLS_PORT_OFFSET + index}" for index in range(self.nodes))
 
     @property
     def listeners(self) -> dict[str, str]:

@@ -5,7 +5,7 @@ import struct
 import sys
 import time
 from argparse import Namespace
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from functools import partial
@@ -36,10 +36,12 @@ def load_librdkafka() -> ModuleType:
 class Application:
     """A producer, and a consumer in a group."""
 
-    def __init__(self, bootstrap: str, topic: str) -> None:
-        library, connection = load_librdkafka(), {"bootstrap.servers": bootstrap, "socket.nagle.disable": True}
-        self._topic = topic
-        self._producer = library.Producer(connection | {"enable.idempotence": True})
+    def __init__(self, bootstrap: str, topic: str, settings: Mapping[str, str] | None = None,
+                 producer_settings: Mapping[str, str] | None = None, bodies: Sequence[bytes] = ()) -> None:
+        """Without `bodies`, the records are random."""
+        library, connection = load_librdkafka(), {"bootstrap.servers": bootstrap, "socket.nagle.disable": True, **(settings or {})}
+        self._topic, self._bodies = topic, bodies
+        self._producer = library.Producer({**connection, "enable.idempotence": True, **(producer_settings or {})})
         self._consumer = library.Consumer(connection | {"group.id": topic, "auto.offset.reset": "earliest"})
         self._consumer.subscribe([topic])
 
@@ -61,9 +63,10 @@ class Application:
 
     def _send(self, schedule: list[float]) -> None:
         for due in schedule:
-            value = DUE.pack(due) + random.randbytes(RECORD_BYTES - DUE.size)
-            time.sleep(max(0, due - time.monotonic()))
-            self._producer.produce(self._topic, value, key=value[-8:])
+            body = random.choice(self._bodies) if self._bodies else random.randbytes(RECORD_BYTES - DUE.size)
+            if (wait := due - time.monotonic()) > 0:
+                time.sleep(wait)
+            self._producer.produce(self._topic, DUE.pack(due) + body, key=random.randbytes(8))
             self._producer.poll(0)
 
     def _receive(self, missing: set[float]) -> list[Sample]:

@@ -2,7 +2,9 @@
 import re
 from typing import NamedTuple
 
-from .results import OURS, Rounds, median, ratio
+from .results import FLOOR, OURS, Rounds, median, ratio
+
+AT_LIMIT = 1.3  # A result within this multiple of its floor leaves little to gain.
 
 
 class Goal(NamedTuple):
@@ -24,12 +26,17 @@ class Goal(NamedTuple):
         return value >= self.bound if is_higher_better(key) else value <= self.bound
 
 
+def multiple_of_floor(rounds: Rounds) -> float | None:
+    ours, floor = median(rounds, OURS), median(rounds, FLOOR)
+    return ours / floor if ours is not None and floor else None
+
+
 def absolute(pattern: str, bound: float, profile: str) -> Goal:
     return Goal(pattern, bound, profile, is_relative=False)
 
 
 EQUAL, TRAFFIC, IDLE = "equal-durability", "application-traffic", "start-and-idle"
-EVERYDAY, MESSAGING = "everyday-load", "queues-and-mqtt"
+EVERYDAY, MESSAGING, SECURED = "everyday-load", "queues-and-mqtt", "secured-load"
 
 # The first match in a section applies.
 GOALS = {
@@ -38,6 +45,9 @@ GOALS = {
         Goal("^neither.*64K.*MB/s", 2.5, EQUAL), Goal("^neither.*MB/s", 4, EQUAL),
         Goal("^neither.*64K.*CPU", 0.25, EQUAL), Goal("^neither.*CPU", 0.18, EQUAL)],
     "everyday": [Goal("^idle.*CPU", 0.4, EVERYDAY), Goal("^neither.*CPU", 0.25, EVERYDAY), Goal("^default.*CPU", 0.4, EVERYDAY)],
+    "secured": [
+        Goal("^default.*CPU", 0.4, SECURED), Goal("^neither.*CPU", 0.3, SECURED), Goal("^replay", 0.45, SECURED),
+        Goal("^short-lived", 0.3, SECURED)],
     "traffic": [Goal("% load, CPU", 0.25, TRAFFIC), Goal("end-to-end p", 1, TRAFFIC)],
     "node": [Goal("^produce.*64K.*CPU", 0.33, EQUAL), Goal("^produce.*CPU", 0.28, EQUAL)],
     "idle": [Goal("^start", 0.22, IDLE), Goal("RSS", 0.27, IDLE)],

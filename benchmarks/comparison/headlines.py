@@ -12,7 +12,7 @@ START, END = "<!-- benchmarks/report replaces these figures. -->", "<!-- End of 
 # The section and the start of the keys.
 THROUGHPUTS = [("cluster", "produce RF3"), ("equal", BOTH_SYNC), ("equal", NEITHER_SYNCS)]
 DURABILITIES = ["defaults: only ActorBroker syncs", BOTH_SYNC, NEITHER_SYNCS]
-SECTIONS = ("equal", "cluster", "everyday", "idle")
+SECTIONS = ("equal", "cluster", "everyday", "secured", "idle")
 MISSING = "not measured"
 
 
@@ -56,7 +56,7 @@ def _cost(section: Section, key: str) -> str:
 
 def render(sections: dict[str, Section]) -> list[str]:
     """Returns an introduction and a table. Every figure is rounded in Kafka's favour."""
-    everyday = sections["everyday"]
+    everyday, secured = sections["everyday"], sections["secured"]
     is_checked = all(prefix in sections[name].cross_check for name, prefix in THROUGHPUTS)
     rows = [
         ["", *DURABILITIES],
@@ -64,6 +64,8 @@ def render(sections: dict[str, Section]) -> list[str]:
         ["Produce throughput of three nodes", *(_throughput(sections[name], prefix) for name, prefix in THROUGHPUTS)],
         ["CPU time of three nodes at 300 records/s", _cost(everyday, "default settings, CPU microseconds a record"), "",
          _cost(everyday, f"{NEITHER_SYNCS}, CPU microseconds a record")],
+        ["CPU time at 3,000 records/s with TLS, ACLs and zstd", _cost(secured, "default settings, stream, CPU microseconds a record"), "",
+         _cost(secured, f"{NEITHER_SYNCS}, stream, CPU microseconds a record")],
         ["CPU time of three idle nodes", _cost(everyday, "idle cluster, CPU ms/s"), "", ""],
         ["Memory of a new, idle node", _cost(sections["idle"], "idle RSS MiB"), "", ""]]
     introduction = (f"Relative to a warmed-up Apache Kafka {sections['equal'].kafka} on the same small machine. Each throughput is "

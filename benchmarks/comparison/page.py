@@ -9,7 +9,7 @@ from pathlib import Path
 from beside_kafka import figure
 
 from . import goals, headlines, plots, text
-from .results import OURS, Rounds, Section, median, peer, ratio
+from .results import FLOOR, OURS, Rounds, Section, median, peer, ratio
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 LOSS = 1 / 1.05  # A smaller difference is noise.
@@ -50,7 +50,7 @@ def _advantage(key: str, rounds: Rounds) -> float | None:
 
 def _row(key: str, rounds: Rounds, other: str) -> dict[str, str]:
     value, advantage = ratio(rounds), _advantage(key, rounds)
-    return {"measure": _label(key), other: _cell(rounds.get(other)), OURS: _cell(rounds.get(OURS)),
+    return {"measure": _label(key), other: _cell(rounds.get(other)), OURS: _cell(rounds.get(OURS)), FLOOR: _cell(rounds.get(FLOOR)),
             "ratio": "" if value is None else f"**{figure(value)}, worse**" if advantage and advantage < LOSS else figure(value)}
 
 
@@ -59,7 +59,9 @@ def _goal_rows(name: str, section: Section) -> Iterator[dict[str, str]]:
         if goal := goals.find(name, key):
             value, unit = (ratio(rounds), " ×") if goal.is_relative else (median(rounds, OURS), "")
             verdicts = {True: "yes", False: f"**no** ([profile]({goal.link}))", None: "not measured"}
+            multiple = goals.multiple_of_floor(rounds)
             yield {"measure": _label(key), "result": "" if value is None else figure(value) + unit,
+                   "times its floor": "" if multiple is None else figure(multiple) + (", **at its limit**" * (multiple <= goals.AT_LIMIT)),
                    "goal": f"{'≥' if goals.is_higher_better(key) else '≤'} {goal.bound:g}{unit}", "met": verdicts[goal.is_met(key, rounds)]}
 
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 import many_partitions
 
-from . import durability, everyday, producing, reading, restarts, traffic
+from . import durability, everyday, producing, reading, restarts, secured, traffic
 from .clusters import LOAD_TOPIC, STREAM_TOPIC, ComparedCluster, failovers, rest_disk
 from .end_to_end import EndToEnd
 from .results import OURS, PREVIOUS, THEIRS, Figures
@@ -34,6 +34,7 @@ class Stage:
     nodes: int
     steps: list[Step]
     for_load: bool = False  # The clusters have TLS listeners and prompt retention, and are warmed up.
+    is_secured: bool = False  # They have the settings of production instead.
 
 
 def failover(cluster: ComparedCluster, options: Namespace) -> Figures:
@@ -79,6 +80,12 @@ def stages() -> list[Stage]:
             Step("failover", failover, (THEIRS,), once=True, warm_ups=NONE),
             Step("catch-up", restarts.catch_up, (OURS,), warm_ups=PRODUCING, causes_elections=True),
             Step("failover", failover, (OURS,), once=True, warm_ups=NONE)]),
+        Stage(3, for_load=True, is_secured=True, steps=[
+            warm_up_step("secured", secured.warm_up),
+            Step("secured", secured.stream, warm_ups=NONE),
+            warm_up_step("secured", secured.warm_up_others),
+            Step("secured", secured.connect, warm_ups=NONE),
+            Step("secured", secured.replay, warm_ups=NONE)]),
         Stage(1, for_load=True, steps=[
             Step("node", producing.throughput, warm_ups=PRODUCING, triggers_retention=True),
             Step("requests", producing.light_load, needs_rested_disk=True),

@@ -7,6 +7,8 @@ from pathlib import Path
 
 OURS, THEIRS = "ActorBroker", "Kafka"
 PREVIOUS = "0.5.0"  # A release in tests/Suites/Upgrade/versions.
+# A figure with this prefix is the cost of its measure without a broker. It is stored as that of a third system.
+FLOOR, FLOOR_PREFIX = "floor", "floor: "
 Figures = dict[str, float]
 Rounds = dict[str, list[float]]  # The values of one measure, by system.
 
@@ -30,7 +32,8 @@ class Section:
 
     def add(self, system: str, figures: Figures) -> None:
         for key, value in figures.items():
-            self.figures.setdefault(key, {}).setdefault(system, []).append(float(f"{value:.4g}"))
+            owner = FLOOR if key.startswith(FLOOR_PREFIX) else system
+            self.figures.setdefault(key.removeprefix(FLOOR_PREFIX), {}).setdefault(owner, []).append(float(f"{value:.4g}"))
 
 
 def median(rounds: Rounds, system: str) -> float | None:
@@ -38,7 +41,7 @@ def median(rounds: Rounds, system: str) -> float | None:
 
 
 def peer(rounds: Rounds) -> str:
-    return next((system for system in rounds if system != OURS), THEIRS)
+    return next((system for system in rounds if system not in (OURS, FLOOR)), THEIRS)
 
 
 def ratio(rounds: Rounds) -> float | None:

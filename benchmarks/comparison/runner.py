@@ -143,6 +143,8 @@ class Runner:
             port = self._options.port + (PORTS_PER_SYSTEM if system == OURS else 0)
             self._clusters[system] = ComparedCluster(self._launchers[system], stage.nodes, port, for_load=stage.for_load,
                                                      retention_check_seconds=RETENTION_CHECK_SECONDS[stage.nodes])
+            if stage.is_secured:
+                self._clusters[system].secure()
             if system == PREVIOUS:
                 self._clusters[system].env = os.environ | {"ACTORBROKER": self._options.previous}
             self._clusters[system].start()
