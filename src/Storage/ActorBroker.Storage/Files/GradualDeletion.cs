@@ -91,7 +91,9 @@ internal static partial class GradualDeletion
         }
     }
 
-    /// <summary>A hard link or a running copy must keep its bytes. The kernel grants a write lease only if no other handle exists.</summary>
+    /// <summary>
+    /// A hard link or a running copy must keep its bytes. The kernel grants a write lease only if no other handle exists.
+    /// </summary>
     private static bool IsUnreachable(SafeFileHandle file)
     {
         Span<byte> status = stackalloc byte[StatxBytes];

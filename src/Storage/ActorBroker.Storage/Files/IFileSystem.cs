@@ -39,7 +39,9 @@ public interface IFileSystem
     /// <summary>Removes a file; nothing happens when it is not there.</summary>
     void DeleteFile(string path);
 
-    /// <summary>Removes a large file like <see cref="DeleteFile"/>, but may free its space later, so that the disk stays responsive.</summary>
+    /// <summary>
+    /// Removes a large file like <see cref="DeleteFile"/>, but may free its space later, so that the disk stays responsive.
+    /// </summary>
     void DeleteFileGradually(string path, long length) => DeleteFile(path);
 
     /// <summary>Removes a directory and everything in it; nothing happens when it is not there.</summary>

@@ -76,8 +76,8 @@ internal static class EventGridFixture
 
     private static async Task<JsonNode> CallAsync(Nodes nodes, string path, object? body)
     {
-        using var http = new HttpClient(
-            new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://127.0.0.1:{nodes.AmqpPort}") };
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.BaseAddress = new($"http://127.0.0.1:{nodes.AmqpPort}");
         using var response = await http.PostAsJsonAsync(path, body);
         return JsonNode.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!;
     }

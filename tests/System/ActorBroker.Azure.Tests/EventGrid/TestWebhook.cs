@@ -33,8 +33,10 @@ internal sealed class TestWebhook(TimeProvider time) : IAsyncDisposable
 
     public static async Task<TestWebhook> StartAsync(TimeProvider time, Func<Delivery, int>? status = null)
     {
-        var webhook = new TestWebhook(
-            time) { Respond = (delivery, http) => Task.FromResult(http.Response.StatusCode = status?.Invoke(delivery) ?? 200) };
+        var webhook = new TestWebhook(time)
+        {
+            Respond = (delivery, http) => Task.FromResult(http.Response.StatusCode = status?.Invoke(delivery) ?? 200),
+        };
         await webhook.StartAsync();
         return webhook;
     }
