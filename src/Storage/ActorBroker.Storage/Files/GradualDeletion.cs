@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
+using ActorBroker.Model;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Storage.Files;
@@ -97,7 +98,7 @@ internal static partial class GradualDeletion
     private static bool IsUnreachable(SafeFileHandle file)
     {
         Span<byte> status = stackalloc byte[StatxBytes];
-        var isUnlinked = Statx(file, "", EmptyPathFlag, LinkCountMask, status) == 0
+        var isUnlinked = SystemLibrary.IsLinux && Statx(file, "", EmptyPathFlag, LinkCountMask, status) == 0
             && (MemoryMarshal.Read<uint>(status) & LinkCountMask) != 0 && MemoryMarshal.Read<uint>(status[LinkCountAt..]) == 0;
 
         // By default, a broken lease sends SIGIO, which would end the process. SIGURG is ignored.
@@ -105,9 +106,11 @@ internal static partial class GradualDeletion
             && Control(file, SetLease, NoLease) == 0;
     }
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Statx(SafeFileHandle file, string path, int flags, uint mask, Span<byte> status);
 
+    [SupportedOSPlatform("linux")]
     [LibraryImport("libc", EntryPoint = "fcntl")]
     private static partial int Control(SafeFileHandle file, int command, int argument);
 }
