@@ -114,6 +114,15 @@ internal sealed class HostedRequest(HttpContext http, HttpPeer peer, HttpPipelin
             throw;
         }
 
+        // A route that authenticates by itself has reserved the declared body for the client's address.
+        if (memory is { } ofAddress)
+        {
+            var bytes = ofAddress.Bytes;
+            ofAddress.Dispose();
+            memory = null;
+            Memory.Demand(bytes);
+        }
+
         return instance.Callers.Rent(user.Principal, user.Groups, address, Origin);
     }
 }
