@@ -25,10 +25,12 @@ internal static class BrokerChecks
     /// <summary>Reads the health, and waits up to <see cref="ConfirmationTimeout"/> for unconfirmed clocks.</summary>
     public static async Task<IReadOnlyList<BrokerCondition>> ReadSettledAsync(KafkaAdmin admin, CancellationToken cancellation)
     {
-        for (var waited = TimeSpan.Zero; ; waited += ConfirmationBackoff)
+        var started = TimeProvider.System.GetTimestamp();
+        while (true)
         {
             var brokers = await ReadAsync(admin, cancellation).ConfigureAwait(false);
-            if (waited >= ConfirmationTimeout || brokers.All(static broker => broker.Clock != ClockCondition.Unconfirmed))
+            if (TimeProvider.System.GetElapsedTime(started) >= ConfirmationTimeout
+                || brokers.All(static broker => broker.Clock != ClockCondition.Unconfirmed))
             {
                 return brokers;
             }

@@ -154,6 +154,8 @@ internal sealed class DoctorCommand(CommandContext context)
         var settings = access.Settings(arguments);
         using var contact = await ClusterContact.OpenAsync(settings, cancellation);
         var (admin, cluster, reports) = (contact.Admin, contact.Cluster, contact.Reports.With((await local)?.Report));
+        var isWhole = reports.IsWhole;
+        RestartTimeoutIfWhole();
 
         // These need no further request, so they are reported even if the cluster stops responding.
         found.AddRange([.. contact.Refused, .. ReportChecks.OfMissing(reports, cluster.Brokers).Where(IsNew)]);
@@ -168,7 +170,7 @@ internal sealed class DoctorCommand(CommandContext context)
             return;
         }
 
-        var isWhole = reports.IsWhole;
+        RestartTimeoutIfWhole();
         var brokers = reports.Silent is []
             ? await BrokerChecks.ReadSettledAsync(admin, cancellation)
             : await BrokerChecks.ReadAsync(admin, cancellation);
@@ -195,6 +197,7 @@ internal sealed class DoctorCommand(CommandContext context)
         var checking = checkup.RunAsync(reports, TimeProvider.System, cancellation);
         if (isWhole && checkup.Immediate(new CheckupReport()).All(static finding => finding.Level != FindingLevel.Problem))
         {
+            deadline.CancelAfter(Timeout);
             await ExtendWhileResponsiveAsync(checking, settings, deadline);
         }
 
@@ -208,6 +211,15 @@ internal sealed class DoctorCommand(CommandContext context)
         }
 
         found.AddRange(worker is null ? [] : await ConnectChecks.OfWorkerAsync(worker, settings.Admin(), cancellation));
+
+        // A cluster whose nodes all respond is only slow, which must not be reported as an outage.
+        void RestartTimeoutIfWhole()
+        {
+            if (isWhole)
+            {
+                deadline.CancelAfter(Timeout);
+            }
+        }
 
         // A connection attempt gives the precise reason, so it replaces the finding about the same broker's missing response.
         bool IsNew(Finding finding) => finding.Outage is not { Kind: OutageKind.Address, Nodes: [var node] }

@@ -31,6 +31,20 @@ public sealed class NodeReportTests : IDisposable
     }
 
     [Fact]
+    public async Task A_slow_cluster_whose_nodes_all_respond_is_not_an_outage()
+    {
+        await using var kafka = await TestKafka.StartAsync(static options => options.Topic("orders"));
+        Fault[] delays =
+        [
+            kafka.Faults.Delay(Protocol.ApiKey.DescribeCluster, TimeSpan.FromSeconds(4.5)),
+            kafka.Faults.Delay(Protocol.ApiKey.DescribeLogDirs, TimeSpan.FromSeconds(4)),
+        ];
+
+        Assert.Empty(await FindAsync(kafka.BootstrapServers));
+        Assert.All(delays, static delay => Assert.True(delay.HasFired, $"{delay}"));
+    }
+
+    [Fact]
     public async Task A_producer_that_times_out_on_a_full_disk_reports_the_cause()
     {
         await using var kafka = await TestKafka.StartAsync(static options => options.Topic("orders"));
