@@ -31,12 +31,14 @@ internal sealed partial class AmqpConnection
 
     private static AmqpException Shutdown => new(ReplyCode.ConnectionForced, "broker forced connection closure with reason 'shutdown'");
 
+    private AmqpException Expiry => endpoint.Context.Stopping.IsCancellationRequested
+        ? Shutdown
+        : new(ReplyCode.ConnectionForced, caller is null ? "the login has timed out" : "the credential has expired or was revoked");
+
     public void Disconnect(string reason) => mailbox.Post(() => Fail(new AmqpException(ReplyCode.ConnectionForced, reason)));
 
     /// <summary>Reports that the service is stopping, or that the client's credential is not valid any more.</summary>
-    public void OnExpired() => Fail(endpoint.Context.Stopping.IsCancellationRequested
-        ? Shutdown
-        : new(ReplyCode.ConnectionForced, caller is null ? "the login has timed out" : "the credential has expired or was revoked"));
+    public void OnExpired() => Fail(Expiry);
 
     public void Fail(Exception error)
     {

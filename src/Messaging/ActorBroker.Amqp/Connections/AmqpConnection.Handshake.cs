@@ -96,7 +96,7 @@ internal sealed partial class AmqpConnection
             {
                 QueueException { Kind: QueueError.NotFound or QueueError.AccessRefused } => new(ReplyCode.NotAllowed, error.Message),
                 ServiceException => new(ReplyCode.ConnectionForced, error.Message),
-                OperationCanceledException => Shutdown,
+                OperationCanceledException => Expiry,
                 _ => error as AmqpException,
             };
             known?.Method = method.Id;

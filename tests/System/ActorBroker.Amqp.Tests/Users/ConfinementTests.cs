@@ -127,13 +127,30 @@ public sealed class ConfinementTests
         await cluster.Kafka.Nodes[0].KillAsync();
         await cluster.Kafka.Nodes[0].StartAsync();
 
-        // 530 is a successful login without permissions.
+        // 530 is a successful login without permissions. Until the file is imported, logins wait, and may time out.
         await Eventually.Holds(async () => await TryAsync(cluster, "u1:second", "/") == 530);
         Assert.Equal((530, 530), (await TryAsync(cluster, "u2:same", "/"), await TryAsync(cluster, "u3:same", "/")));
         Assert.Equal((401, 401), (await TryAsync(cluster, "u1:first", "/"), await TryAsync(cluster, "u2:drifted", "/")));
 
         Task WriteAsync(string password) => File.WriteAllTextAsync(path, System.Text.Json.JsonSerializer.Serialize(
             new { users = Enumerable.Range(0, 256).Select(i => new { name = $"u{i}", password = i == 1 ? password : "same" }) }));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_login_that_waits_too_long_for_the_definitions_is_not_told_of_a_shutdown()
+    {
+        await using var cluster = await StartAsync(allowsKafka: false);
+        Assert.Equal(200, await TryAsync(cluster, "ops:pw", "/"));
+        await cluster.Kafka.Nodes[0].KillAsync();
+        cluster.Kafka.Faults.Answer(ActorBroker.Protocol.ApiKey.Fetch, ActorBroker.Protocol.ErrorCode.NotLeaderOrFollower, int.MaxValue);
+        await cluster.Kafka.Nodes[0].StartAsync();
+
+        var error = await Assert.ThrowsAnyAsync<Exception>(() => cluster.CreateFactory(0, "ops", "pw").CreateConnectionAsync());
+        Assert.Contains("the login has timed out", $"{error}");
+
+        cluster.Kafka.Faults.Clear();
+        await Eventually.Holds(async () => await TryAsync(cluster, "ops:pw", "/") == 200);
     }
 
     private static async Task<AmqpCluster> StartAsync(bool allowsKafka)

@@ -37,7 +37,7 @@ public sealed class LoginNode : IAsyncLifetime
         {
             return 401;
         }
-        catch (Exception error) when ((connection?.CloseReason ?? ReasonOf(error) ?? ReasonOf(error.InnerException)) is { } why)
+        catch (Exception error) when ((connection?.CloseReason ?? ReasonOf(error)) is { } why)
         {
             return why.ReplyCode;
         }
@@ -46,7 +46,8 @@ public sealed class LoginNode : IAsyncLifetime
             await (connection?.DisposeAsync() ?? default);
         }
 
-        static ShutdownEventArgs? ReasonOf(Exception? error) => (error as OperationInterruptedException)?.ShutdownReason;
+        static ShutdownEventArgs? ReasonOf(Exception? error) =>
+            error is null ? null : (error as OperationInterruptedException)?.ShutdownReason ?? ReasonOf(error.InnerException);
     }
 
     public async Task InitializeAsync() => Cluster = await AmqpCluster.StartAsync(1, static options => Configure(options).Http = true);
