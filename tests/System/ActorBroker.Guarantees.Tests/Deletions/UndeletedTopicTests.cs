@@ -156,6 +156,9 @@ public sealed class UndeletedTopicTests : UndeleteTest
         Array.ForEach([.. DirectoriesOf(left), .. DirectoriesOf(right)], path => File.WriteAllText(Path.Combine(path, marker), ""));
         await Kafka.Nodes[2].KillAsync();
 
+        // The node may have been the controller. As on Kafka, a deletion that is retried during the election can find its topic gone.
+        await Eventually.Holds(async () =>
+            (await Admin.DescribeTopicsAsync(["left", "right"])).All(static one => one.Partitions[0].Isr.Count == 2));
         await DeleteAsync("left");
         await DeleteAsync("right");
         await UndeleteAsync("left", "right");
