@@ -6,7 +6,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 OURS, THEIRS = "ActorBroker", "Kafka"
-PREVIOUS = "0.5.0"  # A release in tests/Suites/Upgrade/versions.
+PREVIOUS = "1.0.0"  # A release in tests/Suites/Upgrade/versions.
 # A figure with this prefix is the cost of its measure without a broker. It is stored as that of a third system.
 FLOOR, FLOOR_PREFIX = "floor", "floor: "
 Figures = dict[str, float]
