@@ -22,6 +22,7 @@ from .warm_up import warm_up
 
 PORTS_PER_SYSTEM = 400
 RETENTION_CHECK_SECONDS = {1: 1, 3: 5}  # By cluster size. Three nodes write less, and are also measured while idle.
+NEWER_THAN_PREVIOUS = ("cluster.membership.removal-timeout=",)  # The last release rejects these settings.
 UNFINISHED = "the run stopped early"
 
 
@@ -147,6 +148,8 @@ class Runner:
                 self._clusters[system].secure()
             if system == PREVIOUS:
                 self._clusters[system].env = os.environ | {"ACTORBROKER": self._options.previous}
+                self._clusters[system].settings = [setting for setting in self._clusters[system].settings
+                                                   if not setting.startswith(NEWER_THAN_PREVIOUS)]
             self._clusters[system].start()
             self._clusters[system].await_brokers()
         cluster = self._clusters[system]
