@@ -39,6 +39,7 @@ async Task<(Verdict, string?)> RunEventsAsync()
 {
     try
     {
+        NodeTls.Configure(run);
         await run.Site.StartAsync(run.FirstProgram);
 
         // One at a time: on a slow disk, a dozen services that create their topics together exceed their own request timeouts.

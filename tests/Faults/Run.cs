@@ -10,7 +10,8 @@ internal sealed class Run
     /// <exception cref="ArgumentException">An option or a word of the row is not valid.</exception>
     public Run(string[] arguments)
     {
-        options = new(arguments, "row", "work", "logs", "program", "earlier", "config", "seed", "timeout", "launcher", "events");
+        options = new(
+            arguments, "row", "work", "logs", "program", "earlier", "config", "seed", "timeout", "launcher", "events", "node-tls");
         Row = Scenario.Find(options.Text("row", ""));
         if (options.Text("events", "") is { Length: > 0 } events)
         {
@@ -62,6 +63,9 @@ internal sealed class Run
 
     /// <summary>Gets the time without progress after which a workload has stalled.</summary>
     public TimeSpan Timeout => TimeSpan.FromSeconds(options.Number("timeout", 180));
+
+    /// <summary>Gets the value for <c>cluster.tls.mode</c> on sites that do not set it; empty for the default.</summary>
+    public string NodeTlsMode => options.Text("node-tls", "");
 
     /// <summary>Runs the event that a word names.</summary>
     public Task RunEventAsync(string word) => Catalog.Bind<EventAttribute, Task>(word, this)();

@@ -43,6 +43,9 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
     /// <inheritdoc cref="Launcher.StartOptions"/>
     public List<string> StartOptions { get; } = [];
 
+    /// <summary>Gets the settings that precede a site's own on every node.</summary>
+    public List<string> BaseSettings { get; } = [];
+
     public IEnumerable<int> Ids => Enumerable.Range(1, count);
 
     public string Bootstrap => string.Join(',', Ids.Select(id => $"{HostOf(id)}:{port + id - 1}"));
@@ -93,7 +96,7 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
     /// <summary>Starts all nodes, and does not wait for them.</summary>
     public void Launch(string program, IEnumerable<string> settings)
     {
-        launcher = new Launcher(Script, directory, port, [.. settings], count)
+        launcher = new Launcher(Script, directory, port, [.. BaseSettings, .. settings], count)
         {
             Executable = program,
             ConfigFile = config,
@@ -111,7 +114,7 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
     /// <summary>Starts one more node in the cluster. It does not become one of <see cref="Ids"/>.</summary>
     public void Add(int id, string program, IEnumerable<string> settings)
     {
-        string[] shared = [SettingOf("controller.quorum.voters"), SettingOf("cluster.cookie")];
+        string[] shared = [SettingOf("controller.quorum.voters"), SettingOf("cluster.cookie"), .. BaseSettings];
         var sets = shared.Concat(settings).SelectMany(static setting => new[] { "--set", setting });
         programs[id] = program;
         Run(program, Script, ["add", "--dir", directory, "--node", $"{id}", "--port", $"{port + id - 1}", .. sets]);

@@ -1,0 +1,23 @@
+namespace ActorBroker.FaultHarness;
+
+/// <summary>The option <c>--node-tls</c>, which encrypts the traffic between the nodes of a site.</summary>
+internal static class NodeTls
+{
+    /// <summary>Creates the nodes' certificates, and adds their settings. The site must not have started yet.</summary>
+    public static void Configure(Run run)
+    {
+        if (run.NodeTlsMode is "")
+        {
+            return;
+        }
+
+        var (nodes, directory) = (run.Site.Nodes, Path.Combine(run.Work, "node-certificates"));
+        var hosts = string.Join(',', nodes.Ids.Select(nodes.HostOf).Distinct());
+        CommandLine.Execute(run.Program, "certificates", "create", "--out", directory, "--nodes", hosts);
+        nodes.BaseSettings.AddRange(
+        [
+            $"cluster.tls.mode={run.NodeTlsMode}", $"cluster.tls.keystore.location={directory}/{nodes.Host}.pem",
+            $"cluster.tls.truststore.location={directory}/ca.pem",
+        ]);
+    }
+}
