@@ -166,7 +166,7 @@ internal sealed class DurabilityLedger
     {
         try
         {
-            return CheckedCheckpoint.Read(directory.State.FileSystem, Path.Combine(directory.Path, name)).Offsets;
+            return directory.ReadStoredOffsets(name);
         }
         catch (IOException)
         {

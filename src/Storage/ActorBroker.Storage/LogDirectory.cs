@@ -20,6 +20,7 @@ public sealed class LogDirectory : IDisposable
     private readonly IStorageListener listener;
     private readonly CommitLog commitLog;
     private readonly Lock checkpointGate = new();
+    private readonly PendingRenames renames;
 
     /// <summary>What each checkpoint file says; none for one that is missing or cannot be read.</summary>
     private readonly Dictionary<string, Dictionary<TopicPartition, Offset>> checkpoints = [];
@@ -40,6 +41,7 @@ public sealed class LogDirectory : IDisposable
         State = state;
         this.listener = listener;
         commitLog = new CommitLog(state, commitLogBytes);
+        renames = new PendingRenames(state);
         Commits = new CommitQueue(commitLog, flushes);
         state.ForgetCommits = commitLog.Forget;
     }
@@ -90,6 +92,7 @@ public sealed class LogDirectory : IDisposable
             directory.WasCleanShutdown = CleanShutdownMarker.TryTake(state.FileSystem, state.Path, out var epoch);
             directory.PreviousBrokerEpoch = epoch;
             directory.CheckBootId();
+            DirectoryRename.FinishAll(state.FileSystem, state.Path);
             directory.ReadCheckpoints();
             return directory;
         }
@@ -122,7 +125,6 @@ public sealed class LogDirectory : IDisposable
     /// <param name="futures">Takes the directories of partitions that were being moved here.</param>
     internal List<TopicPartition> FindPartitions(ConcurrentBag<FutureDirectory> futures)
     {
-        DirectoryRename.FinishAll(FileSystem, Path);
         var partitions = new List<TopicPartition>();
         foreach (var entry in FileSystem.List(Path))
         {
@@ -175,34 +177,72 @@ public sealed class LogDirectory : IDisposable
     {
         lock (checkpointGate)
         {
-            if (damagedCheckpoints.Count > 0 || checkpoints.Values.Any(offsets => offsets.GetValueOrDefault(partition).Value > 0))
+            if (MayBeListed(partition) || renames.Involves(partition.Topic))
             {
-                var present = logs();
-                WriteRecoveryPoints(present);
-                WriteLogStartOffsets(present);
-                WriteHighWatermarks(present);
+                WriteAllCheckpoints(logs());
             }
         }
     }
 
-    /// <summary>
-    /// Renames a log, so that a crash at any point leaves it with its own log start offset, and with no other log's offsets.
-    /// </summary>
+    /// <summary>Renames a log, so that a crash at any point leaves it with its own offsets, and with no other log's.</summary>
     /// <param name="logs">Those of the directory.</param>
     /// <param name="move">Renames the files, and replaces the log among <paramref name="logs"/>.</param>
     internal void Rename(PartitionLog log, TopicPartition name, Func<IReadOnlyCollection<PartitionLog>> logs, Action move)
     {
         lock (checkpointGate)
         {
-            MakeWayFor(name, logs);
-            if (log.Partition != name && log.View.LogStartOffset != log.View.FirstSegmentBaseOffset)
+            if (log.Partition != name && (MayBeListed(name) || !renames.TryAdd(log.Partition.Topic, name.Topic)))
             {
-                WriteCheckpoint(LogFileNames.LogStartOffsetCheckpoint, [.. LogStartOffsetsOf(logs()), new(name, log.View.LogStartOffset)]);
+                WriteAllCheckpoints(logs());
+                _ = renames.TryAdd(log.Partition.Topic, name.Topic);
             }
 
             move();
         }
     }
+
+    /// <summary>Replaces all checkpoints, which completes the pending renames.</summary>
+    internal void WriteAllCheckpoints(IReadOnlyCollection<PartitionLog> logs)
+    {
+        lock (checkpointGate)
+        {
+            WriteRecoveryPoints(logs);
+            WriteLogStartOffsets(logs);
+            WriteHighWatermarks(logs);
+            if (!renames.IsEmpty)
+            {
+                renames.Clear();
+            }
+        }
+    }
+
+    /// <summary>Lists the logs under the lock, so that a renamed log never returns to its earlier name.</summary>
+    internal void WriteCurrentRecoveryPoints(Func<IReadOnlyCollection<PartitionLog>> logs, bool completesRenames = false)
+    {
+        lock (checkpointGate)
+        {
+            if (completesRenames && !renames.IsEmpty)
+            {
+                WriteAllCheckpoints(logs());
+            }
+            else
+            {
+                WriteRecoveryPoints(logs());
+            }
+        }
+    }
+
+    /// <summary>Reads a checkpoint from the disk, with the present names of its logs.</summary>
+    internal Dictionary<TopicPartition, Offset> ReadStoredOffsets(string name)
+    {
+        lock (checkpointGate)
+        {
+            return renames.Apply(CheckedCheckpoint.Read(FileSystem, FileOf(name)).Offsets);
+        }
+    }
+
+    private bool MayBeListed(TopicPartition partition) =>
+        damagedCheckpoints.Count > 0 || checkpoints.Values.Any(offsets => offsets.GetValueOrDefault(partition).Value > 0);
 
     /// <summary>Runs a periodic checkpoint, unless no log has changed since its last run.</summary>
     internal void WriteIfChanged(DirectoryScans scan, Action<LogDirectory> write)
@@ -218,7 +258,7 @@ public sealed class LogDirectory : IDisposable
     }
 
     /// <summary>Replaces the checkpoint of recovery points, and with it that of compactions.</summary>
-    internal void WriteRecoveryPoints(IReadOnlyCollection<PartitionLog> logs)
+    private void WriteRecoveryPoints(IReadOnlyCollection<PartitionLog> logs)
     {
         lock (checkpointGate)
         {
@@ -236,7 +276,7 @@ public sealed class LogDirectory : IDisposable
     }
 
     /// <summary>Replaces the checkpoint of log start offsets: those that the names of the segments do not tell.</summary>
-    internal void WriteLogStartOffsets(IReadOnlyCollection<PartitionLog> logs)
+    private void WriteLogStartOffsets(IReadOnlyCollection<PartitionLog> logs)
     {
         // Read and written under one lock, so that older offsets never replace newer ones.
         lock (checkpointGate)
@@ -425,6 +465,7 @@ public sealed class LogDirectory : IDisposable
 
     private void ReadCheckpoints()
     {
+        renames.Load();
         recoveryPoints = ReadCheckpoint(LogFileNames.RecoveryPointCheckpoint);
         logStartOffsets = ReadCheckpoint(LogFileNames.LogStartOffsetCheckpoint);
         highWatermarks = ReadCheckpoint(LogFileNames.HighWatermarkCheckpoint);
@@ -447,6 +488,6 @@ public sealed class LogDirectory : IDisposable
             CheckedCopy.Write(FileSystem, path, AtomicFile.TryRead(FileSystem, path), sync: false);
         }
 
-        return offsets.Count == 0 ? offsets : checkpoints[name] = offsets;
+        return offsets.Count == 0 ? offsets : renames.Apply(checkpoints[name] = offsets);
     }
 }

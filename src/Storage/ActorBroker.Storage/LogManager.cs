@@ -323,7 +323,8 @@ public sealed class LogManager : IDisposable
     }
 
     /// <summary>Writes the recovery points, from which a start after a crash verifies the logs.</summary>
-    public void WriteRecoveryPoints() => ScanChanged(DirectoryScans.RecoveryPoints, d => d.WriteRecoveryPoints(LogsOf(d)));
+    public void WriteRecoveryPoints() =>
+        ScanChanged(DirectoryScans.RecoveryPoints, d => d.WriteCurrentRecoveryPoints(() => LogsOf(d), completesRenames: true));
 
     /// <summary>Writes the log start offsets.</summary>
     public void WriteLogStartOffsets() => ScanChanged(DirectoryScans.LogStartOffsets, d => d.WriteCurrentLogStartOffsets(() => LogsOf(d)));
@@ -365,7 +366,7 @@ public sealed class LogManager : IDisposable
                 log.Flush();
             }
 
-            directory.WriteRecoveryPoints(logs);
+            directory.WriteCurrentRecoveryPoints(() => LogsOf(directory));
             count += unflushed.Count;
         });
         return count;
@@ -391,9 +392,7 @@ public sealed class LogManager : IDisposable
                 var logs = LogsOf(d);
                 var copies = futures.All.Where(log => log.Directory == d.State);
                 CloseAll(d, [.. logs, .. copies]);
-                d.WriteRecoveryPoints(logs);
-                d.WriteLogStartOffsets(logs);
-                d.WriteHighWatermarks(logs);
+                d.WriteAllCheckpoints(logs);
                 d.WriteCleanShutdown(brokerEpoch);
             });
         }
@@ -514,7 +513,7 @@ public sealed class LogManager : IDisposable
             try
             {
                 var directory = LogDirectory.Open(state, ClusterId, options, flushes, listener);
-                state.CheckpointRecoveryPoints = () => directory.WriteRecoveryPoints(LogsOf(directory));
+                state.CheckpointRecoveryPoints = () => directory.WriteCurrentRecoveryPoints(() => LogsOf(directory));
                 directories.Add(directory);
             }
             catch (Exception e) when (e is IOException or CorruptFileException)

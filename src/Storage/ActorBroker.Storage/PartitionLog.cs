@@ -172,6 +172,7 @@ public sealed class PartitionLog : ICommittable
         state.Guard(() => segments.Manifest.Drop());
         state.Guard(() => PartitionMetadataFile.Write(state.FileSystem, directory.Combine(LogFileNames.PartitionMetadata), id));
         TopicId = id;
+        directory.HasUnsyncedId = true;
         directory.IsUnsynced = true;
     }
 

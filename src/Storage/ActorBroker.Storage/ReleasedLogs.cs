@@ -31,13 +31,12 @@ internal sealed class ReleasedLogs(LogManager logs, Lock gate)
             return;
         }
 
-        HashSet<LogDirectory> changed = [];
         lock (gate)
         {
             if (logs.Find(partition) is { } other && other.TopicId != topicId
                 && released.TryGetValue(new(other.TopicId, partition.Partition), out var occupant))
             {
-                changed.Add(Rename(occupant, new(HiddenTopicName.Of(other.TopicId), partition.Partition), other.Config));
+                Rename(occupant, new(HiddenTopicName.Of(other.TopicId), partition.Partition), other.Config);
             }
 
             if (released.TryGetValue(new(topicId, partition.Partition), out var own))
@@ -47,19 +46,9 @@ internal sealed class ReleasedLogs(LogManager logs, Lock gate)
                     logs.MarkStray(stray);
                 }
 
-                changed.Add(Rename(own, partition, config));
+                Rename(own, partition, config);
                 released.TryRemove(new(topicId, partition.Partition), out _);
             }
-        }
-
-        // After a crash, an entry under the earlier name would be reported as a lost log.
-        foreach (var directory in changed)
-        {
-            directory.Use(d =>
-            {
-                d.WriteRecoveryPoints(logs.LogsOf(d));
-                d.WriteHighWatermarks(logs.LogsOf(d));
-            });
         }
     }
 
@@ -86,7 +75,7 @@ internal sealed class ReleasedLogs(LogManager logs, Lock gate)
         }
     }
 
-    private LogDirectory Rename(Entry entry, TopicPartition name, LogConfig config)
+    private void Rename(Entry entry, TopicPartition name, LogConfig config)
     {
         var log = entry.Log;
         var directory = logs.Directories.First(directory => directory.State == log.Directory);
@@ -105,7 +94,6 @@ internal sealed class ReleasedLogs(LogManager logs, Lock gate)
             logs.Register(entry.Log);
             logs.Unregister(log);
         }));
-        return directory;
     }
 
     private sealed class Entry(PartitionLog log)

@@ -264,12 +264,16 @@ public sealed class FaultModelTests
             if (hasRottenHeaders)
             {
                 log.Log.TruncateTo(new Offset(Math.Min(End, log.View.LogEndOffset.Value)));
-                return;
             }
 
             for (var next = recoveryPoint; next < log.View.LogEndOffset;)
             {
                 var read = log.View.Read(next, maxBytes: 1, log.View.LogEndOffset, atLeastOneBatch: true);
+                if (hasRottenHeaders && read.Status == ReadStatus.Corrupt)
+                {
+                    return;
+                }
+
                 var bytes = read.Slice.ToArray();
                 read.Slice.Release();
                 if (!batches.Exists(batch => batch.First == next.Value && batch.Bytes.AsSpan().SequenceEqual(bytes)))

@@ -134,6 +134,7 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
             try
             {
                 SyncFiles(content, from);
+                SyncTopicId(content, from);
                 SyncDirectory();
                 state.FlushTimes.AddSince(began);
             }
@@ -261,6 +262,18 @@ internal sealed class LogFlusher(DirectoryState state, PartitionDirectory direct
 
         state.FileSystem.SyncDirectory(directory.Path);
         state.FileSystem.SyncDirectory(state.Path);
+    }
+
+    /// <summary>Syncs partition.metadata with the first records. Without it, they would go to whichever topic has the name.</summary>
+    private void SyncTopicId(LogContent content, Offset from)
+    {
+        if (content.LogEndOffset > from && (directory.HasUnsyncedId || from == Offset.Zero)
+            && directory.Combine(LogFileNames.PartitionMetadata) is var path && state.FileSystem.FileExists(path))
+        {
+            directory.HasUnsyncedId = false;
+            using var file = state.FileSystem.Open(path, FileOpenMode.Existing);
+            file.Sync();
+        }
     }
 
     /// <summary>Where the records end that survive a power failure.</summary>

@@ -23,6 +23,13 @@ public sealed class PartitionDirectory(string path)
         set => Volatile.Write(ref isUnsynced, value);
     }
 
+    /// <summary>Gets or sets whether this process has written partition.metadata and not synced it.</summary>
+    internal bool HasUnsyncedId
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     internal string Combine(string name) => System.IO.Path.Combine(Path, name);
 }
 

@@ -263,8 +263,11 @@ internal sealed class LogOpening
         }
     }
 
-    private void WriteMetadata() =>
+    private void WriteMetadata()
+    {
         PartitionMetadataFile.Write(State.FileSystem, Directory.Combine(LogFileNames.PartitionMetadata), Partition.TopicId);
+        Directory.HasUnsyncedId = true;
+    }
 
     private LeaderEpochCache EpochsOfAllBatches()
     {
