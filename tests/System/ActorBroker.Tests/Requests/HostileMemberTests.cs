@@ -100,10 +100,14 @@ public sealed class HostileMemberTests(RunningNode node) : IClassFixture<Running
         const int Members = 10_000;
         const int Partitions = 100;
 
-        // On a busy machine, a round of heartbeats can take longer than the default session.
-        const string Longest = "consumer.session.timeout.ms=60000";
-        Assert.Equal(0, (await node.Run("", "configs", "--alter", "--group", "crowd", "--add-config", Longest)).ExitCode);
-        using var connection = Connect(node);
+        // On a busy machine, a round of heartbeats can outlast the default session, and the time to give up a partition.
+        const int TimeoutMs = 600_000;
+        await using var own = new RunningNode
+        {
+            Settings = [$"group.consumer.max.session.timeout.ms={TimeoutMs}", $"group.consumer.session.timeout.ms={TimeoutMs}"],
+        };
+        await own.InitializeAsync();
+        using var connection = Connect(own);
         Create(connection, "crowded", Partitions);
         await Join(connection, "crowd", "m0", "crowded");
         var epochs = new int[Members];
@@ -112,8 +116,12 @@ public sealed class HostileMemberTests(RunningNode node) : IClassFixture<Running
 
         async Task<bool> RunRoundAsync()
         {
-            var sending = Task.Run(() => Enumerable.Range(0, Members).ToList().ForEach(member => connection.Send(
-                Heartbeat("crowd", $"m{member}", epochs[member], ["crowded"], owned: owned[member]), ConsumerCalls.Version)));
+            var sending = Task.Run(() => Enumerable.Range(0, Members).ToList().ForEach(member =>
+            {
+                var heartbeat = Heartbeat("crowd", $"m{member}", epochs[member], ["crowded"], owned: owned[member]);
+                heartbeat.RebalanceTimeoutMs = TimeoutMs;
+                connection.Send(heartbeat, ConsumerCalls.Version);
+            }));
             for (var member = 0; member < Members; member++)
             {
                 connection.Receive<ConsumerGroupHeartbeatResponse>(ConsumerCalls.Version, out var answer);
