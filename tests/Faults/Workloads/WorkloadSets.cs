@@ -13,7 +13,7 @@ internal static class WorkloadSets
         new TieringWorkload(cluster),
     ];
 
-    /// <summary>The same at a rate that leaves two cores enough time for five nodes.</summary>
+    /// <summary>The same at a rate that leaves two cores enough time for five nodes, or for nodes that keep restarting.</summary>
     [Workloads("paced")]
     public static Workload[] Paced(Run run, SecuredCluster cluster)
     {
