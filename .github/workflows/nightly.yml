@@ -13,7 +13,7 @@ jobs:
       fail-fast: false
       matrix:
         # The shard kubernetes needs a cluster, which a hosted runner does not have.
-        shard: [replication, messaging, connect, processing, copies, clients, operations, packaging, memory, containers, full, busy, mutants]
+        shard: [system, replication, messaging, connect, processing, copies, clients, operations, packaging, memory, containers, full, busy, mutants]
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ (matrix.shard == 'full' || matrix.shard == 'mutants') && 330 || 90 }}
     steps:
