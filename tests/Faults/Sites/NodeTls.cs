@@ -12,7 +12,9 @@ internal static class NodeTls
         }
 
         var (nodes, directory) = (run.Site.Nodes, Path.Combine(run.Work, "node-certificates"));
-        var hosts = string.Join(',', nodes.Ids.Select(nodes.HostOf).Distinct());
+
+        // An event may add one more node.
+        var hosts = string.Join(',', nodes.Ids.Append(nodes.Count + 1).Select(nodes.HostOf).Distinct());
         CommandLine.Execute(run.Program, "certificates", "create", "--out", directory, "--nodes", hosts);
         nodes.BaseSettings.AddRange(
         [

@@ -114,7 +114,8 @@ internal sealed class Nodes(string directory, int count, int port, string? confi
     /// <summary>Starts one more node in the cluster. It does not become one of <see cref="Ids"/>.</summary>
     public void Add(int id, string program, IEnumerable<string> settings)
     {
-        string[] shared = [SettingOf("controller.quorum.voters"), SettingOf("cluster.cookie"), .. BaseSettings];
+        var common = BaseSettings.Select(setting => setting.Replace("{id}", $"{id}", StringComparison.Ordinal));
+        string[] shared = [SettingOf("controller.quorum.voters"), SettingOf("cluster.cookie"), .. common];
         var sets = shared.Concat(settings).SelectMany(static setting => new[] { "--set", setting });
         programs[id] = program;
         Run(program, Script, ["add", "--dir", directory, "--node", $"{id}", "--port", $"{port + id - 1}", .. sets]);
