@@ -38,7 +38,7 @@ def compare(measure, work, rounds, kept):
         print("| %s, %s | %s |" % (measure, key, " | ".join("%.3g (%.3g to %.3g)" % (statistics.median(v), v[0], v[-1]) for v in values)), flush=True)
 
 
-def main(description, measures, port, add_options=lambda parser: None, our_settings=()):
+def main(description, measures, port, add_options=lambda parser: None, our_settings=(), their_settings=()):
     p = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("builds", nargs="*", default=["Kafka=kafka", "ActorBroker=published"])
     p.add_argument("--only", default=",".join(measures))
@@ -51,7 +51,7 @@ def main(description, measures, port, add_options=lambda parser: None, our_setti
     try:
         for i, build in enumerate(a.builds):
             name, program = build.split("=", 1)
-            nodes[name] = Node(*program.split(","), *(() if program.split(",")[0] == "kafka" else our_settings), port=a.port + 400 * i)
+            nodes[name] = Node(*program.split(","), *(their_settings if program.split(",")[0] == "kafka" else our_settings), port=a.port + 400 * i)
         print("| %s |\n|%s" % (" | ".join(["median of %d" % a.rounds, *nodes]), "---|" * (1 + len(nodes))), flush=True)
         for measure in a.only.split(","):
             compare(measure, {name: measures[measure](node, a) for name, node in nodes.items()}, a.rounds, kept)
