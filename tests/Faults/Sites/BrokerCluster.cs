@@ -66,14 +66,13 @@ internal class BrokerCluster(Run run, int count, int voters, params string[] set
 
     public override async Task StartAsync(string program)
     {
-        var library = Path.Combine(run.Work, "faults.so");
-        CommandLine.Execute("cc", "-shared", "-fPIC", "-O1", "-o", library, "tests/Harness/faults.c", "-ldl");
         foreach (var id in Nodes.Ids)
         {
             SetClock(id, TimeSpan.Zero);
         }
 
-        Nodes.StartOptions.AddRange(["--voters", $"{voters}", "--env", $"LD_PRELOAD={library}", "--env", $"FAULTS_FILE={ClockOf("{id}")}"]);
+        var variables = FaultLibrary.Variables(run, ClockOf("{id}"));
+        Nodes.StartOptions.AddRange(["--voters", $"{voters}", .. variables.SelectMany(static variable => new[] { "--env", variable })]);
         Network.Create();
         Nodes.Launch(program, Settings);
         await AwaitHealthyAsync([.. Nodes.Ids]);
@@ -85,17 +84,11 @@ internal class BrokerCluster(Run run, int count, int voters, params string[] set
     /// <summary>Returns why the cluster does not consist of exactly these healthy nodes.</summary>
     public virtual IEnumerable<string> FindDefects(IReadOnlyList<int> ids) => View.FindDefects(ids);
 
-    /// <summary>Sets a node's wall clock to that of the machine plus an offset, in the control file of tests/Harness/faults.c.</summary>
-    public void SetClock(int id, TimeSpan offset) => WriteFaults(id, [0, (long)offset.TotalMilliseconds, 0, 0]);
+    /// <summary>Sets a node's wall clock to that of the machine plus an offset.</summary>
+    public void SetClock(int id, TimeSpan offset) => FaultLibrary.SetClock(ClockOf($"{id}"), offset);
 
     /// <summary>Delays each of a node's syncs, or with a negative delay blocks them.</summary>
-    public void SetSyncDelay(int id, long delayMs) => WriteFaults(id, [delayMs]);
-
-    private void WriteFaults(int id, long[] fields)
-    {
-        using var file = new BinaryWriter(new FileStream(ClockOf($"{id}"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite));
-        Array.ForEach(fields, file.Write);
-    }
+    public void SetSyncDelay(int id, long delayMs) => FaultLibrary.SetSyncDelay(ClockOf($"{id}"), delayMs);
 
     private string ClockOf(string id) => Path.Combine(run.Work, $"clock-{id}");
 

@@ -15,7 +15,12 @@ internal static class NodeTls
 
         // An event may add one more node.
         var hosts = string.Join(',', nodes.Ids.Append(nodes.Count + 1).Select(nodes.HostOf).Distinct());
-        CommandLine.Execute(run.Program, "certificates", "create", "--out", directory, "--nodes", hosts);
+
+        // The certificates are two days old, so that they are valid for a node whose clock an event has set back.
+        var clock = Path.Combine(run.Work, "clock-authority");
+        FaultLibrary.SetClock(clock, TimeSpan.FromDays(-2));
+        CommandLine.Execute(
+            "env", [.. FaultLibrary.Variables(run, clock), run.Program, "certificates", "create", "--out", directory, "--nodes", hosts]);
         nodes.BaseSettings.AddRange(
         [
             $"cluster.tls.mode={run.NodeTlsMode}", $"cluster.tls.keystore.location={directory}/{nodes.Host}.pem",
