@@ -38,7 +38,13 @@ internal sealed class ReplicatedWorkload(Run run, BrokerCluster cluster, string 
     /// <summary>Places the replicas on the first three nodes, so that a larger cluster can lose its other nodes.</summary>
     public override async Task CreateAsync()
     {
-        Dictionary<string, string?> configs = new() { ["min.insync.replicas"] = "2", ["retention.ms"] = "-1" };
+        // A node that restarts while most clocks are shifted has only its own clock, which may be more than a day behind.
+        Dictionary<string, string?> configs = new()
+        {
+            ["min.insync.replicas"] = "2",
+            ["retention.ms"] = "-1",
+            ["message.timestamp.after.max.ms"] = $"{TimeSpan.FromDays(2).TotalMilliseconds}",
+        };
         var replicas = Partitions.ToDictionary(
             static id => id, static IReadOnlyList<int> (id) => [.. Enumerable.Range(id, 3).Select(static node => (node % 3) + 1)]);
         var topic = new NewTopic(Name, -1, -1)
