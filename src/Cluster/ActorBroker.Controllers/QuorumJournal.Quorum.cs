@@ -326,7 +326,9 @@ public sealed partial class QuorumJournal
         QuorumReplicaState State(ReplicaProgress replica) => new(
             replica.Replica.Node,
             replica.Replica.DirectoryId,
-            replica.Replica.Node == setup.Node ? Offset.Max(status.EndOffset, replica.EndOffset) : replica.EndOffset,
+            replica.Replica.Node == setup.Node && status.Phase is ProposerPhase.Completing or ProposerPhase.Serving
+                ? Offset.Max(status.EndOffset, replica.EndOffset)
+                : replica.EndOffset,
             TimeOf(replica.LastReplyTick, isKnown: replica.EndOffset != Offset.Unknown),
             TimeOf(replica.LastCaughtUpTick, isKnown: replica.EndOffset >= status.EndOffset));
 

@@ -53,18 +53,19 @@ internal static class TopologyEvents
 
     /// <summary>Replaces the disks of all nodes except one, and follows the way back that the log and <c>doctor</c> give.</summary>
     [Event("lose-most-disks")]
-    public static async Task LoseMostDisksAsync(Run run, BrokerCluster cluster)
+    public static async Task LoseMostDisksAsync(Run run, BrokerCluster cluster, string role = "any")
     {
-        var (nodes, survivor) = (cluster.Nodes, (await Roles.ChooseAsync(run, cluster, "any"))[0]);
+        var (nodes, survivor) = (cluster.Nodes, (await Roles.ChooseAsync(run, cluster, role))[0]);
         int[] lost = [.. nodes.Ids.Except([survivor])];
+        int CountAdvice() => nodes.Ids.Sum(id => nodes.LogOf(id).AsSpan().Count("recover-metadata"));
+        var earlierAdvice = CountAdvice();
         await run.Steps.AwaitAsync($"lose the disks of nodes {string.Join(", ", lost)}", async () =>
         {
             cluster.Send(Signal.Kill, lost);
             await Nodes.Await("the nodes have exited", () => Task.FromResult(!lost.Any(id => nodes.ProcessOf(id).IsAlive)));
             Array.ForEach(lost, id => Directory.Delete(nodes.DataOf(id), recursive: true));
             nodes.Restart(lost);
-            await Nodes.Await(
-                "a log names the command", () => Task.FromResult(nodes.Ids.Any(id => nodes.LogOf(id).Contains("recover-meta"))));
+            await Nodes.Await("a log names the command", () => Task.FromResult(CountAdvice() > earlierAdvice));
             var (_, findings) = CommandLine.Run(run.Program, nodes.Bootstrap, "doctor");
             run.Report.Add("doctor names the command and its node", findings.Contains($"metadata --force on node {survivor}"), findings);
 

@@ -73,7 +73,11 @@ internal sealed class Promises(ProposerTerm term)
     {
         var newest = byNode.Values.Select(promise => promise.Outline).Aggregate(term.Journal, (left, right) => right.IsNewerThan(left) ? right : left);
         var voters = newest.Voters?.Voters ?? [.. term.Options.Members.Select(node => new JournalReplica(node, Guid.Empty))];
-        return [.. voters.Select(voter => new ReplicaProgress(voter, true, EndOf(voter.Node), Has(voter.Node) ? term.Tick : 0, 0))];
+        return [.. voters.Select(voter => new ReplicaProgress(voter, true, EndOfVoter(voter), Has(voter.Node) ? term.Tick : 0, 0))];
+
+        // A voter's journal is gone if its node has another disk, even if the last controller has already filled that disk.
+        Offset EndOfVoter(JournalReplica voter) =>
+            newest.Voters is not null && Has(voter.Node) && Of(voter.Node).From != voter ? Offset.Zero : EndOf(voter.Node);
     }
 
     /// <summary>The end of a node's journal; unknown when it has not promised.</summary>

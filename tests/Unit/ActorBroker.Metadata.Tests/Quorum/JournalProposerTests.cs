@@ -82,6 +82,17 @@ public sealed class JournalProposerTests
         Assert.Equal([1L, 0, 0], status.Replicas.Select(replica => replica.LastReplyTick));
     }
 
+    [Fact]
+    public void A_voter_with_another_disk_has_an_empty_journal_even_if_that_disk_has_caught_up()
+    {
+        proposer.Start();
+        proposer.Step(new Promise(Replicas[0], Epoch, Adopted, Offset.Zero));
+        proposer.Step(new Promise(AnotherDiskOf(Replicas[1]), Epoch, Adopted, Offset.Zero));
+        proposer.Step(new Promise(AnotherDiskOf(Replicas[2]), Epoch, Founded, Offset.Zero));
+
+        Assert.Equal([new Offset(3), Offset.Zero, Offset.Zero], proposer.Describe().Replicas.Select(replica => replica.EndOffset));
+    }
+
     [Theory]
     [InlineData("controller 2 is not responding", 2)]
     [InlineData("controllers 2 and 3 are not responding", 2, 3)]
