@@ -25,7 +25,8 @@ internal static class IntruderEvents
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(cluster.Nodes.ClusterEndPointOf(1));
         await socket.SendAsync(FrameEvents.FrameOf(association));
-        await AwaitWarningAsync(run, () => cluster.Nodes.LogOf(1), "does not use the inter-node protocol");
+        var reason = run.NodeTlsMode is "required" ? "it is not encrypted" : "does not use the inter-node protocol";
+        await AwaitWarningAsync(run, () => cluster.Nodes.LogOf(1), reason);
 
         static byte[] Field(int number, ReadOnlySpan<byte> value) => [(byte)((number << 3) | 2), (byte)value.Length, .. value];
     });
@@ -36,7 +37,8 @@ internal static class IntruderEvents
             var directory = Path.Combine(run.Work, $"other-{what}");
             string[] all =
             [
-                .. settings, "process.roles=broker", $"cluster.listener={BridgeNetwork.ClientAddress}:9093",
+                .. NodeTls.SettingsOf(run, BridgeNetwork.ClientAddress), .. settings, "process.roles=broker",
+                $"cluster.listener={BridgeNetwork.ClientAddress}:9093",
                 $"controller.quorum.voters={string.Join(',', cluster.Voters.Select(id => $"{id}@{cluster.Nodes.ClusterEndPointOf(id)}"))}",
             ];
             string[] node = ["--dir", directory, "--node", $"{Intruder}"];
