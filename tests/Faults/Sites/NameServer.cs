@@ -22,7 +22,8 @@ internal sealed class NameServer
         var configuration = Path.Combine(work, "resolv.conf");
         File.WriteAllText(configuration, $"nameserver {Address}\n");
         CommandLine.Execute("mount", "-n", "--bind", configuration, "/etc/resolv.conf");
-        _ = ServeAsync(new UdpClient(new IPEndPoint(Address, 53)));
+        var server = new UdpClient(new IPEndPoint(Address, 53));
+        NetworkThread.Start(() => Serve(server));
     }
 
     private static byte[] ResponseTo(byte[] query)
@@ -40,17 +41,19 @@ internal sealed class NameServer
         return [.. query[..2], .. flags, 0, 1, 0, (byte)Math.Sign(answer.Length), 0, 0, 0, 0, .. query[HeaderSize..(end + 5)], .. answer];
     }
 
-    private async Task ServeAsync(UdpClient server)
+    private void Serve(UdpClient server)
     {
         while (true)
         {
-            _ = RespondAsync(server, await server.ReceiveAsync());
+            IPEndPoint? sender = null;
+            var query = server.Receive(ref sender);
+            _ = RespondAsync(server, query, sender);
         }
     }
 
-    private async Task RespondAsync(UdpClient server, UdpReceiveResult query)
+    private async Task RespondAsync(UdpClient server, byte[] query, IPEndPoint sender)
     {
-        await Task.Delay(query.RemoteEndPoint.Address.Equals(Address) ? TimeSpan.Zero : Delay);
-        await server.SendAsync(ResponseTo(query.Buffer), query.RemoteEndPoint);
+        await Task.Delay(sender.Address.Equals(Address) ? TimeSpan.Zero : Delay);
+        server.Send(ResponseTo(query), sender);
     }
 }

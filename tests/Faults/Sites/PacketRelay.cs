@@ -35,8 +35,8 @@ internal sealed class PacketRelay
     {
         socket.SetRawSocketOption(PacketLevel, VirtioHeaderOption, BitConverter.GetBytes(1));
         socket.Bind(new InterfaceEndPoint());
-        new Thread(Receive) { IsBackground = true }.Start();
-        new Thread(Forward) { IsBackground = true }.Start();
+        NetworkThread.Start(Receive);
+        NetworkThread.Start(Forward);
     }
 
     /// <summary>Gets or sets the delay in each direction.</summary>
@@ -83,8 +83,12 @@ internal sealed class PacketRelay
     {
         foreach (var (receivedAt, frame) in inFlight.GetConsumingEnumerable())
         {
-            var remaining = Delay - Stopwatch.GetElapsedTime(receivedAt);
-            Thread.Sleep(remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero);
+            // A sleep of 0 ms would give up the core for each frame of a backlog.
+            if (Math.Round((Delay - Stopwatch.GetElapsedTime(receivedAt)).TotalMilliseconds) is > 0 and var remainingMs)
+            {
+                Thread.Sleep((int)remainingMs);
+            }
+
             socket.Send(frame);
             Forwarded++;
         }
