@@ -51,6 +51,9 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
     /// <summary>Gets the clock for the pauses of quotas; null for the node itself, which has none.</summary>
     public TimeProvider? Time { private get; init; }
 
+    /// <summary>Gets the source of the node's health; null if the caller needs no permission.</summary>
+    public Func<(bool IsReady, string Text)>? ReadHealth { private get; init; }
+
     public KafkaAdmin Admin => Shared(static caller => new KafkaAdmin(caller.CreateOptions()));
 
     /// <summary>Returns the options of a client that acts as the caller.</summary>
@@ -98,7 +101,7 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
         gateway.FindAcl(identity, (sbyte)operation, (sbyte)type, name);
 
     /// <summary>Checks a permission, and writes a denial to the audit log.</summary>
-    /// <exception cref="ServiceException">The permission is denied (403).</exception>
+    /// <exception cref="ServiceException">The permission is denied (403), or the node cannot check it now (503).</exception>
     public void Demand(AclOperation operation, AclResourceType type, string name = "")
     {
         if (Admission is { } key)
@@ -106,7 +109,19 @@ internal sealed class Caller(CallerIdentity identity, INodeGateway gateway, stri
             DemandRight(key, RightFor(operation, name), operation, name);
         }
 
-        if (!Authorize(operation, type, name, audit: true))
+        if (Authorize(operation, type, name, audit: true))
+        {
+            return;
+        }
+
+        // A node has no ACLs while it rejoins the cluster, and clients do not retry after a denial.
+        if (ReadHealth?.Invoke() is (false, var health))
+        {
+            throw ServiceException.NotServing(health);
+        }
+
+        // The node may have become ready since the first check.
+        if (!Authorize(operation, type, name, audit: false))
         {
             var kind = JsonNamingPolicy.SnakeCaseUpper.ConvertName(type.ToString());
             var resource = type == AclResourceType.Cluster ? "the cluster" : $"{kind.ToLowerInvariant()} {name}";

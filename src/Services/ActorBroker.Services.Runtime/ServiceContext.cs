@@ -89,6 +89,7 @@ internal sealed class ServiceContext(string name, IServiceNode node, ILoggerFact
             Loggers = loggers,
             Time = Time,
             Admission = admission,
+            ReadHealth = () => node.Health,
             Services = Inventory,
         };
 

@@ -38,7 +38,7 @@ internal sealed class ConnectorAccess(Caller? caller)
         {
             DemandWorker(operation);
         }
-        catch (ServiceException error)
+        catch (ServiceException error) when (error.Status == 403)
         {
             throw new ServiceException(error.Status, error.Error, error.Message, hint);
         }

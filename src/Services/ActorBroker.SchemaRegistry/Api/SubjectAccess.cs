@@ -93,7 +93,7 @@ internal readonly struct SubjectAccess(Caller? caller, IServiceNode node)
             {
                 Demand(AclOperation.Describe, hidden.Name);
             }
-            catch (ServiceException denied)
+            catch (ServiceException denied) when (denied.Status == 403)
             {
                 // The audit log names the topic; the response must not.
                 throw new ServiceException(

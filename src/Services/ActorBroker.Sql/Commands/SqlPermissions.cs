@@ -24,7 +24,7 @@ internal static class SqlPermissions
                 DemandAdministrator(caller);
             }
         }
-        catch (ServiceException denied)
+        catch (ServiceException denied) when (denied.Status == 403)
         {
             throw new ServiceException(
                 denied.Status, denied.Error, $"{caller.Principal} is not the author of {name}, and lacks AlterConfigs on the cluster.");

@@ -98,18 +98,12 @@ public sealed class QueueOutageTests
         var fault = cluster.Kafka.Faults.Pause(leader);
         _ = receiver.SettleAsync(held, Settlement.Acknowledge);
         await channel.SendAsync(name, "during");
-        var failing = Task.Factory.StartNew(
-            () =>
-            {
-                Exception? error = null;
-                SpinWait.SpinUntil(
-                    () => (error = Record.Exception(() => session.Permissions.DemandQueue(AclOperation.Read, definition.Name))) is not null,
-                    Eventually.Deadline);
-                return error;
-            },
-            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await using var hubUser = service.Context.CreateCaller(user.Identity, null);
+        var failing = RepeatUntilFailureAsync(() => session.Permissions.DemandQueue(AclOperation.Read, definition.Name));
+        var failingTopic = RepeatUntilFailureAsync(() => hubUser.Demand(AclOperation.Write, AclResourceType.Topic, "hub"));
         fault.Stop();
         Assert.Equal(QueueError.Unavailable, Assert.IsType<QueueException>(await failing).Kind);
+        Assert.Equal(503, Assert.IsType<ServiceException>(await failingTopic).Status);
 
         await Eventually.Holds(async () =>
         {
@@ -153,6 +147,15 @@ public sealed class QueueOutageTests
             await cluster.Kafka.SettleAsync();
         }
     }
+
+    private static Task<Exception?> RepeatUntilFailureAsync(Action action) => Task.Factory.StartNew(
+        () =>
+        {
+            Exception? error = null;
+            SpinWait.SpinUntil(() => (error = Record.Exception(action)) is not null, Eventually.Deadline);
+            return error;
+        },
+        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }
 
 [Collection(nameof(AmqpClusters))]
