@@ -30,7 +30,15 @@ public sealed class PagingTests(RunningConsole console)
         Assert.Empty((await console.GetAsync($"{path}&offset=7")).AsArray());
         Assert.Empty((await console.GetAsync($"/groups?type=share&search={prefix}")).AsArray());
 
-        await Eventually.Holds(async () => (await console.GetAsync($"/flow?topic={topic}"))["edges"]!.AsArray().Count(IsRead) == 7);
+        // Only healthy groups are paged, and one that keeps its lag is reported after 40 s.
+        for (var index = 0; index < 7; index++)
+        {
+            Dictionary<TopicPartition, OffsetAndMetadata> offsets = new() { [new(topic, 0)] = new(7) };
+            await admin.AlterGroupOffsetsAsync($"{prefix}-g{index}", offsets);
+        }
+
+        await Eventually.Holds(async () => (await console.GetAsync($"/flow?topic={topic}"))["edges"]!.AsArray().Count(IsRead) == 7
+            && (await console.GetAsync($"/flow?topic={topic}&offset=7"))["edges"]!.AsArray().Count(IsRead) == 0);
         var flow = await console.GetAsync($"/flow?topic={topic}&offset=5&limit=3");
         Assert.Equal(2, flow["edges"]!.AsArray().Count(IsRead));
         Assert.Contains(flow["omissions"]!.AsArray(), static text => $"{text}".StartsWith("5 of 7 groups", StringComparison.Ordinal));
