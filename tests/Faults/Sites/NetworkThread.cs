@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.FaultHarness;
 
-/// <summary>A thread that stands in for network equipment, which does not slow down when the nodes saturate the machine's cores.</summary>
+/// <summary>Runs the simulated network on real-time threads, so that busy nodes cannot starve it of CPU time.</summary>
 internal static partial class NetworkThread
 {
     private const int FifoPolicy = 1;
@@ -10,7 +10,7 @@ internal static partial class NetworkThread
     /// <summary>Keeps the threads that this one starts, such as those of the thread pool, at the normal priority.</summary>
     private const int ResetOnFork = 0x40000000;
 
-    /// <summary>Starts the thread at the lowest real-time priority, or at the normal one if the user may not have that.</summary>
+    /// <summary>Starts the thread at the lowest real-time priority, or at the normal one if that is not permitted.</summary>
     public static void Start(Action work) => new Thread(() =>
     {
         _ = SetScheduler(0, FifoPolicy | ResetOnFork, 1);
